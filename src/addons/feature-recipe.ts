@@ -115,13 +115,13 @@ function proofOf(name: string, proof: FeatureProof, { image, nodes }: ProofTarge
     rounds: [
       ...(storageClass === undefined ? [] : [() => names.map((_, index) => claim(claimOf(index), storageClass))]),
       ...scripts.map((script, step) => (earlier: readonly LiveObject[]): readonly Manifest[] => {
-        const said = terminationMessages(earlier);
+        const earlierMessages = terminationMessages(earlier);
         return names.map((node, index) =>
           testPod({
             name: `ichor-test-${name}-${index}-${step}`,
             image,
             script,
-            ...testPodOverrides(proof, storageClass === undefined ? undefined : claimOf(index), said),
+            ...testPodOverrides(proof, storageClass === undefined ? undefined : claimOf(index), earlierMessages),
             node: nodeAfter(node, step, moves, names),
           }),
         );
@@ -143,9 +143,9 @@ function terminationMessages(pods: readonly LiveObject[]): readonly string[] {
 function testPodOverrides(
   { spec = {}, container = {} }: Extract<FeatureProof, { readonly scripts: unknown }>,
   claimName: string | undefined,
-  said: readonly string[],
+  earlierMessages: readonly string[],
 ): { readonly spec: FeatureDocument; readonly container: FeatureDocument } {
-  const env = said.length === 0 ? {} : { env: [{ name: 'EARLIER', value: said.join(' ') }] };
+  const env = earlierMessages.length === 0 ? {} : { env: [{ name: 'EARLIER', value: earlierMessages.join(' ') }] };
   if (claimName === undefined) return { spec, container: { ...env, ...container } };
   return {
     spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }], ...spec },

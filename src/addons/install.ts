@@ -81,12 +81,15 @@ function unchanged({ inventory }: LiveAddon): Core {
 
 async function coreOf(run: Installation): Promise<Core> {
   const { recipe, addon, session, signal } = run;
-  const order = buildChartRequest(recipe, addon);
+  const chartRequest = buildChartRequest(recipe, addon);
   const removeRelease: Core['removeRelease'] = async (place) => void (await uninstallRelease(place, run));
-  if (order !== undefined)
-    return { removeRelease, ...(await (needsHelm(order, run) ? prepareUpgrade(order, run) : prepareRepair(run))) };
-  const isSound = addon.inventory?.digest === run.recipeDigest && !addon.plain.some(isMissing);
-  if (isSound && !run.overwrites && !run.adopts) return unchanged(addon);
+  if (chartRequest !== undefined)
+    return {
+      removeRelease,
+      ...(await (needsHelm(chartRequest, run) ? prepareUpgrade(chartRequest, run) : prepareRepair(run))),
+    };
+  const isUpToDate = addon.inventory?.digest === run.recipeDigest && !addon.plain.some(isMissing);
+  if (isUpToDate && !run.overwrites && !run.adopts) return unchanged(addon);
   const { objects } = await run.render();
   const found =
     recipe.onlyMissing === true || addon.plain.length === 0 ? [] : await locate([...objects, ...recipe.objects], run);
@@ -100,15 +103,15 @@ async function coreOf(run: Installation): Promise<Core> {
   return { objects, installRelease: () => removeRecords(session.objects, storageOf(release), signal) };
 }
 
-function needsHelm(order: ChartRequest, run: Installation): boolean {
+function needsHelm(chartRequest: ChartRequest, run: Installation): boolean {
   const { recipe, addon } = run;
   if (addon.release === undefined || addon.otherOwner !== undefined) return true;
   if (run.onlyRepairs) return false;
-  if (releaseChanges(recipe, addon).length > 0 || isOtherVersion(addon.version, order.version)) return true;
+  if (releaseChanges(recipe, addon).length > 0 || isOtherVersion(addon.version, chartRequest.version)) return true;
   if (addon.inventory?.digest === run.recipeDigest) return false;
   // Compare digests, because Helm's record does not reveal a changed local chart, version range or null value.
   const recorded = addon.release.secret.metadata.labels?.[RECORD_FIELDS.digest];
-  return recorded === undefined ? isLocalChart(order) : recorded !== chartRequestDigest(order, run);
+  return recorded === undefined ? isLocalChart(chartRequest) : recorded !== chartRequestDigest(chartRequest, run);
 }
 
 /** A mirror of the same chart has the same digest. */
@@ -116,18 +119,18 @@ function chartRequestDigest({ chart, version, values }: ChartRequest, { recipe, 
   return digest(JSON.stringify([chart.split('/').at(-1), version, values, recipe.contents]));
 }
 
-async function prepareUpgrade(order: ChartRequest, run: Installation): Promise<Core> {
+async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Promise<Core> {
   const { recipe, addon, adopts } = run;
   const preview = await run.render();
   for (const [kind, warning] of Object.entries(recipe.usesKinds ?? {}))
     if (!preview.servedApis.includes(kind)) run.report(warning);
-  const objects = await locate(preview.objects, run, order.namespace);
-  if (!adopts) refuseForeignObjects(addon, objects, { name: order.release, namespace: order.namespace });
+  const objects = await locate(preview.objects, run, chartRequest.namespace);
+  if (!adopts) refuseForeignObjects(addon, objects, { name: chartRequest.release, namespace: chartRequest.namespace });
   if (!adopts && !run.overwrites) refuseEdits(addon, objects);
   await refuseImmutable(objects, run);
   const upgrade = {
-    order,
-    digest: chartRequestDigest(order, run),
+    chartRequest,
+    digest: chartRequestDigest(chartRequest, run),
     objects,
     running: addon.release,
     former: addon.released,
@@ -135,7 +138,7 @@ async function prepareUpgrade(order: ChartRequest, run: Installation): Promise<C
   };
   return {
     objects: preview.crds,
-    releases: [{ name: order.release, namespace: order.storage ?? order.namespace }],
+    releases: [{ name: chartRequest.release, namespace: chartRequest.storage ?? chartRequest.namespace }],
     installRelease: () => upgradeRelease(upgrade, run),
   };
 }

@@ -60,19 +60,19 @@ export class AddonInstaller {
     const { helm } = this.sources;
     const signal = timeoutSignal(PREVIEW_MS, parent);
     try {
-      const order = buildChartRequest(recipe, addon);
+      const chartRequest = buildChartRequest(recipe, addon);
       const { objects } = await this.#render(recipe, addon, { helm, session, signal });
       const found = await findReleased(
         new Kinds(session.objects),
         [...objects, ...recipe.objects],
-        (order ?? recipe.source).namespace,
+        (chartRequest ?? recipe.source).namespace,
         signal,
       );
       const own = found.filter(({ live }) => live && (addon.otherOwner !== undefined || isOwnObject(addon, live)));
-      const isOpen = order !== undefined && tryParseVersion(order.version ?? '') === undefined;
+      const isUnpinned = chartRequest !== undefined && tryParseVersion(chartRequest.version ?? '') === undefined;
       return {
         immutable: await immutableChanges(session.objects, own, signal),
-        ...optional('version', isOpen ? await chartVersion(helm, order, session, signal) : undefined),
+        ...optional('version', isUnpinned ? await chartVersion(helm, chartRequest, session, signal) : undefined),
       };
     } catch (reason) {
       parent.throwIfAborted();
@@ -86,13 +86,13 @@ export class AddonInstaller {
     return (await handOver(call.session.objects, recipe.name, call.signal, (live) => isOwnObject(addon, live))).length;
   }
 
-  async install(recipe: Recipe, order: InstallOptions, call: AddonCall): Promise<AddonOutcome> {
+  async install(recipe: Recipe, installOptions: InstallOptions, call: AddonCall): Promise<AddonOutcome> {
     const run = await this.#begin(call);
     const addon = await this.#read(recipe.name, recipe, call);
     const render = (): Promise<ChartPreview> => this.#render(recipe, addon, run);
     const outcome = await install({
       ...run,
-      ...order,
+      ...installOptions,
       recipe,
       addon,
       render,
@@ -172,8 +172,8 @@ export class AddonInstaller {
   ): Promise<ChartPreview> {
     const { source } = recipe;
     const version = wantedVersion(recipe, addon.version);
-    const order = buildChartRequest(recipe, addon);
-    const key = JSON.stringify([order ?? source, version]);
+    const chartRequest = buildChartRequest(recipe, addon);
+    const key = JSON.stringify([chartRequest ?? source, version]);
     const rendered =
       this.#rendered.get(key) ??
       (source.kind === 'files'
@@ -182,14 +182,14 @@ export class AddonInstaller {
             servedApis: [],
             objects: await readPlainManifests(source, version, { sources: this.sources, session, signal }),
           }
-        : await previewChart(helm, order ?? { ...source, version }, session, signal));
+        : await previewChart(helm, chartRequest ?? { ...source, version }, session, signal));
     this.#rendered.set(key, rendered);
     return rendered;
   }
 
   /** Removes any Helm pod left by a killed run. Returns a Helm that runs locally and falls back to a pod. */
   async #begin(call: AddonCall): Promise<HelmRun> {
-    await this.#inTurn(() => removeHelmPod(call.session.objects, call.signal));
+    await this.#runExclusively(() => removeHelmPod(call.session.objects, call.signal));
     const inPod = createPodHelm({
       clock: this.#clock,
       image: this.sources.helmImage,
@@ -200,12 +200,12 @@ export class AddonInstaller {
         const isLocal = command.source !== undefined && isLocalChart(command.source);
         if (!(reason instanceof IchorError) || reason.code !== 'not-found' || isLocal) throw reason;
         call.report(`there is no \`helm\` on the PATH: a pod in the cluster runs \`helm ${command.args[0]}\``);
-        return this.#inTurn(() => inPod(command, session, signal));
+        return this.#runExclusively(() => inPod(command, session, signal));
       });
     return { ...call, helm };
   }
 
-  #inTurn<T>(task: () => Promise<T>): Promise<T> {
+  #runExclusively<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#lastPod.then(task, task);
     this.#lastPod = result;
     return result;

@@ -22,13 +22,13 @@ export function notReinstalled(
   installations: readonly Installation[],
 ): readonly string[] {
   const recipes = recipesOf(cluster);
-  const returning = installations.filter(
+  const reinstalled = installations.filter(
     (one) =>
       isInstalledByTalos(one, cluster, manifests) ||
       isSynced(one, cluster) ||
       recipes.some((recipe) => isInstalledByRecipe(one, recipe)),
   );
-  const names = new Set(returning.map(installationName));
+  const names = new Set(reinstalled.map(installationName));
   return [...new Set(installations.map(installationName))].filter((name) => !names.has(name)).toSorted();
 }
 

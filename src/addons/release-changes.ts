@@ -33,13 +33,14 @@ export function buildChartRequest(recipe: Recipe, { release, version: running }:
 /** Differences between the release and the recipe that require a Helm run, apart from the version. */
 export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly string[] {
   const { release, latest } = addon;
-  const order = buildChartRequest(recipe, addon);
-  if (order === undefined || recipe.source.kind !== 'chart') return [];
-  if (release?.name !== order.release || latest === undefined) return [`create the Helm release ${order.release}`];
+  const chartRequest = buildChartRequest(recipe, addon);
+  if (chartRequest === undefined || recipe.source.kind !== 'chart') return [];
+  if (release?.name !== chartRequest.release || latest === undefined)
+    return [`create the Helm release ${chartRequest.release}`];
   const isFinished = latest.status === 'deployed' && (addon.otherOwner !== undefined || isIchorsRevision(latest));
   // Values added by `sourceFor` do not trigger an upgrade by themselves.
   const usual = changedValues(release.values, recipe.source.values);
-  const values = changedValues(release.values, order.values);
+  const values = changedValues(release.values, chartRequest.values);
   return [
     ...(isFinished ? [] : [`replace Helm revision ${latest.revision} (${latest.status})`]),
     ...(usual.length === 0 ? [] : values),

@@ -35,17 +35,17 @@ export interface UsedKey {
 }
 
 /** `detail` is the relevant part of the value. A note holds no reference to its page, so that pages can be garbage-collected. */
-export interface Note {
+export interface EntrySummary {
   readonly key: string;
   readonly revision: number;
   readonly isDeletion: boolean;
   readonly detail: string | undefined;
 }
 
-export interface BucketNote {
+export interface BucketEntrySummary {
   /** The bucket's path: `/key`. */
   readonly bucket: string;
-  readonly note: Note;
+  readonly note: EntrySummary;
 }
 
 const SECRETS = '/registry/secrets/';
@@ -66,9 +66,9 @@ export class ContentsReader {
     this.#counts = counts;
   }
 
-  note(entry: LeafEntry): Note | undefined {
+  note(entry: LeafEntry): EntrySummary | undefined {
     const stored = readKeyValue(entry);
-    if (stored === undefined) return plainNote(entry);
+    if (stored === undefined) return summarizePlainEntry(entry);
     const { revision, isDeletion, value } = stored;
     const key = stored.key.toString('latin1');
     if (!this.#counts && !NOTED.some((prefix) => key.startsWith(prefix))) return undefined;
@@ -79,13 +79,14 @@ export class ContentsReader {
   }
 
   /** `notes` must come only from pages in use. */
-  finish(notes: readonly BucketNote[]): SnapshotContents {
-    const of = (name: string): readonly Note[] => notes.flatMap(({ bucket, note }) => (bucket === name ? [note] : []));
-    const latest = new Map<string, Note>();
+  finish(notes: readonly BucketEntrySummary[]): SnapshotContents {
+    const of = (name: string): readonly EntrySummary[] =>
+      notes.flatMap(({ bucket, note }) => (bucket === name ? [note] : []));
+    const latest = new Map<string, EntrySummary>();
     for (const note of of('/key'))
       if (note.revision >= (latest.get(note.key)?.revision ?? 0)) latest.set(note.key, note);
     const current = [...latest.values()].filter(({ isDeletion }) => !isDeletion);
-    const under = (prefix: string): readonly Note[] => current.filter(({ key }) => key.startsWith(prefix));
+    const under = (prefix: string): readonly EntrySummary[] => current.filter(({ key }) => key.startsWith(prefix));
     const namesUnder = (prefix: string): string[] => under(prefix).map(({ key }) => key.slice(prefix.length));
     const versions = under(API_SERVERS)
       .flatMap(({ detail }) => detail ?? [])
@@ -109,7 +110,7 @@ export class ContentsReader {
 }
 
 /** An alarm's key is a protobuf message that ends with its type, and has no value. */
-function plainNote({ key, value }: LeafEntry): Note | undefined {
+function summarizePlainEntry({ key, value }: LeafEntry): EntrySummary | undefined {
   const plain = { revision: 0, isDeletion: false };
   if (value.length === 0 && key.at(-2) === 0x10) return { ...plain, key: 'alarm', detail: ALARMS[key.at(-1) ?? 0] };
   const isVersion = key.length === 14 && key.toString('latin1') === 'clusterVersion';

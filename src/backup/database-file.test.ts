@@ -15,7 +15,10 @@ const directory = mkdtempSync(join(tmpdir(), 'ichor-database-'));
 const { identity, recipient } = await generateIdentity();
 const seal = async () => (chunks: AsyncIterable<Uint8Array>) => encryptAgeStream(chunks, [recipient]);
 const fileAt = (path: string, keys = [identity]) =>
-  createDatabaseFile(basename(path), path, { seal, identities: async () => ({ keys, looked: ['SOPS_AGE_KEY'] }) });
+  createDatabaseFile(basename(path), path, {
+    encryptor: seal,
+    identities: async () => ({ keys, looked: ['SOPS_AGE_KEY'] }),
+  });
 
 async function saveOwn(cluster: string, chunks: AsyncIterable<Uint8Array> = Readable.from([SNAPSHOT])) {
   const path = join(directory, 'snapshots', cluster, 'etcd-2026-03-04T05-06-07.db.age');

@@ -43,7 +43,9 @@ interface FileFacts extends Partial<Layers> {
 
 export interface DatabaseKeys {
   /** Resolves with the function that encrypts a new file; undefined where the cluster has no age recipients. */
-  readonly seal: () => Promise<((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined>;
+  readonly encryptor: () => Promise<
+    ((chunks: AsyncIterable<Uint8Array>) => Promise<AsyncIterable<Uint8Array>>) | undefined
+  >;
   readonly identities: () => Promise<Identities>;
 }
 
@@ -55,7 +57,7 @@ export interface DatabaseReadOptions extends Pick<DatabaseKeys, 'identities'> {
 
 export function openStoredDatabase(place: BackupPlace, name: string, reading: DatabaseReadOptions): StoredDatabase {
   const { path = place.locate(name), identities, signal } = reading;
-  let known: { readonly version: string; readonly look: DatabaseInspection } | undefined;
+  let known: { readonly version: string; readonly inspection: DatabaseInspection } | undefined;
   async function* read(onEnd: (layers: Layers) => void = () => {}): AsyncGenerator<Uint8Array> {
     for await (const chunk of extractSnapshot(place.read(name), { location: path, identities, onEnd })) {
       signal?.throwIfAborted();
@@ -79,14 +81,14 @@ export function openStoredDatabase(place: BackupPlace, name: string, reading: Da
       const found = await place.find(name);
       if (found === undefined) return undefined;
       const version = `${found.sizeBytes} ${found.modifiedAt} ${found.version}`;
-      if (known?.version !== version) known = { version, look: await verify(found.modifiedAt) };
-      return known.look;
+      if (known?.version !== version) known = { version, inspection: await verify(found.modifiedAt) };
+      return known.inspection;
     },
     read: () => read(),
   };
 }
 
-/** A new file is a plain snapshot, encrypted when its name ends with `.age` and `seal` has recipients. */
+/** A new file is a plain snapshot, encrypted when its name ends with `.age` and `encryptor` has recipients. */
 export function createDatabaseFile(path: string, absolutePath: string, keys: DatabaseKeys): DatabaseFile {
   const place = createFolderPlace(dirname(absolutePath), dirname(path));
   const stored = openStoredDatabase(place, basename(absolutePath), { ...keys, path });
@@ -97,17 +99,17 @@ export function createDatabaseFile(path: string, absolutePath: string, keys: Dat
       throw new IchorError('invalid-input', `${path} is not a file`);
     },
     async save(chunks) {
-      const seal = path.endsWith('.age') ? await keys.seal() : undefined;
-      await writeStreamed(absolutePath, seal === undefined ? chunks : await seal(chunks));
+      const encryptor = path.endsWith('.age') ? await keys.encryptor() : undefined;
+      await writeStreamed(absolutePath, encryptor === undefined ? chunks : await encryptor(chunks));
     },
   };
 }
 
 /** Rejects unless the file exists and is intact. */
 export async function requireIntactDatabase(file: StoredDatabase): Promise<WholeDatabase> {
-  const look = await file.look();
-  if (look?.kind === 'whole') return look;
+  const inspection = await file.look();
+  if (inspection?.kind === 'whole') return inspection;
   const hint = 'Nothing was changed. `ichor backup list` shows the backups of the cluster.';
-  if (look === undefined) throw new IchorError('not-found', `there is no file ${file.path}`, { hint });
-  throw new IchorError('invalid-input', `${file.path} ${look.why}`, { hint });
+  if (inspection === undefined) throw new IchorError('not-found', `there is no file ${file.path}`, { hint });
+  throw new IchorError('invalid-input', `${file.path} ${inspection.why}`, { hint });
 }

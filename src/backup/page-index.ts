@@ -12,7 +12,7 @@ import {
   type Meta,
   type PageHeader,
 } from './bbolt-pages.ts';
-import type { Note } from './contents.ts';
+import type { EntrySummary } from './contents.ts';
 import { isRevisionEntry } from './etcd-entries.ts';
 
 /** A key is stored as its first eight bytes, read as a number. This preserves the order, and in the bucket `key` the number is the revision. */
@@ -23,10 +23,10 @@ export interface Leaf {
   readonly last: number;
   readonly holdsRevisions: boolean;
   readonly buckets: readonly Bucket[];
-  readonly notes: readonly Note[];
+  readonly notes: readonly EntrySummary[];
 }
 
-type TakeNote = (entry: LeafEntry) => Note | undefined;
+type SummarizeEntry = (entry: LeafEntry) => EntrySummary | undefined;
 
 export interface Bucket {
   readonly name: string;
@@ -59,10 +59,10 @@ export class PageIndex {
   /** Multi-page spans that are not yet fully read. They can overlap: a freed page keeps its header while its overflow pages are reused. */
   #open: OpenPage[] = [];
 
-  readonly #note: TakeNote;
+  readonly #summarize: SummarizeEntry;
 
-  constructor(meta: Meta, note: TakeNote) {
-    this.#note = note;
+  constructor(meta: Meta, note: SummarizeEntry) {
+    this.#summarize = note;
     this.meta = meta;
     this.#leaves = new Float64Array(meta.pageCount * COLUMNS);
   }
@@ -91,14 +91,14 @@ export class PageIndex {
   }
 
   #keep(open: OpenPage, bytes: Buffer): void {
-    const page = decode(open.header, bytes, this.#note);
+    const page = decode(open.header, bytes, this.#summarize);
     if (page?.kind === 'leaf' && page.buckets.length + page.notes.length === 0)
       this.#leaves.set([page.span, page.first, page.last, Number(page.holdsRevisions)], open.id * COLUMNS);
     else if (page !== undefined) this.#others.set(open.id, page);
   }
 }
 
-function decode({ kind, span }: PageHeader, bytes: Buffer, note: TakeNote): Page | undefined {
+function decode({ kind, span }: PageHeader, bytes: Buffer, note: SummarizeEntry): Page | undefined {
   if (kind === 'meta') return { kind, span };
   if (kind === 'free-list') {
     const ids = parseFreeList(bytes);
@@ -113,7 +113,7 @@ function decode({ kind, span }: PageHeader, bytes: Buffer, note: TakeNote): Page
   return { kind, span, children: branches.map(({ child }) => child), keys: branches.map(({ key }) => rankOf(key)) };
 }
 
-function leafOf(entries: readonly LeafEntry[] | undefined, note: TakeNote): Leaf | undefined {
+function leafOf(entries: readonly LeafEntry[] | undefined, note: SummarizeEntry): Leaf | undefined {
   if (entries === undefined || !isSorted(entries)) return undefined;
   const buckets: Bucket[] = [];
   for (const { key, value } of entries.filter(({ isBucket }) => isBucket)) {
@@ -132,7 +132,7 @@ function leafOf(entries: readonly LeafEntry[] | undefined, note: TakeNote): Leaf
   };
 }
 
-function rootOf(value: Buffer, note: TakeNote): Bucket['root'] | undefined {
+function rootOf(value: Buffer, note: SummarizeEntry): Bucket['root'] | undefined {
   const bucket = parseBucket(value);
   if (typeof bucket === 'number') return bucket;
   // bbolt never inlines a bucket that has sub-buckets.

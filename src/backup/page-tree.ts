@@ -2,12 +2,12 @@
  * Walks the tree of an etcd database as Talos does before it restores one (etcd-io/etcd etcdutl/snapshot Status, bbolt Tx.Check). That finds
  * broken structure, such as that of a file that was copied while etcd wrote. It does not find changed bytes inside a value.
  */
-import type { BucketNote } from './contents.ts';
+import type { BucketEntrySummary } from './contents.ts';
 import type { Leaf, Page, PageIndex } from './page-index.ts';
 
 export type TreeVerdict =
   /** `revision` is the newest key's revision, or 0 if there are no keys. */
-  | { readonly kind: 'whole'; readonly revision: number; readonly notes: readonly BucketNote[] }
+  | { readonly kind: 'whole'; readonly revision: number; readonly notes: readonly BucketEntrySummary[] }
   | { readonly kind: 'damaged'; readonly why: string };
 
 interface Visit {
@@ -28,7 +28,7 @@ export function checkTree(index: PageIndex): TreeVerdict {
   const buckets = new Set<string>();
   const used = new Uint8Array(index.meta.pageCount).fill(1, 0, 2);
   const visits: Visit[] = [{ at: index.meta.root, bucket: '', ...ANY_KEY }];
-  const notes: BucketNote[] = [];
+  const notes: BucketEntrySummary[] = [];
   let revision = 0;
   for (let visit = visits.pop(); visit !== undefined; visit = visits.pop()) {
     const { at, bucket, low, high } = visit;

@@ -88,9 +88,9 @@ async function serve(folder: string, { program, keys, clock, signal }: Trial): P
   try {
     const until = monotonic(clock) + START_MS;
     for (;;) {
-      const served = await ask(client, keys, signal).catch(() => undefined);
+      const served = await queryEtcd(client, keys, signal).catch(() => undefined);
       if (served !== undefined) return served;
-      if (hasEnded || monotonic(clock) > until) throw notServed(program, log);
+      if (hasEnded || monotonic(clock) > until) throw notServedError(program, log);
       await sleep(clock, 200, signal);
     }
   } finally {
@@ -105,7 +105,7 @@ const range = z.object({
 });
 
 /** Queries etcd's JSON gateway, which encodes bytes as base64. */
-async function ask(address: string, keys: readonly string[], stop: AbortSignal): Promise<Served> {
+async function queryEtcd(address: string, keys: readonly string[], stop: AbortSignal): Promise<Served> {
   const call = async (path: string, body?: object): Promise<unknown> => {
     const signal = timeoutSignal(30_000, stop);
     const answer = await fetch(`${address}${path}`, {
@@ -126,7 +126,7 @@ async function ask(address: string, keys: readonly string[], stop: AbortSignal):
   return { version: z.object({ etcdserver: z.string() }).parse(await call('/version')).etcdserver, count, values };
 }
 
-function notServed(program: string, log: string): IchorError {
+function notServedError(program: string, log: string): IchorError {
   const lines = log.trim().split('\n');
   const line = lines.find((one) => /"level":"(?:fatal|panic)"|^panic:| C \| /.test(one)) ?? lines.at(-1) ?? '';
   return new IchorError(

@@ -54,7 +54,7 @@ interface RouteDependencies {
 }
 
 class Routes implements ProxyRoutes {
-  readonly #parts: RouteDependencies;
+  readonly #deps: RouteDependencies;
   /**
    * Networks in which a host has answered directly. They bypass the proxy, which would otherwise be asked for every scanned address and every
    * rebooting node.
@@ -63,8 +63,8 @@ class Routes implements ProxyRoutes {
   /** The proxy's URL, by address. */
   readonly #tunnelled = new Map<string, string>();
 
-  constructor(parts: RouteDependencies) {
-    this.#parts = parts;
+  constructor(deps: RouteDependencies) {
+    this.#deps = deps;
   }
 
   usedFor({ host, port }: SocketAddress): string | undefined {
@@ -72,18 +72,18 @@ class Routes implements ProxyRoutes {
   }
 
   async connect(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
-    const { env, direct, forced } = this.#parts;
-    const isNear = this.#directNetworks.has(networkOf(address)) && this.usedFor(address) === undefined;
-    if (isNear || isExempt(env, new URL(`https://${socketKey(address.host, address.port)}`)))
+    const { env, direct, forced } = this.#deps;
+    const isDirect = this.#directNetworks.has(networkOf(address)) && this.usedFor(address) === undefined;
+    if (isDirect || isExempt(env, new URL(`https://${socketKey(address.host, address.port)}`)))
       return direct(address, signal);
     return forced === undefined ? this.#race(address, signal) : this.#tunnel(address, signal);
   }
 
   async #tunnel(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
-    let proxy = this.#parts.forced;
+    let proxy = this.#deps.forced;
     try {
       signal.throwIfAborted();
-      proxy ??= tunnelProxy('HTTPS_PROXY', proxyVariable(this.#parts.env, 'HTTPS_PROXY'));
+      proxy ??= tunnelProxy('HTTPS_PROXY', proxyVariable(this.#deps.env, 'HTTPS_PROXY'));
       const socket = await proxy.open(address, signal);
       this.#tunnelled.set(socketKey(address.host, address.port), proxy.url);
       return socket;
@@ -94,12 +94,12 @@ class Routes implements ProxyRoutes {
   }
 
   async #race(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     const [directEnd, tunnelEnd] = [new AbortController(), new AbortController()];
     const stop = (): void => [directEnd, tunnelEnd].forEach((end) => end.abort());
     signal.throwIfAborted();
     signal.addEventListener('abort', stop, { once: true });
-    const direct = this.#parts.direct(address, directEnd.signal).then((socket) => {
+    const direct = this.#deps.direct(address, directEnd.signal).then((socket) => {
       tunnelEnd.abort();
       this.#directNetworks.add(networkOf(address));
       this.#tunnelled.delete(socketKey(address.host, address.port));

@@ -58,7 +58,7 @@ export function etcdValueProblem(argument: string, values: Readonly<Record<strin
 
 export function etcdProblems({ args, image }: EtcdSettings, talos: string): readonly EtcdProblem[] {
   const etcd = etcdVersion(talos, image);
-  const ofArguments = args.flatMap((argument) => {
+  const argumentProblems = args.flatMap((argument) => {
     const problem =
       removedFlagReason(argument, etcd) ??
       conflictingFlagReason(argument, talos, etcd) ??
@@ -68,7 +68,7 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
     const { why, hint = 'Remove the argument.', isCertain = true } = problem;
     return { argument, text: `the argument \`${argument}\`: ${why}`, hint, isCertain };
   });
-  return [...(image === undefined || etcd === undefined ? [] : imageProblems(etcd, talos)), ...ofArguments];
+  return [...(image === undefined || etcd === undefined ? [] : imageProblems(etcd, talos)), ...argumentProblems];
 }
 
 /** Talos passes `--experimental-…` arguments up to 1.13, and their successors from 1.14 on. */
@@ -87,8 +87,8 @@ interface Reason {
   readonly isCertain?: boolean;
 }
 
-const GONE_IN_3_6 = /^(enable-v2|experimental-enable-v2v3|proxy(-.*)?)$/;
-const GONE_IN_3_7 = /^(discovery(-proxy)?|experimental-.*)$/;
+const REMOVED_IN_3_6 = /^(enable-v2|experimental-enable-v2v3|proxy(-.*)?)$/;
+const REMOVED_IN_3_7 = /^(discovery(-proxy)?|experimental-.*)$/;
 /** Flags that became feature gates, or whose replacement Talos sets itself. */
 const WITHOUT_SUCCESSOR =
   /^experimental-(initial-corrupt-check|compact-hash-check-enabled|watch-progress-notify-interval|enable-lease-checkpoint(-persist)?|stop-grpc-service-on-defrag|txn-mode-write-with-shared-buffer)$/;
@@ -96,8 +96,8 @@ const WITHOUT_SUCCESSOR =
 function removedFlagReason(argument: string, etcd: string | undefined): Reason | undefined {
   if (argument.startsWith('-')) return { why: 'Talos adds the dashes', hint: 'Write the name without leading dashes.' };
   if (etcd === undefined) return undefined;
-  if (GONE_IN_3_6.test(argument) && isAtLeastMinor(etcd, '3.6')) return { why: 'etcd 3.6 and later do not know it' };
-  if (!GONE_IN_3_7.test(argument) || !isAtLeastMinor(etcd, '3.7')) return undefined;
+  if (REMOVED_IN_3_6.test(argument) && isAtLeastMinor(etcd, '3.6')) return { why: 'etcd 3.6 and later do not know it' };
+  if (!REMOVED_IN_3_7.test(argument) || !isAtLeastMinor(etcd, '3.7')) return undefined;
   const why = 'etcd 3.7 and later do not know it';
   const successor = WITHOUT_SUCCESSOR.test(argument) ? undefined : /^experimental-(.+)/.exec(argument)?.[1];
   return successor === undefined ? { why } : { why, hint: `Write \`${successor}\`, which etcd 3.6 knows too.` };
@@ -107,7 +107,7 @@ function removedFlagReason(argument: string, etcd: string | undefined): Reason |
 function unknown(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
   const flags = etcd === undefined ? undefined : etcdFlags(minorOf(etcd));
   if (etcd === undefined || flags === undefined || flags.includes(argument)) return undefined;
-  const meant = nearest(
+  const suggestion = nearest(
     argument
       .toLowerCase()
       .replaceAll('_', '-')
@@ -117,7 +117,7 @@ function unknown(argument: string, etcd: string | undefined, isListed: boolean):
   return {
     why: `etcd ${minorOf(etcd)} has no such flag`,
     isCertain: isListed,
-    ...(meant !== undefined && { hint: `Did you mean \`${meant}\`?` }),
+    ...(suggestion !== undefined && { hint: `Did you mean \`${suggestion}\`?` }),
   };
 }
 

@@ -1,6 +1,6 @@
 /** A command's access to the process: streams, environment, randomness and the Ctrl-C signal. Tests supply their own context to capture output. */
 import type { CommandContext, StricliProcess } from '@stricli/core';
-import type { Surroundings } from '../app/environment/surroundings.ts';
+import type { Environment } from '../app/environment/environment.ts';
 import type { Host } from '../app/environment/host.ts';
 import type { Finding } from '../spec/finding.ts';
 
@@ -14,8 +14,8 @@ export interface OutputStream {
 
 export interface IchorContext extends CommandContext, Host {
   readonly process: StricliProcess & { readonly stdout: OutputStream; readonly stderr: OutputStream };
-  /** Overrides the surroundings. If absent, `--world` selects real or simulated ones. */
-  readonly surroundings?: Surroundings;
+  /** Overrides the environment. If absent, `--world` selects the real or the simulated one. */
+  readonly environment?: Environment;
   /** If set, collects a valid cluster file's warnings instead of printing them. */
   readonly heldWarnings?: Finding[];
   /** The command line after `ichor`. */

@@ -14,24 +14,24 @@ export function failureTexts(
   hasFlag: (flag: string) => boolean,
   context?: Output,
 ): ApplicationText {
-  const tell = (error: ErrorOutput | undefined): void => {
+  const emitJsonError = (error: ErrorOutput | undefined): void => {
     if (error === undefined || context === undefined || !wantsJson(words)) return;
     context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, error }))}\n`);
   };
-  const told = (reason: unknown): string => {
-    tell(errorOutput(reason));
+  const reportFailure = (reason: unknown): string => {
+    emitJsonError(errorOutput(reason));
     return safeText(renderFailure(reason), false);
   };
   const wrongInput = (text: string): string => {
     const [message = '', hint] = text.replace(/^error: /, '').split('\n  hint: ');
-    tell({ code: 'invalid-input', exit: 1, message, ...(hint !== undefined && { hint }) });
+    emitJsonError({ code: 'invalid-input', exit: 1, message, ...(hint !== undefined && { hint }) });
     return safeText(text, false);
   };
   return {
     ...text_en,
-    exceptionWhileRunningCommand: told,
-    commandErrorResult: told,
-    exceptionWhileLoadingCommandFunction: told,
+    exceptionWhileRunningCommand: reportFailure,
+    commandErrorResult: reportFailure,
+    exceptionWhileLoadingCommandFunction: reportFailure,
     exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0], hasFlag)),
     noCommandRegisteredForInput: (args) => {
       const here = equivalentCommandHint(args.input, words[0]);

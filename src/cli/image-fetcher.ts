@@ -1,5 +1,5 @@
 /** Image downloads for a command: asks before a schematic becomes public, and prints progress. */
-import type { Surroundings } from '../app/environment/surroundings.ts';
+import type { Environment } from '../app/environment/environment.ts';
 import type { FetchImage } from '../app/netboot/host.ts';
 import { createImageFetcher } from '../app/netboot/image-file.ts';
 import { provide } from '../app/runs/image-factory.ts';
@@ -15,27 +15,27 @@ import { say } from './output.ts';
 /** `confirmed` holds the `--confirm` values. */
 export function openImageFetcher(
   context: IchorContext,
-  surroundings: Surroundings,
+  environment: Environment,
   confirmed: readonly string[] | undefined,
 ): FetchImage {
   const { signal } = context;
   const access = {
-    fetch: surroundings.fetchImages,
+    fetch: environment.fetchImages,
     confirmed,
     ask: createYesNoPrompt(context),
-    isSimulated: surroundings.simulated !== undefined,
+    isSimulated: environment.simulated !== undefined,
   };
   return createImageFetcher({
-    surroundings,
+    environment,
     signal,
     inform: (text) => say(context, text),
     onProgress: createProgressPrinter(context),
     submit(cluster, node, asset) {
-      const wish =
+      const requiredImage =
         asset === 'iso'
           ? requiredMedia(cluster, node)
           : { ...requiredInstaller(cluster, node), image: imageOfAsset(cluster, node, asset), installs: false };
-      return provide(context, cluster, { access, wanted: [wish] }, signal);
+      return provide(context, cluster, { access, wanted: [requiredImage] }, signal);
     },
   });
 }

@@ -15,11 +15,11 @@ export function createProcessContext(): IchorContext {
   // Disable Node's listener limit: every open call adds a listener, so hundreds are normal.
   setMaxListeners(0, interrupt.signal);
   let interrupts = 0;
-  const guests = new Set<ChildProcess>();
+  const children = new Set<ChildProcess>();
   const onSignal = (signal: NodeJS.Signals): void => {
     // The terminal sends Ctrl-C to child programs itself. Forward the other signals.
-    if (guests.size > 0) {
-      if (signal !== 'SIGINT') for (const guest of guests) guest.kill(signal);
+    if (children.size > 0) {
+      if (signal !== 'SIGINT') for (const runningChild of children) runningChild.kill(signal);
       return;
     }
     interrupts += 1;
@@ -61,7 +61,7 @@ export function createProcessContext(): IchorContext {
       say(this, text);
     },
     readStdin: (maxBytes) => readTextStream(process.stdin, 'standard input', maxBytes),
-    runProgram: (program, args, env) => runProgram(program, args, env, guests),
+    runProgram: (program, args, env) => runProgram(program, args, env, children),
   };
 }
 
@@ -69,10 +69,10 @@ function runProgram(
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string>>,
-  guests: Set<ChildProcess>,
+  children: Set<ChildProcess>,
 ): Promise<number> {
   const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
-  guests.add(child);
+  children.add(child);
   return new Promise<number>((resolve, reject) => {
     child.once('error', (cause: NodeJS.ErrnoException) =>
       reject(
@@ -86,7 +86,7 @@ function runProgram(
     );
     // Like a shell, report death by signal as 128 plus the signal number.
     child.once('close', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
-  }).finally(() => guests.delete(child));
+  }).finally(() => children.delete(child));
 }
 
 /** stricli prints a line for every error that ends a command; for an `Exit`, which has printed everything already, the line is empty. */

@@ -1,6 +1,6 @@
 /** Serves the web view: by itself for `ichor ui` and a rehearsal, or beside the metrics of `ichor watch`. */
 import type { Hono } from 'hono';
-import type { Surroundings } from '../app/environment/surroundings.ts';
+import type { Environment } from '../app/environment/environment.ts';
 import { Watch, type WatchOptions } from '../app/watch/watch.ts';
 import type { ListenAddress } from '../base/listen.ts';
 import { wallClock } from '../base/system.ts';
@@ -38,34 +38,34 @@ export async function serveView(
     await next();
     if (request.res.ok) options.onVisit?.();
   });
-  mount(app, access, watch, options.surroundings);
+  mount(app, access, watch, options.environment);
   const server = await listen(app, address, access.tls);
   return { link: access.link(server.port), watch, ended: watch.run().finally(server.close) };
 }
 
-function mount(app: Hono, access: ViewAccess, watch: Watch, surroundings: Surroundings): void {
-  mountView(app, access, { watch, surroundings, wall: wallClock, version: VERSION });
+function mount(app: Hono, access: ViewAccess, watch: Watch, environment: Environment): void {
+  mountView(app, access, { watch, environment, wall: wallClock, version: VERSION });
 }
 
-export interface ServiceParts {
+export interface ServiceDeps {
   readonly app: Hono;
   readonly access: ViewAccess;
   readonly watch: Watch;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly log: Log;
 }
 
 /** Mounts the web view if it may be served. Returns a function that announces the view once the port is known. */
 export function addViewToService(
   context: IchorContext,
-  { app, access, watch, surroundings, log }: ServiceParts,
+  { app, access, watch, environment, log }: ServiceDeps,
 ): (port: number) => void {
   const off = access.refusal ?? tokenLoggingRefusal(context, access);
   if (off !== undefined) {
     app.get('/', (request) => request.text(`${off.message}\n${off.hint}\n`, 403));
     return () => log.info({ event: 'view-off', hint: off.hint }, off.message);
   }
-  mount(app, access, watch, surroundings);
+  mount(app, access, watch, environment);
   return (port) => {
     const link = access.link(port);
     const url = link.replace(/#.*/, '');

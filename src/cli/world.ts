@@ -1,15 +1,15 @@
 /** Selects a command's network and clock: real or simulated. */
 import { statSync } from 'node:fs';
-import { simulatedState, simulatedSurroundings, type Surroundings } from '../app/environment/surroundings.ts';
+import { simulatedState, simulatedEnvironment, type Environment } from '../app/environment/environment.ts';
 import { IchorError } from '../base/errors.ts';
 import type { IchorContext } from './context.ts';
 import type { WorldFlags } from './flags.ts';
-import { chooseSurroundings } from '../app/environment/world.ts';
+import { chooseEnvironment } from '../app/environment/world.ts';
 
-export { simulatedState, simulatedSurroundings, type Surroundings };
+export { simulatedState, simulatedEnvironment, type Environment };
 
-export function openSurroundings(context: IchorContext, flags: WorldFlags): Surroundings {
-  return context.surroundings ?? chooseSurroundings(context, flags.world);
+export function openEnvironment(context: IchorContext, flags: WorldFlags): Environment {
+  return context.environment ?? chooseEnvironment(context, flags.world);
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
-import { matcherOf, PARTS, type FailureScope, type Rule, type Severity, type Detection } from './rule.ts';
+import { matcherOf, COMPONENTS, type FailureScope, type Rule, type Severity, type Detection } from './rule.ts';
 import { RULES } from './rules/all.ts';
 import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
@@ -43,18 +43,23 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
   const read = new Set<string>(sources);
   const all = rules
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
-    .flatMap((rule) => (rule.find?.(evidence, matcherOf(rule)) ?? []).map((sighting): Found => ({ ...sighting, rule })))
+    .flatMap((rule) =>
+      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): Found => ({ ...detection, rule })),
+    )
     .toSorted((left, right) => rankOf(left) - rankOf(right));
   const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
   const found = all.filter(
     (one) =>
-      !hidden.has(one.rule.part) && !all.some((other) => other.rule.part === one.rule.part && explains(other, one)),
+      !hidden.has(one.rule.component) &&
+      !all.some((other) => other.rule.component === one.rule.component && explains(other, one)),
   );
   const roots = new Map<Found, Found>();
   const rootOf = (one: Found): Found => {
     const known = roots.get(one);
     if (known !== undefined) return known;
-    const candidates = found.filter((other) => other.rule.part !== one.rule.part && explains(other, one)).map(rootOf);
+    const candidates = found
+      .filter((other) => other.rule.component !== one.rule.component && explains(other, one))
+      .map(rootOf);
     // A boot or an active run explains only the faults that are normal at that time, not the consequences of those faults.
     const root = candidates.find(isError) ?? found.find((other) => isNormalIn(other, one)) ?? one;
     roots.set(one, root);
@@ -106,11 +111,11 @@ function isNormalIn(transition: Found, effect: Found): boolean {
 }
 
 function rankOf({ rule }: Found): number {
-  return PARTS.indexOf(rule.part);
+  return COMPONENTS.indexOf(rule.component);
 }
 
-function isFallback({ follows = [], part }: Rule): boolean {
-  return follows.includes(part);
+function isFallback({ follows = [], component }: Rule): boolean {
+  return follows.includes(component);
 }
 
 function isError({ severity, rule }: Found): boolean {
@@ -119,8 +124,8 @@ function isError({ severity, rule }: Found): boolean {
 
 /** A warning never explains another fault. */
 function explains(cause: Found, effect: Found): boolean {
-  if (!isError(cause) || effect.rule.follows?.includes(cause.rule.part) !== true) return false;
-  if (cause.rule.part === effect.rule.part && isFallback(cause.rule)) return false;
+  if (!isError(cause) || effect.rule.follows?.includes(cause.rule.component) !== true) return false;
+  if (cause.rule.component === effect.rule.component && isFallback(cause.rule)) return false;
   return sharesNode(cause, effect);
 }
 

@@ -27,7 +27,7 @@ import { staticPods } from './conditions/static-pods.ts';
 import { talosApi } from './conditions/talos-api.ts';
 import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
-import { partChecks } from './conditions/parts.ts';
+import { capabilityChecks } from './conditions/parts.ts';
 import { controlPlaneNodes } from './every-node.ts';
 import type { Cause } from './diagnose.ts';
 
@@ -72,7 +72,7 @@ const PREREQUISITE_CHECKS: ReadonlySet<string> = new Set(
  */
 export async function checkHealth(input: HealthInput): Promise<readonly Condition[]> {
   const conditions: Condition[] = [];
-  const all = [...HEALTH_CHECKS, ...partChecks(input)];
+  const all = [...HEALTH_CHECKS, ...capabilityChecks(input)];
   for (const stage of STAGES) {
     const checks = all.filter((check) => check.stage === stage);
     const blocker = conditions.find((condition) => isBlocking(condition, stage, input));

@@ -3,7 +3,7 @@ import type { Evidence } from './evidence.ts';
 import type { Source } from './sources.ts';
 
 /** The cluster's components in start-up order. A fault can only be caused by one in an earlier component. */
-export const PARTS = [
+export const COMPONENTS = [
   'bundle',
   'machine',
   'link',
@@ -40,7 +40,7 @@ export const PARTS = [
   'health',
 ] as const;
 
-export type Part = (typeof PARTS)[number];
+export type Component = (typeof COMPONENTS)[number];
 
 /**
  * The program that prints an error text. A test verifies that the program contains the text, except for `other` (the kernel, add-ons, Proxmox
@@ -59,12 +59,12 @@ export type Transition = 'boot' | 'run';
 export interface Rule {
   /** Stable, kebab-case, and equal to the rule's file name. */
   readonly id: string;
-  readonly part: Part;
+  readonly component: Component;
   /**
    * The components whose faults can cause this fault. Listing the rule's own component makes the rule a fallback: it is dropped if a more
    * specific rule for that component also finds an error.
    */
-  readonly follows?: readonly Part[];
+  readonly follows?: readonly Component[];
   /** The evidence sources that the rule requires; it may use others too. Absent if the rule has no `find`. */
   readonly reads?: readonly Source[];
   /** Absent for an advisory rule, which fails no run and blocks no repair. */
@@ -97,7 +97,7 @@ export interface Detection {
   /** Other nodes whose faults may cause this fault, or result from it. */
   readonly involves?: readonly string[];
   /** Components that cannot be examined because of this fault. Their apparent failures are not reported. */
-  readonly hides?: readonly Part[];
+  readonly hides?: readonly Component[];
   /** Replaces the rule's title. */
   readonly message?: string;
   readonly evidence: readonly string[];

@@ -114,8 +114,8 @@ export function inCrashes(service: RegExp): Finder {
   return onNodes((node, _, matches) => {
     const crashes = crashesOf(node, service);
     const logs = Object.keys(node.logs ?? {}).filter((source) => service.test(source));
-    const said = crashes.length === 0 ? [] : logs.flatMap((source) => logOf(node, source));
-    return { evidence: crashes.some(matches) ? crashes.filter(matches) : lastQuotedLines(said.filter(matches), 1) };
+    const logLines = crashes.length === 0 ? [] : logs.flatMap((source) => logOf(node, source));
+    return { evidence: crashes.some(matches) ? crashes.filter(matches) : lastQuotedLines(logLines.filter(matches), 1) };
   });
 }
 
@@ -178,7 +178,7 @@ export function preferringRestore(find: Finder): Finder {
   return (evidence, matches) => {
     const backup = evidence.findings.find(({ rule }) => rule === 'backup-exists');
     const remedy = backup && `${backup.message}. ${backup.hint}`;
-    return find(evidence, matches).map((sighting) => ({ ...sighting, ...optional('remedy', remedy) }));
+    return find(evidence, matches).map((detection) => ({ ...detection, ...optional('remedy', remedy) }));
   };
 }
 

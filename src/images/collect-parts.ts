@@ -106,14 +106,14 @@ export function collectArgs(
   profiles: readonly HardwareProfile[],
 ): readonly ImagePart[] {
   const written = new Set(kernelArgs.map(keyOf));
-  const brought = uniqueBy(
+  const profileArgs = uniqueBy(
     profiles.flatMap((profile) => (profile.kernelArgs ?? []).map((text) => ({ text, because: originOf(profile) }))),
     ({ text }) => text,
   );
-  const broughtKeys = new Set(brought.map(({ text }) => keyOf(text)));
-  const own = [...new Set(kernelArgs)].filter((text) => !(isRemoval(text) && broughtKeys.has(keyOf(text))));
+  const profileArgKeys = new Set(profileArgs.map(({ text }) => keyOf(text)));
+  const own = [...new Set(kernelArgs)].filter((text) => !(isRemoval(text) && profileArgKeys.has(keyOf(text))));
   return [
-    ...brought.filter(({ text }) => !written.has(keyOf(text))),
+    ...profileArgs.filter(({ text }) => !written.has(keyOf(text))),
     ...own.map((text) => ({ text, because: 'image.kernelArgs' })),
   ].map(argumentPart);
 }

@@ -5,19 +5,19 @@ import { DeadlineExceeded } from '../base/system.ts';
 /** A function as the Fetch standard defines it; `globalThis.fetch`, and a Hono app's `request`, are such functions. */
 export type Fetch = (url: string, init?: RequestInit) => Promise<Response>;
 
-const MOST_REDIRECTS = 5;
+const MAX_REDIRECTS = 5;
 
 /** Follows redirects itself: never from https to http, and to http(s) only. Failures to connect become `unreachable`. */
 export async function request(fetch: Fetch, url: string, init: RequestInit = {}): Promise<Response> {
   let address = url;
-  for (let hop = 0; hop <= MOST_REDIRECTS; hop += 1) {
+  for (let hop = 0; hop <= MAX_REDIRECTS; hop += 1) {
     const response = await ask(fetch, address, init);
     const location = [301, 302, 303, 307, 308].includes(response.status) ? response.headers.get('location') : null;
     if (location === null) return response;
     await response.body?.cancel();
     address = redirected(address, location);
   }
-  throw new IchorError('failed', `${url} redirects more than ${MOST_REDIRECTS} times`);
+  throw new IchorError('failed', `${url} redirects more than ${MAX_REDIRECTS} times`);
 }
 
 /** Builds the error for an unexpected response. Includes the body, where factories put the reason. */

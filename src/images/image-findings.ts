@@ -10,7 +10,7 @@ import type { CollectedExtensions } from './collect-parts.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
 import { isPublicFactory } from './urls.ts';
 
-export interface ImageParts {
+export interface ImageContents {
   readonly extensions: CollectedExtensions;
   readonly args: readonly ImagePart[];
   readonly modules: readonly KernelModule[];
@@ -18,7 +18,7 @@ export interface ImageParts {
 
 export function imageFindings(
   request: ImageRequest,
-  { extensions, args, modules }: ImageParts,
+  { extensions, args, modules }: ImageContents,
 ): readonly CatalogFinding[] {
   if (request.schematic !== undefined) return [];
   const { talos, platform, arch, use = {} } = request;

@@ -8,7 +8,7 @@ import { isVirtual } from '../spec/is-virtual.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { createPatchReader } from '../spec/patch-facts.ts';
 import { patchedInstaller } from '../spec/patched-installer.ts';
-import { featureImage, featuresOf, type FeatureImageParts } from '../spec/node-features.ts';
+import { featureImage, featuresOf, type FeatureImageNeeds } from '../spec/node-features.ts';
 import { VANILLA_SCHEMATIC_ID } from '../talos/schematic/schematic.ts';
 
 /** The image from hardware, features and the person's own settings: features add extensions, arguments, modules and sysctls. */
@@ -64,7 +64,7 @@ export function createImagePlanner(cluster: Cluster): (node: NodeSpec) => ImageP
   };
 }
 
-function imageRequest(cluster: Cluster, node: NodeSpec, added: FeatureImageParts): ImageRequest {
+function imageRequest(cluster: Cluster, node: NodeSpec, added: FeatureImageNeeds): ImageRequest {
   const { hardware, image, platform, talos } = node;
   return {
     talos,
@@ -95,13 +95,13 @@ function pinnedImage(node: NodeSpec): Partial<Pick<ImageRequest, 'installer' | '
 }
 
 /** The image settings from the node's features. The user's kernel arguments override theirs. */
-function addedParts(cluster: Cluster, node: NodeSpec): FeatureImageParts {
+function addedParts(cluster: Cluster, node: NodeSpec): FeatureImageNeeds {
   const added = featureImage(cluster, node);
   const own = new Set(node.image.kernelArgs.map(argumentKey));
   return { ...added, kernelArgs: added.kernelArgs.filter(({ value }) => !own.has(argumentKey(value))) };
 }
 
-function planWith(request: ImageRequest, added: FeatureImageParts): ImagePlan {
+function planWith(request: ImageRequest, added: FeatureImageNeeds): ImagePlan {
   const plan = planImage(request);
   return {
     ...plan,

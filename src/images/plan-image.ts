@@ -110,13 +110,13 @@ interface Identified {
   readonly schematicIdOlder?: string;
 }
 
-interface SchematicParts {
+interface SchematicInputs {
   readonly extensions: readonly string[];
   readonly args: readonly ImagePart[];
   readonly overlay: SchematicOverlay | undefined;
 }
 
-function identify(request: ImageRequest, parts: SchematicParts): Identified {
+function identify(request: ImageRequest, inputs: SchematicInputs): Identified {
   if (request.schematic !== undefined) {
     if (!isSchematicId(request.schematic))
       throw new IchorError('invalid-input', `${JSON.stringify(request.schematic)} is not a schematic id`, {
@@ -124,12 +124,12 @@ function identify(request: ImageRequest, parts: SchematicParts): Identified {
       });
     return { schematicId: request.schematic };
   }
-  const schematic = schematicOf(request, parts);
+  const schematic = schematicOf(request, inputs);
   const { id, idOlder } = schematicId(schematic);
   return { schematic, schematicId: id, ...(idOlder === undefined ? {} : { schematicIdOlder: idOlder }) };
 }
 
-function schematicOf(request: ImageRequest, { extensions, args, overlay }: SchematicParts): Schematic {
+function schematicOf(request: ImageRequest, { extensions, args, overlay }: SchematicInputs): Schematic {
   const { bootloader, embeddedMachineConfiguration, meta = [], talos } = request;
   const official = extensions.map((name) => {
     const lookup = findExtension(name, talos);

@@ -39,7 +39,9 @@ export function compareManifests(
 ): Promise<readonly ManifestStatus[]> {
   const kinds = new Kinds(server);
   return Promise.all(
-    manifests.filter(shouldSync).map(async (manifest) => (await compare(server, kinds, manifest, options)).look),
+    manifests
+      .filter(shouldSync)
+      .map(async (manifest) => (await compare(server, kinds, manifest, options)).manifestStatus),
   );
 }
 
@@ -53,12 +55,12 @@ export async function syncManifests(
   const changed: string[] = [];
   for (const manifest of manifests.filter(shouldSync)) {
     const first = await compare(server, kinds, manifest, options);
-    const isTaken = first.look.isCreated === true && first.change !== undefined;
+    const isTaken = first.manifestStatus.isCreated === true && first.change !== undefined;
     if (isTaken) await takeOverFields(server, first.change, options);
-    const { look, change } = isTaken ? await compare(server, kinds, manifest, options) : first;
-    if (look.state !== 'behind' || change === undefined) continue;
+    const { manifestStatus, change } = isTaken ? await compare(server, kinds, manifest, options) : first;
+    if (manifestStatus.state !== 'behind' || change === undefined) continue;
     await server.apply(change.place, change.object, { manager: 'talos', force: true }, options);
-    changed.push(look.object);
+    changed.push(manifestStatus.object);
   }
   return changed;
 }
@@ -113,7 +115,7 @@ function shouldSync(manifest: Manifest): boolean {
 }
 
 interface Comparison {
-  readonly look: ManifestStatus;
+  readonly manifestStatus: ManifestStatus;
   readonly change?: Change;
 }
 
@@ -167,7 +169,7 @@ async function compare(
   const object = objectText(reference);
   const place = await kinds.addressOf(reference, options);
   const live = place === undefined ? undefined : await server.get(place, options);
-  if (place === undefined || live === undefined) return { look: { object, state: 'absent' } };
+  if (place === undefined || live === undefined) return { manifestStatus: { object, state: 'absent' } };
   const images = { ...named('image', imageOf(live)), ...named('wantedImage', imageOf(manifest)) };
   const state = stateOf(live);
   const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
@@ -175,15 +177,16 @@ async function compare(
   // manifest, which already carries such labels.
   const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
   const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
-  if (owner.kind !== 'talos') return { look: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
+  if (owner.kind !== 'talos')
+    return { manifestStatus: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
   const wanted = withInventoryAnnotation(live.metadata.annotations?.[OWNING_INVENTORY], manifest, place);
   const edits = await editsOf(server, place, wanted, options);
-  if (edits !== undefined) return { look: { ...head, state: 'edited', why: edits } };
+  if (edits !== undefined) return { manifestStatus: { ...head, state: 'edited', why: edits } };
   const applied = await server.apply(place, wanted, { manager: 'talos', force: true, dryRun: true }, options);
   const isBehind = applied.kind !== 'conflict' && !isSame(live, applied.object);
   const created = objects(live.metadata.managedFields).some(isCreation) ? { isCreated: true as const } : {};
   return {
-    look: { ...head, ...created, state: isBehind ? 'behind' : 'same' },
+    manifestStatus: { ...head, ...created, state: isBehind ? 'behind' : 'same' },
     change: { place, live, object: wanted },
   };
 }

@@ -10,7 +10,7 @@ async function problemsWith(backends: readonly string[], down: readonly string[]
     {
       endpoint: { host: 'api.lan', port: 6443 },
       controlPlanes: PLANES,
-      look: async (host) => {
+      inspect: async (host) => {
         const server = host === 'api.lan' ? (backends[turn++ % backends.length] ?? '') : host;
         const isOurs = server !== 'elsewhere';
         return down.includes(server) ? undefined : { fingerprint: server, isOurs, names: ['kubernetes', server] };

@@ -5,7 +5,7 @@ import type { InspectServer } from './inspect-server.ts';
 export interface BalancerQuery {
   readonly endpoint: { readonly host: string; readonly port: number };
   readonly controlPlanes: readonly { readonly name: string; readonly address: string }[];
-  readonly look: InspectServer;
+  readonly inspect: InspectServer;
 }
 
 export interface BalancerReport {
@@ -27,12 +27,12 @@ const SHOWN_NAMES = 3;
 
 /** Undefined if nothing answers or the balancer terminates TLS, since the backends are then unknown. */
 export async function inspectBalancer(
-  { endpoint, controlPlanes, look }: BalancerQuery,
+  { endpoint, controlPlanes, inspect }: BalancerQuery,
   signal: AbortSignal,
 ): Promise<BalancerReport | undefined> {
   const direct = await Promise.all(
     controlPlanes.map(async ({ name, address }) => {
-      const found = await look(address, API_SERVER_PORT, signal);
+      const found = await inspect(address, API_SERVER_PORT, signal);
       return found === undefined ? [] : [[found.fingerprint, name] as const];
     }),
   );
@@ -41,7 +41,7 @@ export async function inspectBalancer(
   const seen = [];
   for (let round = 0; round < ROUNDS; round += 1) {
     // Connect in parallel: a least-connections balancer then picks different backends, and a dead backend delays a round only once.
-    const ofRound = [...controlPlanes, ...controlPlanes].map(() => look(endpoint.host, endpoint.port, signal));
+    const ofRound = [...controlPlanes, ...controlPlanes].map(() => inspect(endpoint.host, endpoint.port, signal));
     seen.push(...(await Promise.all(ofRound)));
     signal.throwIfAborted();
   }

@@ -22,29 +22,29 @@ export type InspectServer = (
 
 const TIMEOUT_MS = 3_000;
 
-export function createServerInspector(parts: {
+export function createServerInspector(deps: {
   readonly clock: Clock;
   readonly dialer: Dialer;
   readonly caPem: string;
 }): InspectServer {
   return async (host, port, signal) => {
-    const target = parts.dialer.dial(host, port);
+    const target = deps.dialer.dial(host, port);
     if (target === undefined) return undefined;
-    const deadline = withDeadline(parts.clock, TIMEOUT_MS, signal);
+    const deadline = withDeadline(deps.clock, TIMEOUT_MS, signal);
     try {
-      const tunnel = await parts.dialer.proxies?.connect(target, deadline.signal).catch(() => null);
+      const tunnel = await deps.dialer.proxies?.connect(target, deadline.signal).catch(() => null);
       if (tunnel === null) return undefined;
       return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
         const socket = connect({
           ...(tunnel === undefined ? target : { socket: tunnel }),
-          ca: parts.caPem,
+          ca: deps.caPem,
           servername: isIP(host) === 0 ? host : '',
           // Accept any certificate: the goal is to inspect it, and no data is sent.
           rejectUnauthorized: false,
           checkServerIdentity: () => undefined,
         });
-        const end = (look?: ServerCertificateInfo): void => {
-          resolve(look);
+        const end = (info?: ServerCertificateInfo): void => {
+          resolve(info);
           socket.destroy();
         };
         deadline.signal.addEventListener('abort', () => end(), { once: true });

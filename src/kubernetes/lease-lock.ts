@@ -29,7 +29,7 @@ export type LeaseAttempt =
 const DURATION_MS = 30_000;
 
 export class LeaseLock {
-  readonly #parts: LeaseLockOptions;
+  readonly #options: LeaseLockOptions;
   readonly #durationMs: number;
   /** Serialises calls, so that a renewal cannot collide with an attempt of the same process. */
   #last: Promise<unknown> = Promise.resolve();
@@ -40,13 +40,13 @@ export class LeaseLock {
   #latest: LeaseAttempt | undefined;
   #overrides = false;
 
-  constructor(parts: LeaseLockOptions) {
-    this.#parts = parts;
-    this.#durationMs = parts.durationMs ?? DURATION_MS;
+  constructor(lockOptions: LeaseLockOptions) {
+    this.#options = lockOptions;
+    this.#durationMs = lockOptions.durationMs ?? DURATION_MS;
   }
 
   get holder(): string {
-    return this.#parts.holder;
+    return this.#options.holder;
   }
 
   /** The result of the last attempt or renewal; undefined before the first one, and after the release. */
@@ -77,7 +77,7 @@ export class LeaseLock {
       [this.#overrides, this.#latest] = [false, undefined];
       if (!this.#hasWritten) return;
       this.#hasWritten = false;
-      const { session, place, holder } = this.#parts;
+      const { session, place, holder } = this.#options;
       const api = session();
       const present = await api?.lease(place).catch(() => undefined);
       if (present?.holder === holder) await api?.deleteLease(place, present).catch(() => undefined);
@@ -102,13 +102,14 @@ export class LeaseLock {
   }
 
   async #write(signal: AbortSignal | undefined): Promise<LeaseAttempt> {
-    const session = this.#parts.session();
+    const session = this.#options.session();
     if (session === undefined) return { kind: 'unread', why: 'no control plane serves the Kubernetes API' };
     try {
       const options = signal === undefined ? {} : { signal };
-      const { place, holder } = this.#parts;
+      const { place, holder } = this.#options;
       const before = await session.lease(place, options);
-      const isFree = before === undefined || before.holder === holder || (await this.#parts.hasEnded?.(before.holder));
+      const isFree =
+        before === undefined || before.holder === holder || (await this.#options.hasEnded?.(before.holder));
       const obstacle = isFree === true || before === undefined ? undefined : this.#judge(before);
       if (obstacle !== undefined) return obstacle;
       this.#hasWritten = true;
@@ -124,19 +125,19 @@ export class LeaseLock {
   /** Undefined when the Lease of another run may be taken over. */
   #judge(lease: Lease): LeaseAttempt | undefined {
     if (lease.holder === '' || this.#overrides) return undefined;
-    const now = monotonic(this.#parts.clock);
+    const now = monotonic(this.#options.clock);
     const known = this.#foreign;
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
       this.#foreign = { lease, firstSeenAt: now, isAlive: known?.lease.holder === lease.holder };
     const { firstSeenAt, isAlive } = this.#foreign ?? { firstSeenAt: now, isAlive: false };
     // If a long Lease has expired by its own timestamps, watch it only briefly, in case a holder with a wrong clock still renews it.
-    const hasExpired = lease.renewedAt + lease.durationMs < this.#parts.clock.now();
+    const hasExpired = lease.renewedAt + lease.durationMs < this.#options.clock.now();
     const freeInMs = firstSeenAt + Math.min(lease.durationMs, hasExpired ? this.#durationMs : Infinity) - now;
     return freeInMs <= 0 ? undefined : { kind: 'taken', holder: lease.holder, isAlive, freeInMs };
   }
 
   #termsAfter(before: Lease | undefined): LeaseTerms {
-    const { holder, clock } = this.#parts;
+    const { holder, clock } = this.#options;
     const now = clock.now();
     const isOwn = before?.holder === holder;
     return {
@@ -151,7 +152,7 @@ export class LeaseLock {
   /** Renews five times per Lease duration, since a renewal can fail while a control plane reboots. */
   #renewLater(): void {
     this.#cancelRenewal?.();
-    this.#cancelRenewal = this.#parts.clock.setTimer(this.#durationMs / 5, () => {
+    this.#cancelRenewal = this.#options.clock.setTimer(this.#durationMs / 5, () => {
       void this.#inTurn(async () => {
         if (this.#cancelRenewal === undefined) return;
         const attempt = await this.#attempt(undefined);

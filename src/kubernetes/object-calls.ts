@@ -71,12 +71,12 @@ function writeCalls(exchange: Exchange, send: Send): Omit<ObjectServer, keyof Re
         parseObject,
         options,
       ),
-    merge: (place, part, options) =>
+    merge: (place, mergePatch, options) =>
       send(
         {
           method: 'PATCH',
           path: `${objectPath(place)}?fieldManager=ichor`,
-          body: JSON.stringify(part),
+          body: JSON.stringify(mergePatch),
           contentType: 'application/merge-patch+json',
         },
         parseObject,

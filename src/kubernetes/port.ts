@@ -233,7 +233,7 @@ export interface ObjectServer {
   /** JSON merge patch (RFC 7386): null removes a key. With `metadata.resourceVersion`, fails with `world-moved` if the object has changed. */
   merge(
     place: ObjectAddress,
-    part: Readonly<Record<string, unknown>>,
+    mergePatch: Readonly<Record<string, unknown>>,
     options?: KubernetesCallOptions,
   ): Promise<LiveObject>;
   /** Deletes with background propagation. A missing object is not an error, and one with another uid is left alone. */

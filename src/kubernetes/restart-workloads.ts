@@ -25,10 +25,10 @@ export async function restartTier(
       const { name, namespace = 'default' } = workload.metadata;
       const isMarked = texts(map(templateOf(workload), 'metadata'), 'annotations')[RECORDS.restartedFor.name] === mark;
       if (!isMarked) {
-        const part = { spec: { template: { metadata: { annotations: { [RECORDS.restartedFor.name]: mark } } } } };
+        const patch = { spec: { template: { metadata: { annotations: { [RECORDS.restartedFor.name]: mark } } } } };
         await catchCodes(
           ['not-found'],
-          objects.merge({ apiVersion: 'apps/v1', plural, namespace, name }, part, options),
+          objects.merge({ apiVersion: 'apps/v1', plural, namespace, name }, patch, options),
           undefined,
         );
       }

@@ -41,17 +41,17 @@ import { createEmitter } from './core/engine/event-emitter.ts';
 import type { EventSink } from './core/engine/event.ts';
 import { recordApplied } from './core/engine/record-applied.ts';
 import { RunLease } from './core/engine/run-lease.ts';
-import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusParts } from './core/engine/status.ts';
+import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusDeps } from './core/engine/status.ts';
 import { waitForChange, type PollPause } from './core/engine/wait-for-change.ts';
 import type { Plan } from './core/plan/plan.ts';
 import { reportGuard, type BundleGuard } from './core/runner/bundle-guard.ts';
-import type { Operation, Reading, RunParts, RunRequest, RunResult } from './core/runner/operation.ts';
+import type { Operation, Reading, RunDeps, RunRequest, RunResult } from './core/runner/operation.ts';
 import { readOperation, withRefusals } from './core/runner/reading.ts';
 import { runOperation } from './core/runner/runner.ts';
 import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
 import { bindPlan } from './subjects.ts';
 
-export interface LifecycleParts extends StatusParts {
+export interface LifecycleDeps extends StatusDeps {
   readonly runId: string;
   /** Resolves when `rendered` has all secrets; absent if it already does. Planning need not wait for it. */
   readonly secretsMade?: Promise<void>;
@@ -69,7 +69,7 @@ export interface LifecycleParts extends StatusParts {
   readonly locks: LockStore;
   /** Keeps copies of the etcd database. */
   readonly snapshots: SnapshotStore;
-  readonly listBackups?: RunParts['listBackups'];
+  readonly listBackups?: RunDeps['listBackups'];
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
   readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
   readonly rotation?: NonNullable<StepTools['rotation']>;
@@ -123,37 +123,37 @@ export interface Lifecycle {
 /** Debounce delay after a change event, since each one causes an observation of the whole cluster. */
 const DEBOUNCE_MS = 1_000;
 
-export function createLifecycle(parts: LifecycleParts): Lifecycle {
-  const consents = new GivenConsents(parts.confirmed ?? [], parts.cluster.nodes);
-  const cniInGit = createCniReader(parts.cluster, parts.addonSources);
-  const addons = parts.addonSources && new AddonInstaller(parts.addonSources, parts.clock, parts.digest);
-  const observer = openObserver(parts, consents.words, cniInGit, addons);
-  const journal = journalSink(parts);
-  const emit: Emit = createEmitter(parts.runId, parts.clock, [parts.sink, journal.sink]);
+export function createLifecycle(deps: LifecycleDeps): Lifecycle {
+  const consents = new GivenConsents(deps.confirmed ?? [], deps.cluster.nodes);
+  const cniInGit = createCniReader(deps.cluster, deps.addonSources);
+  const addons = deps.addonSources && new AddonInstaller(deps.addonSources, deps.clock, deps.digest);
+  const observer = openObserver(deps, consents.words, cniInGit, addons);
+  const journal = journalSink(deps);
+  const emit: Emit = createEmitter(deps.runId, deps.clock, [deps.sink, journal.sink]);
   const lease = new RunLease({
-    cluster: parts.cluster.name,
-    clock: parts.clock,
-    lock: createLeaseLock(parts, observer),
+    cluster: deps.cluster.name,
+    clock: deps.clock,
+    lock: createLeaseLock(deps, observer),
     report: (message) => emit({ kind: 'step-progress', message }),
   });
-  const plain = runPartsOf(parts, observer, emit, consents);
-  const runParts = { ...plain, tools: { ...plain.tools, cniInGit, addons }, lease };
-  const status = new StatusReader(parts, observer, emit);
+  const baseDeps = runDepsOf(deps, observer, emit, consents);
+  const runDeps = { ...baseDeps, tools: { ...baseDeps.tools, cniInGit, addons }, lease };
+  const status = new StatusReader(deps, observer, emit);
   const read = (operation: Operation, signal: AbortSignal, guard?: BundleGuard): Promise<Reading> => {
     allowManyListeners(signal);
-    return readOperation(runParts, operation, signal, guard);
+    return readOperation(runDeps, operation, signal, guard);
   };
   const plan: Lifecycle['plan'] = async (request, signal) => {
     const reading = await read(converge(request), signal, reportGuard());
     return { observation: reading.input.observation, plan: reading.plan };
   };
   const run: Lifecycle['run'] = (operation, request, signal) =>
-    locked(parts, lease, signal, (safe) =>
+    locked(deps, lease, signal, (lockSignal) =>
       runOperation(
-        runParts,
+        runDeps,
         bound(operation),
         { ...request, ...(request.expected && { expected: bindPlan(request.expected) }) },
-        safe,
+        lockSignal,
       ),
     );
   return {
@@ -166,10 +166,10 @@ export function createLifecycle(parts: LifecycleParts): Lifecycle {
     apply: (request, signal) => run(converge(request), request, signal),
     otherRun: (signal) => status.leaseHolder(signal),
     status: (signal, options = {}) => status.status(() => plan({}, signal), options, signal),
-    redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runParts.rendered, signal),
-    seenAddons: (observation) => seenAddons(parts.cluster, observation, parts.digest),
-    keptSecrets: async (signal) => readKept(runParts, (await plan({}, signal)).observation, signal),
-    rest: (pauseMs, signal) => waitForChange(parts.clock, pollPauseFor(parts, observer, pauseMs), signal),
+    redactedConfigs: (signal) => readRedactedConfigs(observer.reach, runDeps.rendered, signal),
+    seenAddons: (observation) => seenAddons(deps.cluster, observation, deps.digest),
+    keptSecrets: async (signal) => readKept(runDeps, (await plan({}, signal)).observation, signal),
+    rest: (pauseMs, signal) => waitForChange(deps.clock, pollPauseFor(deps, observer, pauseMs), signal),
     sessions: {
       async talos(node, signal) {
         const connection = await observer.reach.reach(node, 'quick', signal);
@@ -190,7 +190,7 @@ function bound(operation: Operation): Operation {
 }
 
 function createLeaseLock(
-  { clock, cluster, journal, owner, runId }: LifecycleParts,
+  { clock, cluster, journal, owner, runId }: LifecycleDeps,
   { kubernetes }: LiveObserver,
 ): LeaseLock {
   return new LeaseLock({
@@ -207,31 +207,31 @@ function createLeaseLock(
 }
 
 function openObserver(
-  parts: LifecycleParts,
+  deps: LifecycleDeps,
   confirmed: Confirmed,
   cniInGit: ReadCniInGit,
   addons?: AddonInstaller,
 ): LiveObserver {
-  return withPasses(createObserver(parts), [
-    bundlePass(parts),
-    powerObservationPass(parts),
-    endpointPass(parts),
-    otherMachinesPass(parts),
-    separateEtcdsPass(parts),
-    platformPass({ ...parts, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
-    manifestsObservationPass(parts.cluster, () => confirmed.has(SYNC_MANIFESTS)),
-    missingObjectsPass(parts.cluster),
-    removedObjectsPass(parts.cluster),
-    formerSettingsPass(parts.prunes === true, parts.notes),
+  return withPasses(createObserver(deps), [
+    bundlePass(deps),
+    powerObservationPass(deps),
+    endpointPass(deps),
+    otherMachinesPass(deps),
+    separateEtcdsPass(deps),
+    platformPass({ ...deps, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
+    manifestsObservationPass(deps.cluster, () => confirmed.has(SYNC_MANIFESTS)),
+    missingObjectsPass(deps.cluster),
+    removedObjectsPass(deps.cluster),
+    formerSettingsPass(deps.prunes === true, deps.notes),
     suspendedBudgetsPass(),
-    balancerPass(parts),
+    balancerPass(deps),
     cniInGitPass(cniInGit),
   ]);
 }
 
-function readKept(parts: RunParts, observation: Observation, signal: AbortSignal): Promise<readonly Manifest[]> {
-  const session = observation.kubernetes.kind === 'unread' ? undefined : parts.tools.kubernetes?.();
-  return readKeptFrom(session, parts.cluster, signal);
+function readKept(deps: RunDeps, observation: Observation, signal: AbortSignal): Promise<readonly Manifest[]> {
+  const session = observation.kubernetes.kind === 'unread' ? undefined : deps.tools.kubernetes?.();
+  return readKeptFrom(session, deps.cluster, signal);
 }
 
 async function readKeptFrom(
@@ -250,7 +250,7 @@ async function readKeptFrom(
 
 /** Holds the store's lock for the whole run, and releases the Lease that the runner has taken. */
 async function locked(
-  { cluster, locks, owner }: LifecycleParts,
+  { cluster, locks, owner }: LifecycleDeps,
   lease: RunLease,
   signal: AbortSignal,
   task: (signal: AbortSignal) => Promise<RunResult>,
@@ -263,10 +263,10 @@ async function locked(
     });
   }
   const { lost } = attempt.lock;
-  const safe = lost === undefined ? signal : AbortSignal.any([signal, lost]);
-  allowManyListeners(safe);
+  const lockSignal = lost === undefined ? signal : AbortSignal.any([signal, lost]);
+  allowManyListeners(lockSignal);
   try {
-    const result = await task(safe);
+    const result = await task(lockSignal);
     return result.exit === 130 && lost?.aborted === true ? { ...result, message: messageOf(lost.reason) } : result;
   } finally {
     await lease.release();
@@ -274,54 +274,54 @@ async function locked(
   }
 }
 
-function runPartsOf(parts: LifecycleParts, observer: LiveObserver, emit: Emit, consents: GivenConsents): RunParts {
-  const status = new StatusReader(parts, observer, emit);
-  const openApi: StepTools['openApi'] = (target) => parts.kubernetes.connect(target, parts.kubernetesCredentials);
+function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, consents: GivenConsents): RunDeps {
+  const status = new StatusReader(deps, observer, emit);
+  const openApi: StepTools['openApi'] = (target) => deps.kubernetes.connect(target, deps.kubernetesCredentials);
   return {
-    cluster: parts.cluster,
-    rendered: parts.rendered,
-    images: parts.images,
+    cluster: deps.cluster,
+    rendered: deps.rendered,
+    images: deps.images,
     observer,
     tools: {
-      cluster: parts.cluster,
+      cluster: deps.cluster,
       reach: observer.reach,
-      rendered: parts.rendered,
-      digest: parts.digest,
+      rendered: deps.rendered,
+      digest: deps.digest,
       confirmed: consents.words,
       openApi,
-      rebootMode: parts.rebootMode,
-      rotation: parts.rotation,
-      clock: parts.clock,
-      ...(parts.machines === undefined ? {} : { machines: parts.machines }),
-      powerOf: parts.powerOf,
+      rebootMode: deps.rebootMode,
+      rotation: deps.rotation,
+      clock: deps.clock,
+      ...(deps.machines === undefined ? {} : { machines: deps.machines }),
+      powerOf: deps.powerOf,
       kubernetes: () => observer.kubernetes.session(),
       expireNodes: () => observer.kubernetes.expire(),
-      ...(parts.gates === undefined ? {} : { gates: parts.gates }),
-      gateCommands: parts.gateCommands ?? [],
-      snapshots: parts.snapshots,
+      ...(deps.gates === undefined ? {} : { gates: deps.gates }),
+      gateCommands: deps.gateCommands ?? [],
+      snapshots: deps.snapshots,
       saveKept: async (signal) =>
-        parts.writeKept(await readKeptFrom(observer.kubernetes.session(), parts.cluster, signal)),
-      ...(parts.secretsMade === undefined ? {} : { secretsMade: parts.secretsMade }),
+        deps.writeKept(await readKeptFrom(observer.kubernetes.session(), deps.cluster, signal)),
+      ...(deps.secretsMade === undefined ? {} : { secretsMade: deps.secretsMade }),
     },
-    clock: parts.clock,
+    clock: deps.clock,
     emit,
-    parallel: parts.parallel,
+    parallel: deps.parallel,
     consents,
-    at: parts.at,
-    prunes: parts.prunes,
-    notes: parts.notes,
-    hasNewSecrets: parts.hasNewSecrets,
-    listBackups: parts.listBackups,
+    at: deps.at,
+    prunes: deps.prunes,
+    notes: deps.notes,
+    hasNewSecrets: deps.hasNewSecrets,
+    listBackups: deps.listBackups,
     admit: (machines) => observer.reach.admit(machines),
-    recordApplied: (stage, observation, signal) => recordApplied({ ...parts, observer, stage }, observation, signal),
+    recordApplied: (stage, observation, signal) => recordApplied({ ...deps, observer, stage }, observation, signal),
     verify: async (patienceMs, signal) => (await status.verify(patienceMs, signal)).conditions,
     assess: (known, patience, signal) => status.afterRun(known, patience, signal),
   };
 }
 
-function pollPauseFor({ cluster }: LifecycleParts, observer: LiveObserver, pauseMs: number): PollPause {
-  const news = observer.follow(cluster.nodes.map((node) => node.name));
-  return { pauseMs, gatherMs: Math.min(DEBOUNCE_MS, pauseMs), news };
+function pollPauseFor({ cluster }: LifecycleDeps, observer: LiveObserver, pauseMs: number): PollPause {
+  const feed = observer.follow(cluster.nodes.map((node) => node.name));
+  return { pauseMs, debounceMs: Math.min(DEBOUNCE_MS, pauseMs), feed };
 }
 
 /** Disables Node.js' listener leak warning, since every pending call listens to the run's one abort signal. */
@@ -329,17 +329,17 @@ function allowManyListeners(signal: AbortSignal): void {
   setMaxListeners(0, signal);
 }
 
-function journalSink(parts: LifecycleParts): { readonly sink: EventSink; readonly settled: () => Promise<void> } {
+function journalSink(deps: LifecycleDeps): { readonly sink: EventSink; readonly settled: () => Promise<void> } {
   let last: Promise<void> = Promise.resolve();
   let isBroken = false;
   const fail = (reason: unknown): void => {
-    if (!isBroken) parts.onJournalFailure?.(messageOf(reason));
+    if (!isBroken) deps.onJournalFailure?.(messageOf(reason));
     isBroken = true;
   };
   return {
     sink(event) {
       // Keep appending after a failure: a store that recovers writes the missed events along with the next one.
-      if (parts.isJournaled !== false) last = parts.journal.append(parts.cluster.name, event).catch(fail);
+      if (deps.isJournaled !== false) last = deps.journal.append(deps.cluster.name, event).catch(fail);
     },
     settled: () => last,
   };

@@ -53,7 +53,7 @@ async function serveTftp(sizeBytes: number) {
     port: 0,
     clock: wallClock,
     find,
-    tell() {},
+    emit() {},
   });
   onTestFinished(() => server.close());
   return server;

@@ -42,7 +42,7 @@ describe('DHCP', () => {
         const message = parseDhcpMessage(bytes);
         if (message === undefined) return;
         const planFor = () => ({ kind: 'script', why: '' }) as const;
-        const answer = answerDhcp({ message, port, server, planFor, told: [], now: 0 });
+        const answer = answerDhcp({ message, port, server, planFor, pastReplies: [], now: 0 });
         if (answer.kind !== 'reply') return;
         expect([undefined, 36]).toContain(answer.client.uuid?.length);
         const reply = serializeDhcpMessage(answer.message);

@@ -1,13 +1,13 @@
 /** A map with expiry and a size limit, for data about machines. Anybody on the network can fake any number of machines. */
 export class ExpiringMap<Value> {
   readonly #keepMs: number;
-  readonly #most: number;
+  readonly #maxEntries: number;
   /** Entries in the order they were last set, oldest first. */
   readonly #entries = new Map<string, { readonly value: Value; readonly time: number }>();
 
-  constructor(keepMs: number, most = 16_384) {
+  constructor(keepMs: number, maxEntries = 16_384) {
     this.#keepMs = keepMs;
-    this.#most = most;
+    this.#maxEntries = maxEntries;
   }
 
   get(key: string, now: number): Value | undefined {
@@ -19,7 +19,7 @@ export class ExpiringMap<Value> {
     this.#entries.delete(key);
     this.#entries.set(key, { value, time: now });
     for (const [oldest, { time }] of this.#entries) {
-      if (this.#entries.size <= this.#most && now - time < this.#keepMs) return;
+      if (this.#entries.size <= this.#maxEntries && now - time < this.#keepMs) return;
       this.#entries.delete(oldest);
     }
   }

@@ -7,15 +7,15 @@ import type { KeyObject } from 'node:crypto';
 /** The checks of Go's `crypto/rsa` `Validate`: the modulus is the product of the primes, the exponents are inverses, and the CRT values match. */
 export function isSoundRsa(key: KeyObject): boolean {
   const { n, e, d, p, q, dp, dq, qi } = key.export({ format: 'jwk' });
-  const [modulus, open, secret, first, second] = [n, e, d, p, q].map(numberOf);
-  if (!modulus || !open || !secret || !first || !second || first <= 1n || second <= 1n) return false;
+  const [modulus, publicExponent, privateExponent, first, second] = [n, e, d, p, q].map(numberOf);
+  if (!modulus || !publicExponent || !privateExponent || !first || !second || first <= 1n || second <= 1n) return false;
   const [one, other] = [first - 1n, second - 1n];
   return (
     first * second === modulus &&
-    (open * secret) % one === 1n &&
-    (open * secret) % other === 1n &&
-    numberOf(dp) === secret % one &&
-    numberOf(dq) === secret % other &&
+    (publicExponent * privateExponent) % one === 1n &&
+    (publicExponent * privateExponent) % other === 1n &&
+    numberOf(dp) === privateExponent % one &&
+    numberOf(dq) === privateExponent % other &&
     ((numberOf(qi) ?? 0n) * second) % first === 1n
   );
 }

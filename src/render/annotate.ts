@@ -41,8 +41,8 @@ export function layerText(layer: ConfigLayer): string {
     }
     case 'patch': {
       const { layer: owner, where } = layer.origin;
-      const who = owner.kind === 'class' || owner.kind === 'node' ? `${owner.kind} ${owner.name}` : owner.kind;
-      return `patch of ${who}${where === undefined ? '' : ` (${where.file}:${where.line})`}`;
+      const ownerLabel = owner.kind === 'class' || owner.kind === 'node' ? `${owner.kind} ${owner.name}` : owner.kind;
+      return `patch of ${ownerLabel}${where === undefined ? '' : ` (${where.file}:${where.line})`}`;
     }
   }
 }

@@ -12,37 +12,41 @@ const SCHEDULING = ['allowSchedulingOnControlPlanes', 'allowSchedulingOnMasters'
 const TAINT = 'node-role.kubernetes.io/control-plane';
 
 /** Returns the text unchanged if no field needs adapting. */
-export function adaptLegacyFields(text: string, met: readonly ConfigDocument[], context: WriteContext): string {
+export function adaptLegacyFields(
+  text: string,
+  baseDocuments: readonly ConfigDocument[],
+  context: WriteContext,
+): string {
   if (!/allowSchedulingOn|install|stableHostname/.test(text)) return text;
   const documents = [...parseAllDocuments(text)];
   const legacy = documents.find((document) => document.errors.length === 0 && !document.has('kind'));
   if (legacy === undefined) return text;
   const { machine, cluster } = fieldsOf(legacy.toJS());
   // These fields migrate to a taint deletion, which Talos rejects if the taint is absent: on a worker, or with `scheduling: true`.
-  const needless = SCHEDULING.filter((key) => fieldsOf(cluster)[key] === true && lacksTaint(met, context)).map(
-    (key) => ['cluster', key],
-  );
+  const redundantKeys = SCHEDULING.filter(
+    (key) => fieldsOf(cluster)[key] === true && lacksTaint(baseDocuments, context),
+  ).map((key) => ['cluster', key]);
   // The hostname always comes from the cluster file.
   if (fieldsOf(fieldsOf(machine)['features'])['stableHostname'] === true)
-    needless.push(['machine', 'features', 'stableHostname']);
-  const install = installChange(fieldsOf(machine)['install'], met);
-  if (needless.length === 0 && install === undefined) return text;
-  for (const path of needless) legacy.deleteIn(path);
+    redundantKeys.push(['machine', 'features', 'stableHostname']);
+  const install = installChange(fieldsOf(machine)['install'], baseDocuments);
+  if (redundantKeys.length === 0 && install === undefined) return text;
+  for (const path of redundantKeys) legacy.deleteIn(path);
   if (install !== undefined) legacy.deleteIn(['machine', 'install']);
   const texts = documents.map((document) => document.toString({ lineWidth: 0, directives: false }));
   return [...texts, ...(install === undefined ? [] : [install])].join('---\n');
 }
 
-function lacksTaint(met: readonly ConfigDocument[], context: WriteContext): boolean {
-  const node = met.find(({ documentKind }) => documentKind === 'KubeNodeConfig');
+function lacksTaint(baseDocuments: readonly ConfigDocument[], context: WriteContext): boolean {
+  const node = baseDocuments.find(({ documentKind }) => documentKind === 'KubeNodeConfig');
   return node !== undefined && !(TAINT in fieldsOf(fieldsOf(plainObjectOf(node, context))['taints']));
 }
 
 /** A new UnattendedInstallConfig needs a disk selector, but a patch to an existing one does not. */
-function installChange(install: unknown, met: readonly ConfigDocument[]): string | undefined {
+function installChange(install: unknown, baseDocuments: readonly ConfigDocument[]): string | undefined {
   const { image, wipe, ...others } = fieldsOf(install);
-  const isThere = met.some(({ documentKind }) => documentKind === 'UnattendedInstallConfig');
-  if (!isThere || Object.keys(others).length > 0 || (image ?? wipe) === undefined) return undefined;
+  const hasInstallDocument = baseDocuments.some(({ documentKind }) => documentKind === 'UnattendedInstallConfig');
+  if (!hasInstallDocument || Object.keys(others).length > 0 || (image ?? wipe) === undefined) return undefined;
   return stringify({
     apiVersion: 'v1alpha1',
     kind: 'UnattendedInstallConfig',

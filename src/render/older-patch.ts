@@ -42,44 +42,44 @@ export class OlderPatches {
   }
 
   /**
-   * Converts a patch to fit `met`, the documents it is applied to. A patch without conflicts is unchanged. Returns undefined if nothing in the
+   * Converts a patch to fit `baseDocuments`, the documents it is applied to. A patch without conflicts is unchanged. Returns undefined if nothing in the
    * patch applies to this node.
    */
-  inWordsOf(
+  adaptForNode(
     written: string,
     { role, patches }: Pick<NodeSpec, 'role' | 'patches'>,
-    met: readonly ConfigDocument[],
+    baseDocuments: readonly ConfigDocument[],
     asDocument?: FormChoice,
   ): string | undefined {
     if (!isAtLeastMinor(this.#context.minor, SINCE) || !/\b(?:machine|cluster)\b/.test(written)) return written;
-    const text = adaptLegacyFields(written, met, this.#context);
+    const text = adaptLegacyFields(written, baseDocuments, this.#context);
     // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
-    const keepsWords = deletesAnything({ patches });
+    const hasDeletions = deletesAnything({ patches });
     const deleted = deletedKinds({ patches });
     const { text: whole, fields, lossy } = this.#read(text, []);
-    const present = met.map(({ documentKind }) => documentKind);
-    const isOpen = ({ kinds }: MovedField): boolean => !kinds.some((kind) => deleted.includes(kind));
+    const present = baseDocuments.map(({ documentKind }) => documentKind);
+    const isTargetKept = ({ kinds }: MovedField): boolean => !kinds.some((kind) => deleted.includes(kind));
     const isReplaced = (field: MovedField): boolean =>
-      isOpen(field) && field.kinds.some((kind) => kind.startsWith('Kube') && present.includes(kind));
+      isTargetKept(field) && field.kinds.some((kind) => kind.startsWith('Kube') && present.includes(kind));
     // Other fields are migrated one by one, and only if they conflict with a document in the config or in a later, fully migrated patch.
-    const coming = (): readonly string[] =>
+    const patchedKinds = (): readonly string[] =>
       patches
         .map((patch) => this.#read(patch.text, []).fields)
-        .flatMap((others) => (!keepsWords && others.some(isReplaced) ? others.flatMap(({ kinds }) => kinds) : []));
+        .flatMap((others) => (!hasDeletions && others.some(isReplaced) ? others.flatMap(({ kinds }) => kinds) : []));
     const isRefused = (field: MovedField): boolean =>
-      isOpen(field) &&
+      isTargetKept(field) &&
       !lossy.includes(field.path) &&
-      [...present, ...coming()].some((kind) => excludesField(kind, field.path));
+      [...present, ...patchedKinds()].some((kind) => excludesField(kind, field.path));
     // A worker ignores the legacy API server fields, but rejects the equivalent documents.
-    const isDivided = !keepsWords && role === 'worker' && divideByRole(whole).controlPlanes !== '';
-    const isMigrated = isDivided || (!keepsWords && fields.some(isReplaced));
-    const staying = fields.filter(
+    const isDivided = !hasDeletions && role === 'worker' && divideByRole(whole).controlPlanes !== '';
+    const isMigrated = isDivided || (!hasDeletions && fields.some(isReplaced));
+    const unmigratedFields = fields.filter(
       (field) => !(asDocument?.(field) ?? (isMigrated || isReplaced(field) || isRefused(field))),
     );
-    if (!isDivided && staying.length === fields.length) return text;
+    if (!isDivided && unmigratedFields.length === fields.length) return text;
     const { text: newer } = this.#read(
       text,
-      staying.map(({ path }) => path),
+      unmigratedFields.map(({ path }) => path),
     );
     const all = isDivided ? divideByRole(newer).all : newer;
     return all.trim() === '' ? undefined : all;
@@ -89,9 +89,9 @@ export class OlderPatches {
     const key = `${except.join(' ')}\n${text}`;
     const known = this.#known.get(key);
     if (known !== undefined) return known;
-    const words = migratePatch(text, this.#talos, except);
-    this.#known.set(key, words);
-    return words;
+    const migration = migratePatch(text, this.#talos, except);
+    this.#known.set(key, migration);
+    return migration;
   }
 }
 

@@ -47,9 +47,9 @@ export function createPatchLocator(
 function matchesDocument(root: YamlNode, { kind, name }: PatchedDocument): boolean {
   const target = resolveAlias(root);
   if (target.kind !== 'map') return false;
-  const said = (word: string): string | undefined => {
-    const value = target.entries.find(({ key }) => key.kind === 'scalar' && key.text === word)?.value;
+  const scalarAt = (fieldName: string): string | undefined => {
+    const value = target.entries.find(({ key }) => key.kind === 'scalar' && key.text === fieldName)?.value;
     return value?.kind === 'scalar' ? value.text : undefined;
   };
-  return (said('kind') ?? 'v1alpha1') === kind && said('name') === name;
+  return (scalarAt('kind') ?? 'v1alpha1') === kind && scalarAt('name') === name;
 }

@@ -82,25 +82,29 @@ export function replay(input: RenderInput): Replay {
   const patcher = createPatcher(node.talos, { keepSelectors: true });
   let typed = typedDocuments(layers.base, patcher.context);
   const snapshots: Snapshot[] = [];
-  const lay = (layer: ConfigLayer, documents: readonly ConfigDocument[], placeOf?: Snapshot['placeOf']): void => {
+  const recordLayer = (
+    layer: ConfigLayer,
+    documents: readonly ConfigDocument[],
+    placeOf?: Snapshot['placeOf'],
+  ): void => {
     typed = documents;
     const plain = plainDocuments(finalEtcdForm(documents, node.talos), patcher.context);
     snapshots.push({ layer, documents: plain, ...(placeOf !== undefined && { placeOf }) });
   };
-  lay({ kind: 'talos', talos: node.talos }, typed);
+  recordLayer({ kind: 'talos', talos: node.talos }, typed);
   for (const setting of layers.settings) {
     const patch = patcher.load(renderFragments(setting.fragments));
-    lay(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents);
+    recordLayer(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents);
   }
   const older = new OlderPatches(node.talos, patcher.context);
   for (const patch of layers.patches) {
     const { documents } = withPatchErrors(patch, node, () => {
-      const text = older.inWordsOf(patch.text, node, typed);
+      const text = older.adaptForNode(patch.text, node, typed);
       return text === undefined
         ? { documents: typed }
         : patcher.apply(etcdFormForPatch(typed, text, node.talos), patcher.load(text));
     });
-    lay({ kind: 'patch', origin: patch.origin }, documents, createPatchLocator(patch, layers.minor));
+    recordLayer({ kind: 'patch', origin: patch.origin }, documents, createPatchLocator(patch, layers.minor));
   }
   return { snapshots };
 }

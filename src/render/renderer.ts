@@ -97,7 +97,7 @@ class TalosRenderer {
   readonly #forms = new WrittenForms(this.#shared);
   readonly #bases = new Map<string, readonly ConfigDocument[]>();
   readonly #patches = new Map<string, LoadedPatch>();
-  readonly #older: OlderPatches;
+  readonly #olderPatches: OlderPatches;
   readonly #fragments = new Map<string, LoadedPatch>();
 
   constructor(input: RendererInput, talos: string) {
@@ -105,7 +105,7 @@ class TalosRenderer {
     this.#variables = variablesIn(input.features);
     // `keepSelectors` stops a layer from dropping a selector that it does not repeat.
     this.#patcher = createPatcher(talos, { keepSelectors: true, shared: this.#shared });
-    this.#older = new OlderPatches(talos, this.#patcher.context);
+    this.#olderPatches = new OlderPatches(talos, this.#patcher.context);
   }
 
   render(
@@ -118,17 +118,19 @@ class TalosRenderer {
     const { context } = patcher;
     const { asDocument, legacyFields = [] } = forms;
     const settings = settingsOf({ ...this.#input, node, image, hasHeldBack, legacyFields }, context.minor);
-    let typed = patcher.lay(
+    let typed = patcher.applyComposed(
       this.#base(node),
-      settings.map((setting) => withSettingErrors(this.#input.cluster, node, setting, () => this.#composed(setting))),
+      settings.map((setting) =>
+        withSettingErrors(this.#input.cluster, node, setting, () => this.#composeSetting(setting)),
+      ),
     );
     const warnings: string[] = [];
     const steps: Step[] = [{ source: 'the keys of this file', documents: typed }];
     for (const patch of node.patches) {
       const patched = withPatchErrors(patch, node, () => {
-        const text = this.#older.inWordsOf(filledPatch(patch.text, this.#variables), node, typed, asDocument);
+        const text = this.#olderPatches.adaptForNode(filledPatch(patch.text, this.#variables), node, typed, asDocument);
         if (text === undefined) return { documents: typed, warnings: [] };
-        const loaded = this.#loaded(text, patch);
+        const loaded = this.#loadPatch(text, patch);
         if (loaded.kind === 'json' && typed.length > 1)
           throw multiDocumentPatchError(this.#base(node), steps, node.talos);
         return patcher.apply(etcdFormForPatch(typed, text, node.talos), loaded);
@@ -138,8 +140,8 @@ class TalosRenderer {
       warnings.push(...patched.warnings.map(({ message }) => prefixWithPosition(patch, message)));
     }
     const all = finalEtcdForm(typed, node.talos);
-    const writing = { ...context, forms: this.#forms };
-    const config = encodeTyped(all, writing);
+    const writeContext = { ...context, forms: this.#forms };
+    const config = encodeTyped(all, writeContext);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);
     const isWhole = hasHeldBack || gates.length === 0;
     return {
@@ -150,13 +152,13 @@ class TalosRenderer {
       notices: noticesOf(config, node.talos),
       // Computed lazily, because most callers need only the text.
       get documents() {
-        return plainDocuments(all, writing);
+        return plainDocuments(all, writeContext);
       },
       get trees() {
-        return all.map((document) => emittable(document, writing));
+        return all.map((document) => emittable(document, writeContext));
       },
       get effective() {
-        return effectiveConfig(plainDocuments(all, writing).map(({ value }) => value));
+        return effectiveConfig(plainDocuments(all, writeContext).map(({ value }) => value));
       },
       warnings,
       imageNeeds: (talos) => imageNeeds({ ...this.#input, node, image }, talos),
@@ -177,7 +179,7 @@ class TalosRenderer {
   }
 
   /** Loads a user patch. Class and cluster patches are cached, because many nodes share them. */
-  #loaded(text: string, { origin }: Patch): LoadedPatch {
+  #loadPatch(text: string, { origin }: Patch): LoadedPatch {
     if (origin.layer.kind === 'node') return this.#patcher.load(text);
     const known = this.#patches.get(text);
     if (known !== undefined) return known;
@@ -187,7 +189,7 @@ class TalosRenderer {
     return patch;
   }
 
-  #composed({ fragments, isOwn }: Setting): LoadedPatch {
+  #composeSetting({ fragments, isOwn }: Setting): LoadedPatch {
     if (isOwn === true) return this.#patcher.compose(fragments);
     const key = textOf(fragments);
     const known = this.#fragments.get(key);
@@ -212,16 +214,16 @@ interface Step {
 
 /** The error for a JSON patch on a multi-document config. It names each document's source, because earlier steps may have added documents. */
 function multiDocumentPatchError(base: readonly ConfigDocument[], steps: readonly Step[], talos: string): IchorError {
-  const brought = new Map(base.map(({ documentKind }) => [documentKind, 'Talos itself']));
+  const sourceByKind = new Map(base.map(({ documentKind }) => [documentKind, 'Talos itself']));
   for (const { source, documents } of steps)
     for (const { documentKind } of documents)
-      if (!brought.has(documentKind))
-        brought.set(documentKind, typeof source === 'string' ? source : describePatch(source));
+      if (!sourceByKind.has(documentKind))
+        sourceByKind.set(documentKind, typeof source === 'string' ? source : describePatch(source));
   const documents = steps.at(-1)?.documents ?? base;
   const others = [...new Set(documents.map(({ documentKind }) => documentKind))].slice(1);
-  const sources = [...new Set(others.map((kind) => brought.get(kind) ?? 'an earlier patch'))];
+  const sources = [...new Set(others.map((kind) => sourceByKind.get(kind) ?? 'an earlier patch'))];
   const listed = sources.map((source) => {
-    const kinds = others.filter((kind) => (brought.get(kind) ?? 'an earlier patch') === source);
+    const kinds = others.filter((kind) => (sourceByKind.get(kind) ?? 'an earlier patch') === source);
     return `${kinds.length > 3 ? `${kinds.slice(0, 3).join(', ')} and ${kinds.length - 3} more` : kinds.join(', ')} from ${source}`;
   });
   return new IchorError(

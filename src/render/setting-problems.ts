@@ -59,8 +59,8 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
 function positionInLinks(cluster: Cluster, node: NodeSpec, path: Path): SourcePosition | undefined {
   for (const start of path.keys())
     for (const [index, { vlans }] of node.links.entries())
-      for (const part of [...RAW_LINK_SECTIONS, ...vlans.map((_, vlan) => ['vlans', vlan])]) {
-        const origin = cluster.originOf(['nodes', node.name, 'links', index, ...part, ...path.slice(start)]);
+      for (const section of [...RAW_LINK_SECTIONS, ...vlans.map((_, vlan) => ['vlans', vlan])]) {
+        const origin = cluster.originOf(['nodes', node.name, 'links', index, ...section, ...path.slice(start)]);
         if (origin?.where !== undefined) return origin.where;
       }
   return undefined;

@@ -21,8 +21,12 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   const { node } = input;
   const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: modeOf(node.platform) });
   const places = new SourceLocator(input);
-  const doubts = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
-  const told = (findings: readonly ConfigFinding[], severity: Finding['severity'], rule: RuleId): readonly Finding[] =>
+  const olderRuleWarnings = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
+  const toFindings = (
+    findings: readonly ConfigFinding[],
+    severity: Finding['severity'],
+    rule: RuleId,
+  ): readonly Finding[] =>
     findings.map((finding) => ({
       severity,
       rule,
@@ -31,13 +35,13 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
       ...places.of(finding),
     }));
   return [
-    ...told([...verdict.load, ...verdict.errors], 'error', 'talos-refuses'),
-    ...told(
-      verdict.warnings.filter((one) => !doubts.includes(one)),
+    ...toFindings([...verdict.load, ...verdict.errors], 'error', 'talos-refuses'),
+    ...toFindings(
+      verdict.warnings.filter((one) => !olderRuleWarnings.includes(one)),
       'notice',
       'talos-warns',
     ),
-    ...told([...doubts, ...verdict.notices], 'warning', 'newer-than-ichor'),
+    ...toFindings([...olderRuleWarnings, ...verdict.notices], 'warning', 'newer-than-ichor'),
     ...findUnfilledPlaceholders(input, rendered, places),
   ];
 }

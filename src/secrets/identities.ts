@@ -41,7 +41,7 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   }
   const found: Found[] = [];
   for (const place of places) found.push(await readKeySource(place));
-  return { keys: [...new Set(found.flatMap(({ keys }) => keys))], looked: found.map(({ told }) => told) };
+  return { keys: [...new Set(found.flatMap(({ keys }) => keys))], looked: found.map(({ summary }) => summary) };
 }
 
 /** The file that sops reads, and in which a new key belongs. */
@@ -57,7 +57,7 @@ interface KeySource {
 
 interface Found {
   readonly keys: readonly string[];
-  readonly told: string;
+  readonly summary: string;
 }
 
 async function readKeySource({ name, read }: KeySource): Promise<Found> {
@@ -66,15 +66,15 @@ async function readKeySource({ name, read }: KeySource): Promise<Found> {
     text = await read();
   } catch (reason) {
     // The error of a command holds what it printed, which may be the key.
-    return { keys: [], told: `${name} (${name === 'SOPS_AGE_KEY_CMD' ? 'the command failed' : messageOf(reason)})` };
+    return { keys: [], summary: `${name} (${name === 'SOPS_AGE_KEY_CMD' ? 'the command failed' : messageOf(reason)})` };
   }
-  if (text === undefined) return { keys: [], told: `${name} (${name.includes('/') ? 'no such file' : 'not set'})` };
+  if (text === undefined) return { keys: [], summary: `${name} (${name.includes('/') ? 'no such file' : 'not set'})` };
   const { keys: written, others: unusable } = parseIdentities(text);
   const keys: string[] = [];
   for (const key of written) if (await hasValidChecksum(key)) keys.push(key);
   const others = keys.length === written.length ? unusable : [...new Set([...unusable, DAMAGED])];
   const count = keys.length === 0 ? 'no key' : counted(keys.length, 'key');
-  return { keys, told: `${name} (${[count, ...others].join(', ')})` };
+  return { keys, summary: `${name} (${[count, ...others].join(', ')})` };
 }
 
 const DAMAGED = 'a damaged key';

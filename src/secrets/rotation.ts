@@ -28,9 +28,9 @@ interface GenerationContext {
 export async function beginRotation(
   bundle: SecretsBundle,
   { request, names }: { readonly request: string; readonly names: readonly SecretName[] },
-  making: GenerationContext,
+  context: GenerationContext,
 ): Promise<SecretsBundle> {
-  const next = await Promise.all(names.map(async (name) => [name, await newSecret(bundle, name, making)] as const));
+  const next = await Promise.all(names.map(async (name) => [name, await newSecret(bundle, name, context)] as const));
   return { ...bundle, ichor: { ...bundle.ichor, rotation: { request, next: Object.fromEntries(next) } } };
 }
 

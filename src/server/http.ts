@@ -7,9 +7,9 @@ import type { Watch } from '../app/watch/watch.ts';
 import { startListening, type ListenAddress } from '../base/listen.ts';
 
 /** `/healthz` reports on the service only, since restarting it would not fix an unhealthy cluster. */
-export function createApp(watch: Pick<Watch, 'whyUnwell'>): Hono {
+export function createApp(watch: Pick<Watch, 'whyUnhealthy'>): Hono {
   return new Hono().get('/healthz', (request) => {
-    const why = watch.whyUnwell();
+    const why = watch.whyUnhealthy();
     return why === undefined ? request.text('ok\n') : request.text(`${why}\n`, 503);
   });
 }

@@ -52,7 +52,7 @@ function logApply(log: Log, { name: cluster, apply }: StateEvent['state'], befor
 }
 
 function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | undefined): void {
-  const { name: cluster, file, revision, spec, fileError, error, sight, isMine } = state;
+  const { name: cluster, file, revision, spec, fileError, error, poll, isMine } = state;
   if (spec !== undefined && spec !== before?.spec)
     log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);
   if (fileError !== undefined && fileError.message !== before?.fileError?.message) {
@@ -66,6 +66,6 @@ function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | u
     );
   if (error !== undefined && error.message !== before?.error?.message)
     log.error({ event: 'look-failed', cluster, code: error.code, hint: error.hint }, error.message);
-  if (kind === 'looked' && error === undefined && sight !== undefined)
-    log.debug({ event: 'looked', cluster, tookMs: Math.round(sight.tookMs) }, `Looked at ${cluster}.`);
+  if (kind === 'looked' && error === undefined && poll !== undefined)
+    log.debug({ event: 'looked', cluster, tookMs: Math.round(poll.tookMs) }, `Looked at ${cluster}.`);
 }

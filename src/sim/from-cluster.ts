@@ -134,8 +134,8 @@ function linksFor(node: NodeSpec, seed: string, purpose: string): readonly LinkD
   });
 }
 
-function memberNames(part: Readonly<Record<string, unknown>> | undefined): readonly string[] {
-  const members = part?.['interfaces'] ?? part?.['links'];
+function memberNames(bondOrBridge: Readonly<Record<string, unknown>> | undefined): readonly string[] {
+  const members = bondOrBridge?.['interfaces'] ?? bondOrBridge?.['links'];
   return Array.isArray(members) ? members.filter((name): name is string => typeof name === 'string') : [];
 }
 

@@ -173,10 +173,11 @@ class SimulationCore {
 
   #view(name: string): MachineView {
     const now = this.#now();
-    const held = this.#views.get(name);
-    if (held !== undefined && held.world === this.#world && held.now === now) return held;
+    const cached = this.#views.get(name);
+    if (cached !== undefined && cached.world === this.#world && cached.now === now) return cached;
     const moment = { world: this.#world, now, latencies: this.#latencies };
-    const view = held !== undefined && isViewCurrent(held, this.#world) ? { ...held, ...moment } : viewOf(name, moment);
+    const view =
+      cached !== undefined && isViewCurrent(cached, this.#world) ? { ...cached, ...moment } : viewOf(name, moment);
     if (view === undefined) throw new IchorError('not-found', `no simulated machine is called ${name}`);
     this.#views.set(name, view);
     return view;
@@ -202,7 +203,7 @@ class SimulationCore {
   #act<T>(name: string, transition: (turn: Turn) => T): T {
     const now = this.#now();
     this.#catchUp(now);
-    const value = this.#transit(name, now, transition);
+    const value = this.#applyTransition(name, now, transition);
     this.#schedule();
     this.#notifyListeners();
     return value;
@@ -213,16 +214,16 @@ class SimulationCore {
   }
 
   /** Runs a transition, then reconciles all affected machines until the state is stable. */
-  #transit<T>(name: string, now: number, transition: (turn: Turn) => T): T {
+  #applyTransition<T>(name: string, now: number, transition: (turn: Turn) => T): T {
     const turn = this.#turn(name, now);
     const value = transition(turn);
     let seen = this.#world.clusters;
     this.#end(turn);
     this.#reconcileMachine(name, now);
     for (let round = 0; round < 8 && this.#world.clusters !== seen; round += 1) {
-      const concerned = affectedMachines(seen, this.#world);
+      const affected = affectedMachines(seen, this.#world);
       seen = this.#world.clusters;
-      for (const other of concerned) this.#reconcileMachine(other, now);
+      for (const other of affected) this.#reconcileMachine(other, now);
     }
     return value;
   }
@@ -245,7 +246,7 @@ class SimulationCore {
     for (;;) {
       const due = this.#jobs.next();
       if (due === undefined || due.at > now) return;
-      this.#transit(due.machine, due.at, (turn) => finishJob(turn, due.job));
+      this.#applyTransition(due.machine, due.at, (turn) => finishJob(turn, due.job));
     }
   }
 
@@ -272,14 +273,14 @@ class SimulationCore {
         return;
       }
       const end = (): void => {
-        this.#listeners.delete(look);
+        this.#listeners.delete(checkForChange);
         signal.removeEventListener('abort', end);
         resolve();
       };
-      const look = (): void => {
+      const checkForChange = (): void => {
         if (machine === undefined || seen === undefined || !isSameState(seen, stateOf(this.#world, machine))) end();
       };
-      this.#listeners.add(look);
+      this.#listeners.add(checkForChange);
       signal.addEventListener('abort', end, { once: true });
     });
   }

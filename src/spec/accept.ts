@@ -55,18 +55,18 @@ export function unusedAcceptances(
     const rule = RULES.get(entry.rule);
     if (rule === undefined || whyNotAcceptable(rule) !== undefined || !examined.includes(rule.about)) return [];
     const found = findings.filter((finding) => finding.rule === entry.rule);
-    const idle = entry.nodes?.filter((node) => !found.some((finding) => finding.node === node));
-    if (idle === undefined ? found.length > 0 : idle.length === 0) return [];
+    const unaffectedNodes = entry.nodes?.filter((node) => !found.some((finding) => finding.node === node));
+    if (unaffectedNodes === undefined ? found.length > 0 : unaffectedNodes.length === 0) return [];
     const isOfCluster = found.some(({ node }) => node === undefined);
-    const isPartly = idle !== undefined && idle.length < (entry.nodes?.length ?? 0);
+    const isPartly = unaffectedNodes !== undefined && unaffectedNodes.length < (entry.nodes?.length ?? 0);
     return [
       {
         ...byRule('accept-unused'),
-        message: `\`${entry.rule}\` is accepted, but is not reported${idle === undefined ? ' any more' : ` for ${idle.join(', ')}`}`,
+        message: `\`${entry.rule}\` is accepted, but is not reported${unaffectedNodes === undefined ? ' any more' : ` for ${unaffectedNodes.join(', ')}`}`,
         hint: isOfCluster
           ? 'The warning is about the cluster, not one node: remove `nodes` from the entry.'
           : isPartly
-            ? `Remove ${idle.join(', ')} from the entry.`
+            ? `Remove ${unaffectedNodes.join(', ')} from the entry.`
             : 'Remove the entry.',
         ...optional('where', cluster.originOf(['accept', index, 'rule'])?.where),
       },

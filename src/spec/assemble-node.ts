@@ -84,7 +84,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     image: imageOf(node),
     volumes: Object.entries(node.volumes ?? {}).map(([volume, written]) => volumeOf(assembly, volume, written)),
     labels: node.labels ?? {},
-    ...(assembly.balanced.has(name) && { servesLoadBalancers: true }),
+    ...(assembly.loadBalancerNodes.has(name) && { servesLoadBalancers: true }),
     annotations: node.annotations ?? {},
     taints: taintsOf(assembly),
     certSANs: node.certSANs ?? [],
@@ -163,8 +163,8 @@ function addressOf(assembly: NodeAssembly): NodeAddress {
 
 function identityOf({ node, document }: NodeAssembly): Identity {
   const { url, vmid } = node.proxmox ?? {};
-  const made = url === undefined || vmid === undefined ? [] : [derivedMac(document.name, vmid)];
-  const macs = node.mac === undefined ? made : typeof node.mac === 'string' ? [node.mac] : node.mac;
+  const derivedMacs = url === undefined || vmid === undefined ? [] : [derivedMac(document.name, vmid)];
+  const macs = node.mac === undefined ? derivedMacs : typeof node.mac === 'string' ? [node.mac] : node.mac;
   return {
     macs: macs.map(canonicalMac),
     ...(node.uuid !== undefined && { uuid: node.uuid.toLowerCase() }),

@@ -64,7 +64,7 @@ export function assembleCluster(input: AssembleInput): {
     nodes,
     originOf: (path) => originAt(tree, path),
   };
-  const addons = readAddonFiles(cluster, input.readForeign);
+  const addons = readAddonFiles(cluster, input.readThirdPartyFile);
   return { cluster: { ...cluster, addonFiles: addons.digests }, findings: [...findings, ...addons.findings] };
 }
 
@@ -160,9 +160,9 @@ function featuresOf(input: AssembleInput): readonly Feature[] {
 }
 
 function featureOf({ document, tree, file }: AssembleInput, name: string): readonly Feature[] {
-  const said = document.features?.[name];
+  const declared = document.features?.[name];
   // A feature that is off for the cluster may still be on for a class.
-  const written = said === false ? undefined : said;
+  const written = declared === false ? undefined : declared;
   const { nodes: named = written === undefined ? [] : Object.keys(document.nodes), ...common } = fieldsOf(
     written,
     file,

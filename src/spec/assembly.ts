@@ -11,10 +11,10 @@ export interface AssembleInput {
   /** The resolved tree, for origins. */
   readonly tree: MapTree;
   readonly classes: ReadonlyMap<string, readonly string[]>;
-  readonly balanced: ReadonlySet<string>;
+  readonly loadBalancerNodes: ReadonlySet<string>;
   readonly readFile: ReadFile;
   /** Reads third-party files, whose text is never shown in findings. */
-  readonly readForeign: ReadFile;
+  readonly readThirdPartyFile: ReadFile;
 }
 
 /** The origin of the value at a path of the resolved tree. A map is located at its key. */

@@ -15,13 +15,13 @@ export function editAddresses(text: string, changes: readonly AddressChange[]): 
   // Apply edits from the end, so that earlier offsets stay valid.
   return edits
     .toSorted((left, right) => right.from - left.from)
-    .reduce((edited, { from, to, by }) => edited.slice(0, from) + by + edited.slice(to), text);
+    .reduce((edited, { from, to, newText }) => edited.slice(0, from) + newText + edited.slice(to), text);
 }
 
 interface Edit {
   readonly from: number;
   readonly to: number;
-  readonly by: string;
+  readonly newText: string;
 }
 
 function editOf(document: Document, text: string, { node, ip }: AddressChange): Edit {
@@ -39,10 +39,10 @@ function editOf(document: Document, text: string, { node, ip }: AddressChange): 
 }
 
 /** Replaces only the value, keeping trailing spaces and comments. */
-function replacing(value: Node, by: string, node: string): Edit {
+function replacing(value: Node, newText: string, node: string): Edit {
   const [from, to] = value.range ?? [];
   if (from === undefined || to === undefined) throw cannotEdit(node);
-  return { from, to, by };
+  return { from, to, newText };
 }
 
 /** Inserts the address before the node's first key, with the same indentation. */
@@ -51,9 +51,9 @@ function inserting(map: YAMLMap, text: string, { node, ip }: AddressChange): Edi
   const from = isScalar(first?.key) ? first.key.range?.[0] : undefined;
   if (from === undefined) throw cannotEdit(node);
   const address = `address: { reserved: ${ip} }`;
-  if (map.flow === true) return { from, to: from, by: `${address}, ` };
+  if (map.flow === true) return { from, to: from, newText: `${address}, ` };
   const margin = text.slice(text.lastIndexOf('\n', from - 1) + 1, from);
-  return { from, to: from, by: `${address}${text.includes('\r\n') ? '\r\n' : '\n'}${margin}` };
+  return { from, to: from, newText: `${address}${text.includes('\r\n') ? '\r\n' : '\n'}${margin}` };
 }
 
 function cannotEdit(node: string): IchorError {

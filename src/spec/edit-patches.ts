@@ -13,24 +13,26 @@ export function addPatch(text: string, node: string, patch: Readonly<Record<stri
       ? appendToPatches(patches, text, item)
       : insertPatchesKey(map, text, item);
   if (edit === undefined || (patches !== undefined && !isSeq(patches))) throw cannotEdit(node);
-  return text.slice(0, edit.at) + edit.by + text.slice(edit.at);
+  return text.slice(0, edit.at) + edit.newText + text.slice(edit.at);
 }
 
 interface Insertion {
   readonly at: number;
-  readonly by: string;
+  readonly newText: string;
 }
 
 function appendToPatches(patches: YAMLSeq, text: string, item: string): Insertion | undefined {
   const last = patches.items.at(-1);
   const end = isNode(last) ? last.range?.[1] : undefined;
   if (end === undefined) return undefined;
-  if (patches.flow === true) return { at: end, by: `, ${item}` };
+  if (patches.flow === true) return { at: end, newText: `, ${item}` };
   const start = patches.range?.[0] ?? 0;
   const margin = text.slice(text.lastIndexOf('\n', start - 1) + 1, start);
   // The range of a block item includes its trailing newline.
   const isLineOver = text[end - 1] === '\n';
-  return isLineOver ? { at: end, by: `${margin}- ${item}\n` } : { at: end, by: `${lineEnd(text)}${margin}- ${item}` };
+  return isLineOver
+    ? { at: end, newText: `${margin}- ${item}\n` }
+    : { at: end, newText: `${lineEnd(text)}${margin}- ${item}` };
 }
 
 /** Adds a `patches` key: last in a flow map, first in a block map. Returns undefined if the key exists, even if it is empty. */
@@ -41,9 +43,9 @@ function insertPatchesKey(map: YAMLMap, text: string, item: string): Insertion |
   const last = map.items.at(-1)?.value;
   if (map.flow === true)
     return isNode(last) && last.range
-      ? { at: last.range[1], by: `, patches: [${item}]` }
-      : { at, by: `patches: [${item}], ` };
-  return { at, by: `patches: [${item}]${lineEnd(text)}${text.slice(text.lastIndexOf('\n', at - 1) + 1, at)}` };
+      ? { at: last.range[1], newText: `, patches: [${item}]` }
+      : { at, newText: `patches: [${item}], ` };
+  return { at, newText: `patches: [${item}]${lineEnd(text)}${text.slice(text.lastIndexOf('\n', at - 1) + 1, at)}` };
 }
 
 function lineEnd(text: string): string {

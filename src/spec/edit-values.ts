@@ -28,15 +28,15 @@ export function editValues(text: string, changes: readonly ValueChange[]): strin
   );
   let edited = text;
   // Apply edits from the end, so that earlier offsets stay valid.
-  for (const { from, to, by } of edits.toSorted((left, right) => right.from - left.from))
-    edited = edited.slice(0, from) + by + edited.slice(to);
+  for (const { from, to, newText } of edits.toSorted((left, right) => right.from - left.from))
+    edited = edited.slice(0, from) + newText + edited.slice(to);
   return edited;
 }
 
 interface Edit {
   readonly from: number;
   readonly to: number;
-  readonly by: string;
+  readonly newText: string;
 }
 
 function editOf(text: string, node: Node | undefined, { where, keys, value }: ValueChange): Edit {
@@ -44,13 +44,13 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
   const [key, ...inner] = keys;
   if (isMap(node) && key !== undefined && node.items.length > 0) {
     const entry = `${key}: ${nested(inner, value)}`;
-    if (node.flow === true) return { from: from + 1, to: from + 1, by: ` ${entry},` };
+    if (node.flow === true) return { from: from + 1, to: from + 1, newText: ` ${entry},` };
     // Insert directly below the parent key, so that no comment is separated from its entry.
     const at = from - (/(?:\r?\n[ \t]*(?:#.*)?)+$/.exec(text.slice(0, from))?.[0].length ?? 0);
     return {
       from: at,
       to: at,
-      by: `${text.includes('\r\n') ? '\r\n' : '\n'}${text.slice(text.lastIndexOf('\n', from) + 1, from)}${entry}`,
+      newText: `${text.includes('\r\n') ? '\r\n' : '\n'}${text.slice(text.lastIndexOf('\n', from) + 1, from)}${entry}`,
     };
   }
   if (node === undefined || (key !== undefined && !isScalar(node) && !isMap(node)))
@@ -59,7 +59,7 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
       hint: 'Nothing was written. Write it by hand.',
     });
   const quote = key === undefined ? (/^["']/.exec(text.slice(from, to))?.[0] ?? '') : '';
-  return { from, to, by: `${quote}${nested(keys, value)}${quote}` };
+  return { from, to, newText: `${quote}${nested(keys, value)}${quote}` };
 }
 
 function nested([key, ...inner]: readonly string[], value: string): string {

@@ -21,8 +21,10 @@ export function withMistakesCorrected(tree: MapTree, mistakes: readonly PlacedFi
 
 /** Drops findings that report a value as missing when it was only removed for being invalid. */
 export function withoutFollowOn(findings: readonly Finding[], lost: UnreadableInput): readonly Finding[] {
-  const gone = [
-    ...lost.mistakes.filter(({ word }) => word === undefined).map(({ path, meant }) => meant ?? path),
+  const droppedPaths = [
+    ...lost.mistakes
+      .filter(({ suggestedValue }) => suggestedValue === undefined)
+      .map(({ path, suggestedPath }) => suggestedPath ?? path),
     ...[...lost.classless].map((node) => ['nodes', node]),
   ];
   const roleless = findings.flatMap(({ rule, node }) =>
@@ -37,7 +39,7 @@ export function withoutFollowOn(findings: readonly Finding[], lost: UnreadableIn
     const keys = MISSING_KEYS_BY_RULE[finding.rule];
     if (keys === undefined) return true;
     if (finding.where !== undefined && wrong.includes(placeText(finding.where))) return false;
-    const paths = finding.rule === 'missing-role' ? gone : [...gone, ...roleless];
+    const paths = finding.rule === 'missing-role' ? droppedPaths : [...droppedPaths, ...roleless];
     return !paths.some(
       (path) => mayHold(path, keys) && (path[0] !== 'nodes' || finding.node === undefined || path[1] === finding.node),
     );
@@ -92,15 +94,18 @@ function mayHold(path: Path, keys: readonly string[]): boolean {
 
 type Change = (entries: Map<string, Entry>, name: string, entry: Entry) => void;
 
-function correction(tree: MapTree, { meant, word }: PlacedFinding): Change {
+function correction(tree: MapTree, { suggestedPath, suggestedValue }: PlacedFinding): Change {
   return (entries, name, entry) => {
-    const right = meant === undefined || treeAt(tree, meant) !== undefined ? undefined : String(meant.at(-1));
-    if (word !== undefined) {
-      entries.set(name, { ...entry, value: { kind: 'scalar', value: word, origin: entry.value.origin } });
+    const correctedKey =
+      suggestedPath === undefined || treeAt(tree, suggestedPath) !== undefined
+        ? undefined
+        : String(suggestedPath.at(-1));
+    if (suggestedValue !== undefined) {
+      entries.set(name, { ...entry, value: { kind: 'scalar', value: suggestedValue, origin: entry.value.origin } });
       return;
     }
     entries.delete(name);
-    if (right !== undefined) entries.set(name.endsWith('+') ? `${right}+` : right, entry);
+    if (correctedKey !== undefined) entries.set(name.endsWith('+') ? `${correctedKey}+` : correctedKey, entry);
   };
 }
 

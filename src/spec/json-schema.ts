@@ -84,12 +84,12 @@ function layered(schema: Json): Json {
 function nullable(schema: Json): Json {
   if (!isRecord(schema)) return schema;
   const { description, anyOf, ...rest } = schema;
-  const said = description === undefined ? {} : { description };
+  const descriptionField = description === undefined ? {} : { description };
   if (typeof schema['type'] === 'string' && schema['enum'] === undefined && schema['const'] === undefined)
     return { ...schema, type: [schema['type'], 'null'] };
   const branches =
     Array.isArray(anyOf) && Object.keys(rest).length === 0 ? anyOf : [anyOf === undefined ? rest : { ...rest, anyOf }];
-  return { ...said, anyOf: [...branches, { type: 'null' }] };
+  return { ...descriptionField, anyOf: [...branches, { type: 'null' }] };
 }
 
 /** Adds the catalogue's profile names as completions for `hardware`. */

@@ -44,9 +44,9 @@ const MACHINE_KEYS = [
 const NETWORK_KEYS = ['nameservers', 'timeservers', 'gateway'];
 
 export function readLayers(path: string, readFile: ReadFile): Layers {
-  const reading: ReadContext = { readFile, findings: [] };
-  const tree = readFileLayer(reading, { path, isBase: false, chain: [] });
-  return { ...(tree && { tree }), findings: reading.findings };
+  const readContext: ReadContext = { readFile, findings: [] };
+  const tree = readFileLayer(readContext, { path, isBase: false, chain: [] });
+  return { ...(tree && { tree }), findings: readContext.findings };
 }
 
 export interface ResolvedNodes {
@@ -57,7 +57,7 @@ export interface ResolvedNodes {
   /** Nodes whose class does not exist and has no close match, so their inherited values are unknown. */
   readonly classless: ReadonlySet<string>;
   /** Nodes whose `labels` remove the label by which Talos keeps control planes out of load balancers. */
-  readonly balanced: ReadonlySet<string>;
+  readonly loadBalancerNodes: ReadonlySet<string>;
   readonly findings: readonly Finding[];
 }
 
@@ -65,7 +65,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
   const findings: Finding[] = [];
   const classes = new Map<string, readonly string[]>();
   const classless = new Set<string>();
-  const balanced = new Set<string>();
+  const loadBalancerNodes = new Set<string>();
   const nulls = new NullLedger();
   checkClasses(tree, findings);
   const nodes = treeAt(tree, ['nodes']);
@@ -78,10 +78,10 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     }
     const chain = classChain(tree, node, { findings, classless, node: name });
     classes.set(name, chain);
-    const laid = mergeNodeLayers(tree, chain, node);
-    const label = treeAt(laid, ['labels', NO_LOAD_BALANCER_LABEL]);
-    if (label?.kind === 'scalar' && label.value === null) balanced.add(name);
-    entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(laid, nulls.note) });
+    const mergedNode = mergeNodeLayers(tree, chain, node);
+    const label = treeAt(mergedNode, ['labels', NO_LOAD_BALANCER_LABEL]);
+    if (label?.kind === 'scalar' && label.value === null) loadBalancerNodes.add(name);
+    entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(mergedNode, nulls.note) });
     findings.push(...replacedLists([tree, ...classLayers(tree, chain), node]));
   }
   // Nulls in a class are checked through the nodes that use the class.
@@ -98,8 +98,8 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     tree: { ...rest, entries: settled },
     classes,
     classless,
-    balanced,
-    findings: [...findings, ...nulls.idle()],
+    loadBalancerNodes,
+    findings: [...findings, ...nulls.ineffectiveNullFindings()],
   };
 }
 
@@ -114,7 +114,7 @@ class NullLedger {
     if (removes || key === NO_LOAD_BALANCER_LABEL) this.#removing.add(place);
   };
 
-  idle(): readonly Finding[] {
+  ineffectiveNullFindings(): readonly Finding[] {
     return [...this.#all].flatMap(([place, { key, where }]) => {
       if (this.#removing.has(place)) return [];
       const message = `\`${key}\` is empty, which removes an inherited value, but nothing is inherited`;
@@ -143,23 +143,23 @@ interface FileLayer {
   readonly where?: SourcePosition;
 }
 
-function readFileLayer(reading: ReadContext, layer: FileLayer): MapTree | undefined {
+function readFileLayer(readContext: ReadContext, layer: FileLayer): MapTree | undefined {
   const { path, chain } = layer;
   const place = layer.where === undefined ? {} : { where: layer.where };
   if (chain.includes(path)) {
-    reading.findings.push({
+    readContext.findings.push({
       ...byRule('extends-circle'),
       message: `base files form a cycle: ${[...chain, path].join(' -> ')}`,
       ...place,
     });
     return undefined;
   }
-  const text = reading.readFile(path);
+  const text = readContext.readFile(path);
   if (text === undefined) {
     const hint = layer.isBase
       ? `The path under \`extends\` is relative to ${chain.at(-1) ?? 'the file'}.`
       : 'Run `ichor init` to create a cluster file, or specify one with --file PATH.';
-    reading.findings.push({
+    readContext.findings.push({
       ...byRule('file-not-found'),
       message: `${path} cannot be read: there is no such file`,
       hint,
@@ -168,13 +168,18 @@ function readFileLayer(reading: ReadContext, layer: FileLayer): MapTree | undefi
     return undefined;
   }
   const parsed = parseTree(path, text, layer.isBase ? { kind: 'base', file: path } : { kind: 'cluster' });
-  reading.findings.push(...parsed.findings);
+  readContext.findings.push(...parsed.findings);
   if (parsed.tree === undefined) return undefined;
-  reportSetAndAppendConflicts(parsed.tree, reading.findings);
+  reportSetAndAppendConflicts(parsed.tree, readContext.findings);
   let under: MapTree | undefined;
   for (const base of basesOf(parsed.tree)) {
     const basePath = join(dirname(path), base.path);
-    const tree = readFileLayer(reading, { path: basePath, isBase: true, chain: [...chain, path], where: base.where });
+    const tree = readFileLayer(readContext, {
+      path: basePath,
+      isBase: true,
+      chain: [...chain, path],
+      where: base.where,
+    });
     if (tree !== undefined) under = under === undefined ? tree : mergeTrees(under, tree);
   }
   const own = withoutKeys(parsed.tree, ['extends']);

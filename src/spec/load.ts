@@ -46,35 +46,35 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const checked = checkDocument(layers.tree).issues.filter(
     ({ finding }) => isWholeFile || finding.rule !== 'missing-key',
   );
-  const meant = withMistakesCorrected(layers.tree, checked);
+  const correctedTree = withMistakesCorrected(layers.tree, checked);
   // Validate again, because a misspelt key can hide an invalid value. Keys missing now were removed as invalid and are already reported.
   const hiddenBefore =
     checked.length === 0
       ? []
-      : (await checkDocument(meant)).issues.filter(({ finding }) => finding.rule !== 'missing-key');
+      : (await checkDocument(correctedTree)).issues.filter(({ finding }) => finding.rule !== 'missing-key');
   const mistakes = [...checked, ...hiddenBefore];
   found.push(...mistakes.map(({ finding }) => finding));
-  const readable = withMistakesCorrected(meant, hiddenBefore);
-  const made = await makeCluster({ ...options, readRecorded: readFile }, readable, leftOutPaths(mistakes));
-  if (isWholeFile) found.push(...made.findings);
+  const readable = withMistakesCorrected(correctedTree, hiddenBefore);
+  const assembled = await makeCluster({ ...options, readRecorded: readFile }, readable, leftOutPaths(mistakes));
+  if (isWholeFile) found.push(...assembled.findings);
   const isWhole = !hasErrors(found);
-  if (made.cluster !== undefined) {
+  if (assembled.cluster !== undefined) {
     const { lintCluster } = await import('./lint/registry.ts');
-    found.push(...lintCluster(made.cluster));
+    found.push(...lintCluster(assembled.cluster));
   }
   const hidden = mistakes.flatMap(({ isHidden, finding }) =>
     isHidden === true && finding.where ? [finding.where] : [],
   );
   const inOrder = (findings: readonly Finding[]): readonly Finding[] =>
     framed(
-      withoutFollowOn(markAccepted(made.cluster ?? {}, findings), { mistakes, classless: made.classless }),
+      withoutFollowOn(markAccepted(assembled.cluster ?? {}, findings), { mistakes, classless: assembled.classless }),
       sources,
       hidden,
     );
   found.push(...invisibleIn(sources, found));
   return {
-    ...(isWhole && made.cluster && { cluster: made.cluster }),
-    ...(made.cluster && { understood: made.cluster }),
+    ...(isWhole && assembled.cluster && { cluster: assembled.cluster }),
+    ...(assembled.cluster && { understood: assembled.cluster }),
     findings: inOrder(found),
     framed: inOrder,
   };
@@ -124,7 +124,11 @@ function invisibleIn(sources: ReadonlyMap<string, string>, found: readonly Findi
 /** The paths already reported: invalid values, and the intended names of misspelt keys. */
 function leftOutPaths(checked: readonly PlacedFinding[]): ReadonlySet<string> {
   return new Set(
-    checked.flatMap(({ path, meant }) => (meant === undefined ? [path] : [path, meant])).map((path) => path.join('\0')),
+    checked
+      .flatMap(({ path, suggestedPath: correctedTree }) =>
+        correctedTree === undefined ? [path] : [path, correctedTree],
+      )
+      .map((path) => path.join('\0')),
   );
 }
 
@@ -149,16 +153,20 @@ async function makeCluster(
       ],
     };
   }
-  const made = assembleCluster({
+  const assembled = assembleCluster({
     file: options.path,
     document,
     tree: resolved.tree,
     classes: resolved.classes,
-    balanced: resolved.balanced,
+    loadBalancerNodes: resolved.loadBalancerNodes,
     readFile: options.readRecorded,
-    readForeign: options.readFile,
+    readThirdPartyFile: options.readFile,
   });
-  return { cluster: made.cluster, classless: resolved.classless, findings: [...resolved.findings, ...made.findings] };
+  return {
+    cluster: assembled.cluster,
+    classless: resolved.classless,
+    findings: [...resolved.findings, ...assembled.findings],
+  };
 }
 
 /** Sorts findings by position, removes duplicates and adds code frames. */

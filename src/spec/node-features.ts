@@ -203,7 +203,7 @@ export interface FeatureContribution<Value> {
   readonly feature: string;
 }
 
-export interface FeatureImageParts {
+export interface FeatureImageNeeds {
   /** Short names. */
   readonly extensions: readonly FeatureContribution<string>[];
   readonly kernelArgs: readonly FeatureContribution<string>[];
@@ -211,20 +211,20 @@ export interface FeatureImageParts {
   readonly sysctls: readonly FeatureContribution<readonly [key: string, value: string]>[];
 }
 
-export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImageParts {
+export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImageNeeds {
   const images = featuresOf(cluster, node).map(({ feature, definition, use }) => ({
     feature: feature.name,
     image: definition.image?.(use) ?? {},
   }));
-  const parts = <Value>(
+  const contributions = <Value>(
     of: (image: (typeof images)[number]['image']) => readonly Value[],
   ): readonly FeatureContribution<Value>[] =>
     images.flatMap(({ feature, image }) => of(image).map((value) => ({ value, feature })));
   return {
-    extensions: parts(({ extensions = [] }) => extensions),
-    kernelArgs: parts(({ kernelArgs = [] }) => kernelArgs),
-    modules: parts(({ modules = [] }) => modules),
-    sysctls: parts(({ sysctls = {} }) => Object.entries(sysctls)),
+    extensions: contributions(({ extensions = [] }) => extensions),
+    kernelArgs: contributions(({ kernelArgs = [] }) => kernelArgs),
+    modules: contributions(({ modules = [] }) => modules),
+    sysctls: contributions(({ sysctls = {} }) => Object.entries(sysctls)),
   };
 }
 

@@ -42,15 +42,15 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
     prettyErrors: false,
     customTags: (tags) => [OCTAL, ...tags],
   });
-  const reading: ParseContext = { file, text, lines, document, outer };
+  const parseContext: ParseContext = { file, text, lines, document, outer };
   const findings: Finding[] = [];
   const broken = document.errors.filter((error) => error.code !== 'DUPLICATE_KEY');
   const [first] = broken;
   // Errors after the first are most often caused by the first.
-  if (first !== undefined) return { findings: [syntaxFinding(reading, first)] };
-  for (const error of document.errors) findings.push(syntaxFinding(reading, error));
-  const loose = unresolvedAliasFindings(reading);
-  if (loose.length > 0) return { findings: loose };
+  if (first !== undefined) return { findings: [syntaxFinding(parseContext, first)] };
+  for (const error of document.errors) findings.push(syntaxFinding(parseContext, error));
+  const aliasFindings = unresolvedAliasFindings(parseContext);
+  if (aliasFindings.length > 0) return { findings: aliasFindings };
   const root = document.contents;
   if (!isMap(root)) {
     const message =
@@ -67,16 +67,16 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
     const where = { file, line: 1, column: 1 };
     return { findings: [{ ...byRule('other-file'), message, hint: other.hint, where }] };
   }
-  return { tree: mapTree(reading, root, []), findings };
+  return { tree: mapTree(parseContext, root, []), findings };
 }
 
 /** Reports aliases without an anchor. The parser ignores them, so their values would be silently missing. */
-function unresolvedAliasFindings(reading: ParseContext): readonly Finding[] {
+function unresolvedAliasFindings(parseContext: ParseContext): readonly Finding[] {
   const findings: Finding[] = [];
-  visit(reading.document, {
+  visit(parseContext.document, {
     Alias(_, alias) {
-      if (alias.resolve(reading.document) !== undefined) return;
-      const where = positionOf(reading, alias.range?.[0] ?? 0);
+      if (alias.resolve(parseContext.document) !== undefined) return;
+      const where = positionOf(parseContext, alias.range?.[0] ?? 0);
       const message = `*${alias.source} has no anchor: there is no &${alias.source} before it`;
       findings.push({ ...byRule('yaml-syntax'), message, where });
     },
@@ -85,10 +85,10 @@ function unresolvedAliasFindings(reading: ParseContext): readonly Finding[] {
 }
 
 function syntaxFinding(
-  reading: ParseContext,
+  parseContext: ParseContext,
   error: { readonly code: string; readonly message: string; readonly pos: readonly number[] },
 ): Finding {
-  const where = positionOf(reading, error.pos[0] ?? 0);
+  const where = positionOf(parseContext, error.pos[0] ?? 0);
   const rule = error.code === 'DUPLICATE_KEY' ? 'duplicate-key' : 'yaml-syntax';
   if (error.code === 'DUPLICATE_KEY') {
     const message = 'this key appears twice in the same map; only one value can apply';
@@ -100,7 +100,7 @@ function syntaxFinding(
       'Use one file per cluster, with a shared base file (`extends`); Talos documents belong under `patches`.';
     return { severity: 'error', rule, message, hint, where };
   }
-  const { line, column, message, hint } = describeYamlError(reading.text, error);
+  const { line, column, message, hint } = describeYamlError(parseContext.text, error);
   return { severity: 'error', rule, message, hint, where: { file: where.file, line, column } };
 }
 
@@ -113,28 +113,29 @@ function positionIn(file: string, lines: LineCounter, offset: number): SourcePos
   return { file, line: Math.max(line, 1), column: Math.max(col, 1) };
 }
 
-function originAt(reading: ParseContext, node: Node, path: Path): Origin {
-  return { layer: layerOf(reading.outer, path), where: positionOf(reading, node.range?.[0] ?? 0) };
+function originAt(parseContext: ParseContext, node: Node, path: Path): Origin {
+  return { layer: layerOf(parseContext.outer, path), where: positionOf(parseContext, node.range?.[0] ?? 0) };
 }
 
-function treeOf(reading: ParseContext, node: unknown, path: Path): Tree {
+function treeOf(parseContext: ParseContext, node: unknown, path: Path): Tree {
   if (isAlias(node)) {
-    const target = node.resolve(reading.document);
-    return target === undefined ? nullAt(reading, node, path) : treeOf(reading, target, path);
+    const target = node.resolve(parseContext.document);
+    return target === undefined ? nullAt(parseContext, node, path) : treeOf(parseContext, target, path);
   }
-  if (isMap(node)) return mapTree(reading, node, path);
+  if (isMap(node)) return mapTree(parseContext, node, path);
   if (isSeq(node)) {
     const items = isPatchList(path)
-      ? node.items.map((item) => patchTree(reading, item, path))
-      : node.items.map((item, index) => treeOf(reading, item, [...path, index]));
-    return { kind: 'list', items, origin: originAt(reading, node, path) };
+      ? node.items.map((item) => patchTree(parseContext, item, path))
+      : node.items.map((item, index) => treeOf(parseContext, item, [...path, index]));
+    return { kind: 'list', items, origin: originAt(parseContext, node, path) };
   }
-  if (isScalar(node)) return { kind: 'scalar', value: scalarOf(node.value), origin: originAt(reading, node, path) };
-  return { kind: 'scalar', value: null, origin: { layer: layerOf(reading.outer, path) } };
+  if (isScalar(node))
+    return { kind: 'scalar', value: scalarOf(node.value), origin: originAt(parseContext, node, path) };
+  return { kind: 'scalar', value: null, origin: { layer: layerOf(parseContext.outer, path) } };
 }
 
-function nullAt(reading: ParseContext, node: Node, path: Path): ScalarTree {
-  return { kind: 'scalar', value: null, origin: originAt(reading, node, path) };
+function nullAt(parseContext: ParseContext, node: Node, path: Path): ScalarTree {
+  return { kind: 'scalar', value: null, origin: originAt(parseContext, node, path) };
 }
 
 function scalarOf(value: unknown): ScalarValue {
@@ -144,23 +145,23 @@ function scalarOf(value: unknown): ScalarValue {
   return String(value);
 }
 
-function mapTree(reading: ParseContext, map: YAMLMap, path: Path): MapTree {
+function mapTree(parseContext: ParseContext, map: YAMLMap, path: Path): MapTree {
   const entries = new Map<string, Entry>();
   const inherited = new Map<string, Entry>();
   for (const pair of map.items) {
     const key = keyOf(pair);
     if (key === '<<') {
-      for (const [name, entry] of mergedIn(reading, pair, path)) inherited.set(name, entry);
+      for (const [name, entry] of mergedIn(parseContext, pair, path)) inherited.set(name, entry);
       continue;
     }
     const childPath = [...path, key];
-    const keyWhere = positionOf(reading, isScalar(pair.key) ? (pair.key.range?.[0] ?? 0) : (map.range?.[0] ?? 0));
-    const value = treeOf(reading, pair.value, childPath);
+    const keyWhere = positionOf(parseContext, isScalar(pair.key) ? (pair.key.range?.[0] ?? 0) : (map.range?.[0] ?? 0));
+    const value = treeOf(parseContext, pair.value, childPath);
     const placed =
       value.origin.where === undefined ? { ...value, origin: { ...value.origin, where: keyWhere } } : value;
     entries.set(key, { keyWhere, value: placed });
   }
-  return { kind: 'map', entries: new Map([...inherited, ...entries]), origin: originAt(reading, map, path) };
+  return { kind: 'map', entries: new Map([...inherited, ...entries]), origin: originAt(parseContext, map, path) };
 }
 
 function keyOf(pair: Pair): string {
@@ -169,8 +170,8 @@ function keyOf(pair: Pair): string {
 }
 
 /** The entries that `<<: *anchor` merges in: YAML's own merge, which the file's own keys override. */
-function mergedIn(reading: ParseContext, pair: Pair, path: Path): ReadonlyMap<string, Entry> {
-  const value = treeOf(reading, pair.value, path);
+function mergedIn(parseContext: ParseContext, pair: Pair, path: Path): ReadonlyMap<string, Entry> {
+  const value = treeOf(parseContext, pair.value, path);
   const maps = value.kind === 'list' ? value.items.toReversed() : [value];
   const entries = new Map<string, Entry>();
   for (const map of maps) {
@@ -183,24 +184,24 @@ function mergedIn(reading: ParseContext, pair: Pair, path: Path): ReadonlyMap<st
  * A patch is kept as the text that the person wrote: Talos reads it by its own YAML rules (`0644` is octal there, decimal in YAML 1.2), so
  * it must not pass through our parser. It is written anew only when it has aliases, because they point outside of the text.
  */
-function patchTree(reading: ParseContext, item: unknown, path: Path): Tree {
+function patchTree(parseContext: ParseContext, item: unknown, path: Path): Tree {
   if (isScalar(item) && typeof item.value === 'string') {
     const isBlock = item.type === 'BLOCK_LITERAL' || item.type === 'BLOCK_FOLDED';
-    const origin = originAt(reading, item, path);
+    const origin = originAt(parseContext, item, path);
     return {
       kind: 'scalar',
       value: item.value,
-      origin: isBlock ? { ...origin, where: blockStart(reading, item.range?.[0] ?? 0) } : origin,
+      origin: isBlock ? { ...origin, where: blockStart(parseContext, item.range?.[0] ?? 0) } : origin,
     };
   }
-  if (!isMap(item) && !isSeq(item)) return treeOf(reading, item, path);
+  if (!isMap(item) && !isSeq(item)) return treeOf(parseContext, item, path);
   const start = item.range?.[0] ?? 0;
-  const source = reading.text.slice(start, item.range?.[1] ?? start);
-  const origin = originAt(reading, item, path);
+  const source = parseContext.text.slice(start, item.range?.[1] ?? start);
+  const origin = originAt(parseContext, item, path);
   if (/(^|[\s:,[{])\*[\w-]/.test(source))
-    return { kind: 'scalar', value: stringify(plainYaml(reading.document, item), { compat: 'yaml-1.1' }), origin };
-  const value = dedent(source, reading.lines.linePos(start).col - 1);
-  return { kind: 'scalar', value, origin, written: writtenPatch(reading, item) };
+    return { kind: 'scalar', value: stringify(plainYaml(parseContext.document, item), { compat: 'yaml-1.1' }), origin };
+  const value = dedent(source, parseContext.lines.linePos(start).col - 1);
+  return { kind: 'scalar', value, origin, written: writtenPatch(parseContext, item) };
 }
 
 /** Retains only the patch's YAML nodes, not those of the whole file. */
@@ -214,21 +215,21 @@ function writtenPatch({ file, lines, document }: ParseContext, item: YAMLMap | Y
 /** The offset of the deepest existing node on the path. */
 export function offsetIn(root: Node | null, path: Path): number {
   for (let length = path.length; length > 0 && isCollection(root); length -= 1) {
-    const part = path.slice(0, length);
-    const parent: unknown = length === 1 ? root : root.getIn(part.slice(0, -1), true);
+    const ancestorPath = path.slice(0, length);
+    const parent: unknown = length === 1 ? root : root.getIn(ancestorPath.slice(0, -1), true);
     if (!isCollection(parent)) continue;
-    const pair: unknown = parent.items.find((item) => isPair(item) && String(item.key) === String(part.at(-1)));
+    const pair: unknown = parent.items.find((item) => isPair(item) && String(item.key) === String(ancestorPath.at(-1)));
     if (isPair(pair) && isNode(pair.key)) return pair.key.range?.[0] ?? 0;
-    const node: unknown = root.getIn(part, true);
+    const node: unknown = root.getIn(ancestorPath, true);
     if (isNode(node)) return node.range?.[0] ?? 0;
   }
   return root?.range?.[0] ?? 0;
 }
 
 /** The start of a block scalar's text: the line below its `|`, after the indentation. */
-function blockStart(reading: ParseContext, offset: number): SourcePosition {
-  const { file, line } = positionOf(reading, offset);
-  const below = reading.text.split('\n')[line] ?? '';
+function blockStart(parseContext: ParseContext, offset: number): SourcePosition {
+  const { file, line } = positionOf(parseContext, offset);
+  const below = parseContext.text.split('\n')[line] ?? '';
   return { file, line: line + 1, column: below.length - below.trimStart().length + 1 };
 }
 

@@ -15,11 +15,11 @@ export interface Unfilled {
 
 /** Finds unfilled values in a config document or fragment, ignoring the texts in `literal`. */
 export function unfilledIn(document: unknown, literal: readonly string[] = []): readonly Unfilled[] {
-  const meant = new Set(literal);
+  const literals = new Set(literal);
   const known = new Set(environmentOf(document).map((entry) => entry.split('=')[0] ?? ''));
   return placeholdersIn(document, [], known)
     .concat(emptyIn(document))
-    .filter(({ text }) => !meant.has(text));
+    .filter(({ text }) => !literals.has(text));
 }
 
 export function unfilledFinding(
@@ -27,24 +27,24 @@ export function unfilledFinding(
   node: string,
   where: SourcePosition | undefined,
 ): Finding {
-  const meant = `To keep it as literal text, add literal: [${JSON.stringify(text)}].`;
+  const literalHint = `To keep it as literal text, add literal: [${JSON.stringify(text)}].`;
   const problem =
     kind === 'empty'
       ? {
           rule: 'empty-value' as const,
           message: `\`${text}\` has no value: it was not filled in`,
-          hint: `Give the variable a value, or remove it. ${meant}`,
+          hint: `Give the variable a value, or remove it. ${literalHint}`,
         }
       : {
           rule: 'unresolved-placeholder' as const,
           message: `\`${text}\` would be sent unchanged: a machine config is not a template`,
           hint: text.startsWith('${ichor.')
             ? NODE_VALUES
-            : `Write the value; for a secret, declare its source under \`variables\`. ${meant}`,
+            : `Write the value; for a secret, declare its source under \`variables\`. ${literalHint}`,
         };
   // Empty variables, and placeholders in files or manifests, may be intended and only warn. They are errors if the name suggests a secret.
-  const mayBeMeant = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
-  const severity = mayBeMeant && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
+  const mayBeIntended = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
+  const severity = mayBeIntended && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
   return { severity, ...problem, node, ...(where === undefined ? {} : { where }) };
 }
 

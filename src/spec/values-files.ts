@@ -39,7 +39,7 @@ export function readValuesFiles(input: AssembleInput): readonly Finding[] {
 
 /** Reads the documents of a values file. Findings never quote the file, because values may contain secrets. */
 function documentsOf(
-  { tree, file, readForeign }: AssembleInput,
+  { tree, file, readThirdPartyFile }: AssembleInput,
   { item, place }: { readonly item: string; readonly place: Path },
   findings: Finding[],
 ): readonly Fields[] {
@@ -49,7 +49,7 @@ function documentsOf(
     findings.push({ ...(where && { where }), ...finding });
     return [];
   };
-  const text = readForeign(path);
+  const text = readThirdPartyFile(path);
   if (text === undefined) {
     const message = `values file ${path} cannot be read: there is no such file`;
     const hint = 'The path is relative to the file that names it.';

@@ -15,7 +15,7 @@ export interface Store {
   notes(cluster: string): Notes;
   readonly records: Records;
   /** Joins the replicas that share the watching of these clusters. Absent if the store does not support replicas. */
-  divide?(needs: DivisionOptions): Promise<Division>;
+  divide?(options: DivisionOptions): Promise<Division>;
 }
 
 export interface DivisionOptions {

@@ -245,8 +245,8 @@ class ResponseReader {
   #verdict(): StatusError | undefined {
     const status = Number(this.#head?.[constants.HTTP2_HEADER_STATUS] ?? 200);
     if (status !== 200) return new StatusError(`HTTP ${status}`, HTTP_CODES[status] ?? Code.Unknown);
-    const told = this.#trailers ?? this.#head;
-    const code = told?.['grpc-status'];
+    const statusHeaders = this.#trailers ?? this.#head;
+    const code = statusHeaders?.['grpc-status'];
     if (code === undefined)
       return new StatusError(
         `http/2 stream closed with error code 0x${(this.#stream.rstCode ?? 0).toString(16)}`,
@@ -254,7 +254,7 @@ class ResponseReader {
       );
     return code === '0'
       ? undefined
-      : new StatusError(decodeStatusMessage(told?.['grpc-message']), codeOf(Number(code)));
+      : new StatusError(decodeStatusMessage(statusHeaders?.['grpc-message']), codeOf(Number(code)));
   }
 }
 

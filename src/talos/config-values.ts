@@ -10,8 +10,8 @@ import { plainValue } from './yaml/plain.ts';
  * Nodes share about fifteen documents and have four of their own each. A service cycles through all nodes, so a cache that is too small would
  * never hit.
  */
-const TEXTS_KEPT = 16_384;
-const known = createMemo<readonly unknown[] | undefined>(TEXTS_KEPT);
+const MAX_CACHED_TEXTS = 16_384;
+const known = createMemo<readonly unknown[] | undefined>(MAX_CACHED_TEXTS);
 
 /** Returns the non-empty documents in order, or undefined for invalid YAML. The result is shared and must not be modified. */
 export function configValues(config: string): readonly unknown[] | undefined {

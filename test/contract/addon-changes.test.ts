@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { IchorError } from '../../src/base/errors.ts';
 import { map } from '../../src/kubernetes/objects.ts';
-import { unattendedPart } from '../../src/lifecycle/core/plan/unattended.ts';
+import { unattendedSubplan } from '../../src/lifecycle/core/plan/unattended.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 const fileWith = (cni: string, rest = ''): string => `
@@ -46,7 +46,7 @@ test('Cilium goes one minor at a time, back only with a consent, and unattended 
     const limits = hours.length === 0 ? '' : `limits: { windows: [{ hours: "${times.join('-')}", timezone: UTC }] }`;
     const world = await operatorWorld(cilium('1.20.0', limits), { inside });
     const { plan, observation } = await world.plan();
-    const { steps, held = [], left = [] } = unattendedPart(plan, { cluster: world.cluster, observation });
+    const { steps, held = [], left = [] } = unattendedSubplan(plan, { cluster: world.cluster, observation });
     return { attended: plan.steps.length, runs: steps.length, held: held.length, left: left.length };
   };
 

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { listBackups } from '../../src/app/backups/backup-places.ts';
 import { openBundle } from '../../src/app/credentials/secrets.ts';
 import { takeAutomaticCopy } from '../../src/app/backups/take-backup.ts';
-import { chooseSurroundings } from '../../src/app/environment/world.ts';
+import { chooseEnvironment } from '../../src/app/environment/world.ts';
 import { markerName, MissingKeyError } from '../../src/backup/missing-key.ts';
 import { requireCluster } from '../../src/cli/cluster-file.ts';
 import { openBackup } from '../../src/cli/cluster/open-backup.ts';
@@ -84,8 +84,8 @@ test('an automatic copy that is not good is stored and rejects, and before a rec
   const said: string[] = [];
   const host = { ...silentContext(path(), {}).context, say: (text: string) => void said.push(text) };
   const cluster = await requireCluster(host, undefined);
-  const surroundings = { ...chooseSurroundings(host, undefined), stateFolder: path('own') };
-  const subject = { cluster, surroundings, bundle: await openBundle(host, cluster) };
+  const environment = { ...chooseEnvironment(host, undefined), stateFolder: path('own') };
+  const subject = { cluster, environment, bundle: await openBundle(host, cluster) };
   const stored = await openBackup(host, good, cluster);
 
   for (const occasion of [{}, { isBeforeWipe: true }])
@@ -93,7 +93,7 @@ test('an automatic copy that is not good is stored and rejects, and before a rec
   await takeAutomaticCopy(host, subject, stored.read(), { isBeforeRecovery: true });
 
   expect(said.at(-1)).toContain('warning: secrets.yaml does not decrypt');
-  expect((await listBackups(host, cluster, surroundings)).map(({ isMissingKey }) => isMissingKey)).toEqual([
+  expect((await listBackups(host, cluster, environment)).map(({ isMissingKey }) => isMissingKey)).toEqual([
     true,
     true,
     true,

@@ -1,7 +1,7 @@
 /** The CNI of the cluster file on simulated machines: installed, left as it is, or refused, as the user sees it. */
 import { expect, test } from 'vitest';
 import { IchorError } from '../../src/base/errors.ts';
-import { partForNodes } from '../../src/lifecycle/core/plan/plan.ts';
+import { subplanForNodes } from '../../src/lifecycle/core/plan/plan.ts';
 import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
 import { isDeleting } from '../../src/sim/cluster/workloads.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
@@ -159,7 +159,7 @@ test.each([
 
     expect(result.exit, result.message).toBe(0);
     expect(ids.filter((id) => id.includes('addon'))).toEqual(expected);
-    expect(partForNodes(plan, new Set(['cp-1'])).steps).toEqual([]);
+    expect(subplanForNodes(plan, new Set(['cp-1'])).steps).toEqual([]);
     expect(ids).toEqual(expect.arrayContaining(ran));
     expect(JSON.stringify(grown.events)).toContain('wait until Cilium is ready');
     expect(JSON.stringify(grown.events)).not.toMatch(/(install|update) Cilium/);

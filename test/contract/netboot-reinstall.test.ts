@@ -23,7 +23,7 @@ test.each([
   if (isOff === true) world.simulation.power(node, 'off');
   const ordered: string[] = [];
   const orders = createBootOrders({
-    standing: { order: async (name) => void ordered.push(name), diskOf: () => 'installed' },
+    installTracker: { order: async (name) => void ordered.push(name), diskOf: () => 'installed' },
     configServer: undefined,
     armMs: 1,
     checkReinstall: (nodes) =>

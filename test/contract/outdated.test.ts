@@ -4,7 +4,7 @@ import { Hono } from 'hono';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { componentsOf } from '../../src/app/outdated/components.ts';
-import { realSurroundings } from '../../src/app/environment/surroundings.ts';
+import { realEnvironment } from '../../src/app/environment/environment.ts';
 import { RELEASES_READ_ON } from '../../src/catalog/releases.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import type { OutdatedRow } from '../../src/cli/terminal/outdated.ts';
@@ -50,8 +50,8 @@ function project(text: string) {
   onTestFinished(() => folder.remove());
   writeFileSync(folder.path('cluster.yaml'), text);
   const state = { day: 10, isOnline: true, requests: 0 };
-  const surroundings = {
-    ...realSurroundings({ env: {}, homeDir: folder.path() }),
+  const environment = {
+    ...realEnvironment({ env: {}, homeDir: folder.path() }),
     clock: { ...createVirtualClock(), now: () => Date.parse(RELEASES_READ_ON) + state.day * 86_400_000 },
     async fetchImages(url: string, init?: RequestInit) {
       state.requests += 1;
@@ -59,7 +59,7 @@ function project(text: string) {
       return web.request(url, init);
     },
   };
-  const run = (...args: string[]) => runInProcess(['outdated', ...args], folder.path(), {}, { surroundings });
+  const run = (...args: string[]) => runInProcess(['outdated', ...args], folder.path(), {}, { environment });
   const rows = async (...args: string[]): Promise<readonly OutdatedRow[]> =>
     JSON.parse((await run(...args, '-o', 'json')).stdout).components;
   return { folder, state, run, rows, read: (name = 'cluster.yaml') => readFileSync(folder.path(name), 'utf8') };

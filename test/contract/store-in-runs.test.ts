@@ -1,6 +1,6 @@
 /** What a run does when a shared store lets it down. */
 import { afterAll, expect, test } from 'vitest';
-import type { Surroundings } from '../../src/app/environment/surroundings.ts';
+import type { Environment } from '../../src/app/environment/environment.ts';
 import { IchorError } from '../../src/base/errors.ts';
 import type { Store } from '../../src/store/port.ts';
 import { simulatedFleet } from '../support/simulated-fleet.ts';
@@ -10,15 +10,15 @@ afterAll(() => fleet.close());
 const CHANGE = 'patches:\n  - machine: { sysctls: { vm.swappiness: "10" } }\n';
 const AWAY = new IchorError('unreachable', 'the store cannot be used');
 
-async function ichor(words: string, around: (surroundings: Surroundings) => Surroundings = (same) => same) {
+async function ichor(words: string, around: (environment: Environment) => Environment = (same) => same) {
   const lines: string[] = [];
   const exit = await fleet.start(words, { around, onLine: (line) => lines.push(line) }).ended();
   return { exit, said: lines.join(' ').replaceAll(/\s+/g, ' ') };
 }
 
-const withStore = (change: (store: Store) => Partial<Store>) => (surroundings: Surroundings) => ({
-  ...surroundings,
-  store: { ...surroundings.store, isShared: true, ...change(surroundings.store) },
+const withStore = (change: (store: Store) => Partial<Store>) => (environment: Environment) => ({
+  ...environment,
+  store: { ...environment.store, isShared: true, ...change(environment.store) },
 });
 
 test('a run whose lock is lost changes no further node and says why, and the next one finishes', async () => {

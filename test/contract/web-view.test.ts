@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { issueOwnCertificate } from '../../src/app/netboot/server-certificate.ts';
-import type { Surroundings } from '../../src/app/environment/surroundings.ts';
+import type { Environment } from '../../src/app/environment/environment.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { createAuthority } from '../../src/pki/authority.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
@@ -222,7 +222,7 @@ describe('ichor ui', () => {
       { kind: 'step-failed', step: 'one', node: 'node-0', message: ofBundle.join(' ') },
       { kind: 'run-finished', exit: 3, message: ofBundle.join(' ') },
     ].entries())
-      await fleet.surroundings('leaky').store.journal.append('home', { ...head, seq: index + 1, ...event });
+      await fleet.environment('leaky').store.journal.append('home', { ...head, seq: index + 1, ...event });
     const view = await served('ui clusters/leaky.yaml', { env, computer: 'leaky', around: leaking(leaked) });
 
     const answers = new Map<string, string>();
@@ -242,7 +242,7 @@ describe('ichor ui', () => {
 });
 
 /** Real machines, as far as Ichor can tell, whose logs and failing services say these lines. */
-function leaking(lines: readonly string[]): (surroundings: Surroundings) => Surroundings {
+function leaking(lines: readonly string[]): (environment: Environment) => Environment {
   const leaky = (session: TalosNodeSession): TalosNodeSession => {
     const own = {
       async *logs() {
@@ -258,8 +258,8 @@ function leaking(lines: readonly string[]): (surroundings: Surroundings) => Surr
       },
     });
   };
-  return (surroundings) => {
-    const { simulated: _, ports, ...rest } = surroundings;
+  return (environment) => {
+    const { simulated: _, ports, ...rest } = environment;
     if (ports === undefined) throw new Error('the fleet runs in this process');
     const { talos } = ports;
     const wrapped: typeof talos = {

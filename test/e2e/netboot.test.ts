@@ -111,7 +111,7 @@ describe('ichor export netboot', () => {
     });
     expect(broken).toMatchObject({
       kind: 'local',
-      said: expect.arrayContaining([expect.stringContaining('cp-1: Talos could not be fetched')]),
+      printed: expect.arrayContaining([expect.stringContaining('cp-1: Talos could not be fetched')]),
     });
   });
 

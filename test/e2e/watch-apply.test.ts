@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { issueCredentials } from '../../src/app/credentials/secrets.ts';
-import { simulatedSurroundings } from '../../src/app/environment/surroundings.ts';
+import { simulatedEnvironment } from '../../src/app/environment/environment.ts';
 import { wallClock } from '../../src/base/system.ts';
 import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../src/kubernetes/sockets.ts';
@@ -102,7 +102,7 @@ async function upgrades(): Promise<string[]> {
 async function withKubernetes<T>(task: (session: KubernetesSession) => Promise<T>): Promise<T> {
   const bundle = parseBundle(readFileSync(sandbox.path('secrets.yaml'), 'utf8'), 'secrets.yaml');
   const { kubernetes } = await issueCredentials(bundle, silentContext(sandbox.folder).context);
-  const connector = createSocketKubernetesConnector(simulatedSurroundings(simulator.world, wallClock));
+  const connector = createSocketKubernetesConnector(simulatedEnvironment(simulator.world, wallClock));
   const session = connector.connect({ host: '10.0.4.101', port: 6443 }, kubernetes);
   return task(session).finally(() => session.close());
 }

@@ -88,7 +88,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
       const port = await freePort();
       running?.kill();
       running = start(program, renderBalancer(cluster, program), { folder, port, backends: backends.map(portOf) });
-      const look = createServerInspector({
+      const inspect = createServerInspector({
         clock: wallClock,
         caPem: authority.crt,
         dialer: {
@@ -96,9 +96,9 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
         },
       });
       const { signal } = new AbortController();
-      await expect.poll(() => look(BALANCER, 6443, signal), { timeout: 10_000 }).toBeDefined();
+      await expect.poll(() => inspect(BALANCER, 6443, signal), { timeout: 10_000 }).toBeDefined();
       const seen = await inspectBalancer(
-        { endpoint: { host: BALANCER, port: 6443 }, controlPlanes: PLANES, look },
+        { endpoint: { host: BALANCER, port: 6443 }, controlPlanes: PLANES, inspect },
         signal,
       );
       return seen === undefined ? ['nothing to say'] : balancerProblems(seen);

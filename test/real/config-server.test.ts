@@ -60,7 +60,7 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
       clock,
       random,
       maintenance: trustedRoot(authority.crt),
-      tell: async (event) => void events.push(event),
+      emit: async (event) => void events.push(event),
     });
     listener = createConfigListener({
       server: {

@@ -11,7 +11,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { openPower } from '../../src/app/runs/power.ts';
-import { realSurroundings } from '../../src/app/environment/surroundings.ts';
+import { realEnvironment } from '../../src/app/environment/environment.ts';
 import { createSystemTransport } from '../../src/providers/power/system-transport.ts';
 import type { NodeSpec } from '../../src/spec/model.ts';
 import { hasCommand } from '../../tools/run-command.ts';
@@ -42,7 +42,7 @@ async function benchOf(power: string, device: Pick<PowerBench, 'machine' | 'setP
   const cluster = await loadSound(fileWith(power));
   const open = (BMC: string) => {
     const { context } = silentContext(folder.path(), { PATH, BMC });
-    const place = { cluster, clusterId: '', surroundings: realSurroundings(context), machines: undefined };
+    const place = { cluster, clusterId: '', environment: realEnvironment(context), machines: undefined };
     return openPower(context, place)(cluster.nodes[0] as NodeSpec);
   };
   const iso = `http://127.0.0.1:${(isos.address() as AddressInfo).port}/talos.iso`;

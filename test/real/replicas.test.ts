@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { withNamedStore } from '../../src/app/environment/shared-store.ts';
-import { simulatedSurroundings } from '../../src/app/environment/surroundings.ts';
+import { simulatedEnvironment } from '../../src/app/environment/environment.ts';
 import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { generateBundle, renderBundle } from '../../src/secrets/bundle.ts';
@@ -140,7 +140,7 @@ test.skipIf(server === undefined)(
 
     await expectShares(survivors, [10, 10]);
     // Not on the world's clock: that would wait for this process, in which it runs.
-    const around = simulatedSurroundings(sandbox.path('world.json'), wallClock);
+    const around = simulatedEnvironment(sandbox.path('world.json'), wallClock);
     const { store } = withNamedStore(silentContext(sandbox.folder, env).context, around);
     const runsOf = async (name: string) => {
       const runs = await store.journal.runs(name);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { afterAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
-import { chooseSurroundings } from '../../src/app/environment/world.ts';
+import { chooseEnvironment } from '../../src/app/environment/world.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { directDialer } from '../../src/base/world.ts';
 import { openSockets } from '../../src/kubernetes/sockets.ts';
@@ -62,7 +62,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
     );
   };
   const storeOf = (env: Record<string, string>) =>
-    chooseSurroundings(silentContext('/nowhere', { ICHOR_STORE: pod.store, ...env }).context, undefined).store;
+    chooseEnvironment(silentContext('/nowhere', { ICHOR_STORE: pod.store, ...env }).context, undefined).store;
   await untilAllowed('ichor-store');
   let count = 0;
 
@@ -141,7 +141,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       const here = await folder();
       const inPod = silentContext(here.path(), { ...pod.env, ICHOR_WORLD_STORE: pod.store }).context;
       const owner = { pid: 7, host: 'ichor-5d9c', since: 1, command: 'ichor watch --apply' };
-      const attempt = await chooseSurroundings(inPod, 'world.json').store.locks.acquire('lab', owner);
+      const attempt = await chooseEnvironment(inPod, 'world.json').store.locks.acquire('lab', owner);
       onTestFinished(() => (attempt.kind === 'held' ? attempt.lock.release() : undefined));
 
       expect(await here.run(['apply', '--yes'], env)).toMatchObject({
@@ -218,7 +218,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       expect([await fetchConfig(a, tokens[0]), await fetchConfig(b, tokens[1])]).toEqual(['200', '204']);
       const initramfs = /\S+\/initramfs\.xz/.exec(await script(a))?.[0] ?? '';
       await curl('-o', '/dev/null', new URL(initramfs, `http://${a}:8080/`).href);
-      const { journal } = chooseSurroundings(
+      const { journal } = chooseEnvironment(
         silentContext(sandbox.folder, { ...pod.env, ICHOR_WORLD_STORE: pod.store }).context,
         simulator.world,
       ).store;

@@ -21,7 +21,7 @@ import { writeObject } from '../../src/sim/cluster/written-objects.ts';
 import type { KubernetesCredentials, KubernetesNode, KubernetesSession } from '../../src/kubernetes/port.ts';
 import { createDigest } from '../../src/observe/machine-config/digest.ts';
 import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
-import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
+import { createLifecycle, type Lifecycle, type LifecycleDeps } from '../../src/lifecycle/lifecycle.ts';
 import type { VipDrill } from '../../src/lifecycle/core/step/step-context.ts';
 import type { PortState } from '../../src/observe/facts/observation.ts';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
@@ -85,8 +85,8 @@ export function operationOf(work: NodeWork): Operation {
 export interface WorldOptions
   extends
     Pick<RunRequest, 'onPlan' | 'askConsent' | 'onNote'>,
-    Partial<Pick<LifecycleParts, 'snapshots' | 'writeKept'>>,
-    Pick<LifecycleParts, 'gates' | 'gateCommands' | 'notes'> {
+    Partial<Pick<LifecycleDeps, 'snapshots' | 'writeKept'>>,
+    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   /** Runs get a new value for this secret, which the operation `rotate` needs. */

@@ -1,6 +1,6 @@
 /** Fills the image cache of a sandbox as a download would, from a simulated factory: then a boot server needs no connection to one. */
 import { readFileSync } from 'node:fs';
-import { realSurroundings, simulatedSurroundings } from '../../src/app/environment/surroundings.ts';
+import { realEnvironment, simulatedEnvironment } from '../../src/app/environment/environment.ts';
 import { createAssetCache } from '../../src/images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
 import { imageOf } from '../../src/images/node-image.ts';
@@ -29,8 +29,8 @@ export async function fillImageCache(sandbox: Sandbox, own: OwnAssets = {}, worl
   });
   const { imageFolder } =
     world === undefined
-      ? realSurroundings({ env: {}, homeDir: sandbox.path('home') })
-      : simulatedSurroundings(world, clock);
+      ? realEnvironment({ env: {}, homeDir: sandbox.path('home') })
+      : simulatedEnvironment(world, clock);
   const cache = createAssetCache({ folder: imageFolder, fetch, clock });
   const factory = createFactoryClient({ base: PUBLIC_FACTORY, fetch, clock });
   if (cluster === undefined) throw new Error('the cluster file has errors');

@@ -1,6 +1,6 @@
 /** What `ichor rotate` gets from the bundle's file, for worlds that have their bundle in memory. */
 import { systemRandom } from '../../src/base/system.ts';
-import type { LifecycleParts } from '../../src/lifecycle/lifecycle.ts';
+import type { LifecycleDeps } from '../../src/lifecycle/lifecycle.ts';
 import { kubernetesIdentity, talosIdentity } from '../../src/secrets/client-identity.ts';
 import { beginRotation, pendingRotations } from '../../src/secrets/rotation.ts';
 import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.ts';
@@ -8,8 +8,8 @@ import type { SecretName, SecretsBundle } from '../../src/talos/secrets-bundle.t
 export async function memoryRotation(
   stored: SecretsBundle,
   secret: SecretName,
-  { clock, connector, kubernetes }: Pick<LifecycleParts, 'clock' | 'connector' | 'kubernetes'>,
-): Promise<Pick<LifecycleParts, 'bundle' | 'rotation' | 'credentials' | 'kubernetesCredentials'>> {
+  { clock, connector, kubernetes }: Pick<LifecycleDeps, 'clock' | 'connector' | 'kubernetes'>,
+): Promise<Pick<LifecycleDeps, 'bundle' | 'rotation' | 'credentials' | 'kubernetesCredentials'>> {
   const now = (): Date => new Date(clock.now());
   const making = { now: now(), random: systemRandom };
   const bundle = await beginRotation(stored, { request: secret, names: [secret] }, making);

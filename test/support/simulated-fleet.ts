@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { run } from '@stricli/core';
 import { bringUpSimulated, specOf } from '../../bench/simulated-cluster.ts';
-import type { Surroundings } from '../../src/app/environment/surroundings.ts';
+import type { Environment } from '../../src/app/environment/environment.ts';
 import type { Clock } from '../../src/base/system.ts';
 import { applicationFor } from '../../src/cli/application.ts';
 import { renderBundle } from '../../src/secrets/bundle.ts';
@@ -27,7 +27,7 @@ export interface CommandOptions {
   /** Each has its own journal, locks and records. */
   readonly computer?: string;
   readonly onLine?: (line: string) => void;
-  readonly around?: (surroundings: Surroundings) => Surroundings;
+  readonly around?: (environment: Environment) => Environment;
 }
 
 const broughtUp = new Map<string, ReturnType<typeof bringUpSimulated>>();
@@ -59,7 +59,7 @@ export async function simulatedFleet(
   if (!isMeasured) clock.keyHook.enable();
   const simulations = states.map((state) => createSimulation({ clock, seed: state.seed, machines: [], state }));
   const ports = portsOf(clock, simulations);
-  const surroundings = (computer: string): Surroundings => {
+  const environment = (computer: string): Environment => {
     const stateFolder = join(folder, 'state', computer);
     const places = { store: createFileStore(stateFolder), stateFolder, imageFolder: join(folder, 'images') };
     const simulated = { clock, ports, dialer: { dial: () => undefined }, simulated: join(folder, 'world.json') };
@@ -67,7 +67,7 @@ export async function simulatedFleet(
   };
   return {
     folder,
-    surroundings,
+    environment,
     clock,
     texts,
     write,
@@ -86,7 +86,7 @@ export async function simulatedFleet(
         process: { ...silent.process, stdout: stream, stderr: stream },
         signal: stop.signal,
         say: stream.write,
-        surroundings: around(surroundings(computer)),
+        environment: around(environment(computer)),
       };
       let exit: number | undefined;
       const ended = applicationFor(args, context)
@@ -147,7 +147,7 @@ function createSteppedClock() {
   };
 }
 
-function portsOf(clock: Clock, simulations: readonly Simulation[]): NonNullable<Surroundings['ports']> {
+function portsOf(clock: Clock, simulations: readonly Simulation[]): NonNullable<Environment['ports']> {
   const networks = simulations.map(createInProcessNetwork);
   const indexOf = (host: string): number => Math.min(Math.max(Number(host.split('.')[1]) - 20, 0), networks.length - 1);
   const at = (host: string) => networks[indexOf(host)] as InProcessNetwork;

@@ -14,7 +14,7 @@ export function simulatedPower(
   options: DeviceOptions & Partial<PowerDependencies> & { readonly wiredAs?: Cluster | undefined } = {},
 ): PowerLookup {
   const { clock } = simulation;
-  const standing = { journal: createMemoryJournal(), cluster: { name: cluster.name, id: 'simulated' } };
+  const diskStateOptions = { journal: createMemoryJournal(), cluster: { name: cluster.name, id: 'simulated' } };
   return createPowerLookup({
     cluster,
     clock,
@@ -22,7 +22,7 @@ export function simulatedPower(
     secret: async () => 'sample',
     authority: async () => '',
     sampleLogin: SIMULATED_LOGIN,
-    bootServer: (node) => createBootOrderer(standing, clock, node),
+    bootServer: (node) => createBootOrderer(diskStateOptions, clock, node),
     ...options,
   });
 }

@@ -26,7 +26,7 @@ import { kindOf, type StepDefinition } from '../../src/lifecycle/core/step/step-
 import type { Step } from '../../src/lifecycle/core/step/step.ts';
 import { GivenConsents } from '../../src/lifecycle/core/consent/given-consents.ts';
 import { createDigest } from '../../src/observe/machine-config/digest.ts';
-import type { RunParts } from '../../src/lifecycle/core/runner/operation.ts';
+import type { RunDeps } from '../../src/lifecycle/core/runner/operation.ts';
 
 export const SMALL_TIMES = {
   install: 40_000,
@@ -152,7 +152,7 @@ export class SmallWorld implements Observer {
   }
 
   /** The parts of a run that this world provides. */
-  parts(confirmed: readonly string[] = []): Pick<RunParts, 'tools' | 'consents' | 'kindOf'> {
+  parts(confirmed: readonly string[] = []): Pick<RunDeps, 'tools' | 'consents' | 'kindOf'> {
     const consents = new GivenConsents(confirmed, this.#cluster.nodes);
     return { consents, tools: this.tools(consents), kindOf: this.kindOf };
   }

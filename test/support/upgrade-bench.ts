@@ -7,7 +7,7 @@ import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
 import type { Cluster } from '../../src/spec/model.ts';
 import { installConfig } from './install-config.ts';
 import { smallImage, SmallWorld } from './small-world.ts';
-import type { RunParts, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import type { RunDeps, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { readOperation } from '../../src/lifecycle/core/runner/reading.ts';
 import { converge } from '../../src/lifecycle/apply/converge-operation.ts';
 import { runOperation } from '../../src/lifecycle/core/runner/runner.ts';
@@ -33,7 +33,7 @@ export function bench(cluster: Cluster, image = NEW): Bench {
   return { cluster, clock, world, events: [], image, confirmed: [], onLook: () => undefined };
 }
 
-export function partsOf(on: Bench): RunParts {
+export function partsOf(on: Bench): RunDeps {
   return {
     cluster: on.cluster,
     rendered: new Map(on.cluster.nodes.map((node) => [node.name, { config: installConfig(node) }])),

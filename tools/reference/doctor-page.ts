@@ -1,11 +1,11 @@
 /** The rules of `ichor doctor`. */
-import { PARTS } from '../../src/health/rule.ts';
+import { COMPONENTS } from '../../src/health/rule.ts';
 import { RULES } from '../../src/health/rules/all.ts';
 import { code, page, table } from './markdown.ts';
 import { CHEAP_SOURCES } from '../../src/health/sources.ts';
 
 export function doctorPage(): string {
-  const rules = PARTS.flatMap((part) => RULES.filter((rule) => rule.part === part));
+  const rules = COMPONENTS.flatMap((part) => RULES.filter((rule) => rule.component === part));
   return page(
     'What the doctor knows',
     `In the order in which [\`ichor doctor\`](../guide/doctor.md) names causes. Rules marked "all" run in [every view](behaviour/health.md). The doctor finds those marked "text" only when you give it the message.

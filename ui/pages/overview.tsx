@@ -11,7 +11,7 @@ import { Table } from '../parts/list.tsx';
 import { Usage } from '../parts/usage.tsx';
 
 /** More workers than these are drawn as squares. */
-const MOST_BOXES = 18;
+const MAX_BOXES = 18;
 
 export function Overview({ summary }: { readonly summary: ClusterSummary }) {
   const { name, plan, talos, kubernetes } = summary;
@@ -78,7 +78,7 @@ function Picture({ cluster: { nodes, vip, api, endpoint, etcd } }: { readonly cl
             Workers{' '}
             <span class="dim">{`${workers.filter(({ tone }) => tone === 'good').length} of ${workers.length} ready`}</span>
           </h2>
-          {workers.length <= MOST_BOXES ? (
+          {workers.length <= MAX_BOXES ? (
             <div class="boxes">
               {workers.map((node) => (
                 <NodeBox node={node} />

@@ -87,14 +87,14 @@ export function Empty({ text }: { readonly text: string }) {
 }
 
 /** A large cluster can have a note for each node. */
-const MOST_NOTES = 6;
+const MAX_NOTES = 6;
 
 export function Notes({ notes }: { readonly notes: readonly Note[] }) {
   const [hasAll, setAll] = useState(false);
   if (notes.length === 0) return null;
   return (
     <ul class="notes">
-      {(hasAll ? notes : notes.slice(0, MOST_NOTES)).map(({ tone, text, hint }) => (
+      {(hasAll ? notes : notes.slice(0, MAX_NOTES)).map(({ tone, text, hint }) => (
         <li class={tone}>
           <Mark tone={tone} />
           <div>
@@ -107,10 +107,10 @@ export function Notes({ notes }: { readonly notes: readonly Note[] }) {
           </div>
         </li>
       ))}
-      {notes.length > MOST_NOTES && (
+      {notes.length > MAX_NOTES && (
         <li class="idle more">
           <button type="button" onClick={() => setAll(!hasAll)}>
-            {hasAll ? 'Show fewer' : `Show ${notes.length - MOST_NOTES} more`}
+            {hasAll ? 'Show fewer' : `Show ${notes.length - MAX_NOTES} more`}
           </button>
         </li>
       )}

@@ -114,9 +114,9 @@ function valuesOf(
   for (const written of listField(helm, 'valueFiles').map(String)) {
     // `$ref/path` is a file of another source of the same Application; any other one is beside the chart.
     const [, reference, path = ''] = /^\$([^/]+)\/(.*)$/.exec(written) ?? [];
-    const isHere = reference !== undefined && sources.some((source) => source['ref'] === reference);
+    const isKnownRef = reference !== undefined && sources.some((source) => source['ref'] === reference);
     const beside = folder !== undefined && reference === undefined ? resolveInRepository(folder, written) : undefined;
-    const text = files.get((isHere ? resolveInRepository('', path) : beside) ?? '');
+    const text = files.get((isKnownRef ? resolveInRepository('', path) : beside) ?? '');
     if (text !== undefined) values = merge(values, valuesIn(text));
     else if (helm['ignoreMissingValueFiles'] !== true) unknown.push(`the values file ${written}`);
   }

@@ -86,20 +86,22 @@ function versionField(version: string | undefined): { readonly version?: string 
 
 /** A Flux Kustomization or a kustomization.yaml may override the document's namespace. */
 function namespaceOf({ file, fields }: GitDocument, documents: readonly GitDocument[]): string {
-  const ofFlux = documents.flatMap((other) => {
+  const fluxNamespaces = documents.flatMap((other) => {
     const spec = fieldsOf(other.fields['spec']);
-    const isOver =
+    const coversFile =
       hasKindAndGroup(other.fields, 'Kustomization', 'kustomize.toolkit.fluxcd.io') &&
       isBelow(resolveInRepository('', textField(spec, 'path') ?? '') ?? '', file);
-    const namespace = isOver ? textField(spec, 'targetNamespace') : undefined;
+    const namespace = coversFile ? textField(spec, 'targetNamespace') : undefined;
     return namespace === undefined ? [] : [namespace];
   });
-  const ofFolder = documents.flatMap((other) => {
+  const folderNamespaces = documents.flatMap((other) => {
     const isBeside = /(^|\/)kustomization\.ya?ml$/.test(other.file) && folderOf(other.file) === folderOf(file);
     const namespace = isBeside ? textField(other.fields, 'namespace') : undefined;
     return namespace === undefined ? [] : [namespace];
   });
-  return ofFlux[0] ?? ofFolder[0] ?? textField(fieldsOf(fields['metadata']), 'namespace') ?? 'kube-system';
+  return (
+    fluxNamespaces[0] ?? folderNamespaces[0] ?? textField(fieldsOf(fields['metadata']), 'namespace') ?? 'kube-system'
+  );
 }
 
 interface Repository {

@@ -164,7 +164,7 @@ function referencedPaths(file: string, fields: Fields): readonly string[] {
   const spec = fieldsOf(fields['spec']);
   const api = textField(fields, 'apiVersion') ?? '';
   const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
-  const ofRoot = [
+  const rootRelativePaths = [
     ...(api.startsWith('kustomize.toolkit.fluxcd.io/') ? [textField(spec, 'path')] : []),
     ...(api.startsWith('argoproj.io/') ? sources.map((source) => textField(source, 'path')) : []),
   ];
@@ -173,7 +173,7 @@ function referencedPaths(file: string, fields: Fields): readonly string[] {
     ? ['resources', 'components', 'bases'].flatMap((key) => listField(fields, key).map(String))
     : [];
   return [
-    ...ofRoot.flatMap((path) => (path === undefined ? [] : (resolveInRepository('', path) ?? []))),
+    ...rootRelativePaths.flatMap((path) => (path === undefined ? [] : (resolveInRepository('', path) ?? []))),
     ...beside.flatMap((path) => (path.includes('://') ? [] : (resolveInRepository(folderOf(file), path) ?? []))),
   ];
 }

@@ -54,11 +54,11 @@ function filesOf(entry: Fields): readonly string[] {
 }
 
 function valuesOf(entry: Fields, place: KustomizeFolder): { readonly values: Fields } {
-  const ofFiles = filesOf(entry).reduce<Fields>((all, path) => merge(all, valuesIn(textAt(path, place))), {});
+  const fileValues = filesOf(entry).reduce<Fields>((all, path) => merge(all, valuesIn(textAt(path, place))), {});
   const inline = fieldsOf(entry['valuesInline']);
-  const how = textField(entry, 'valuesMerge');
-  if (how === 'replace') return { values: inline };
-  return { values: how === 'merge' ? merge(inline, ofFiles) : merge(ofFiles, inline) };
+  const mergeMode = textField(entry, 'valuesMerge');
+  if (mergeMode === 'replace') return { values: inline };
+  return { values: mergeMode === 'merge' ? merge(inline, fileValues) : merge(fileValues, inline) };
 }
 
 function missingFiles(entry: Fields, place: KustomizeFolder): readonly string[] {

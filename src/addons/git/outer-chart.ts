@@ -21,7 +21,7 @@ export function dependencies(folder: string, files: GitFiles, values: Fields): r
   const locked = listField(valuesIn(files.get(`${prefixOf(folder)}Chart.lock`)), 'dependencies').filter(isRecord);
   return dependenciesOf(folder, files).flatMap((entry) => {
     const name = textField(entry, 'name');
-    if (name === undefined || isOff(entry, all)) return [];
+    if (name === undefined || isDisabled(entry, all)) return [];
     const lock = locked.find((other) => other['name'] === name) ?? {};
     const version = textField(lock, 'version') ?? textField(entry, 'version');
     const repository = textField(entry, 'repository') ?? '';
@@ -40,10 +40,10 @@ export function dependencies(folder: string, files: GitFiles, values: Fields): r
 }
 
 /** The first `condition` path that resolves to a boolean decides. */
-function isOff(entry: Fields, values: Fields): boolean {
+function isDisabled(entry: Fields, values: Fields): boolean {
   const paths = (textField(entry, 'condition') ?? '').split(',').map((path) => path.trim());
-  const said = paths.map((path) => path.split('.').reduce<unknown>((at, key) => fieldsOf(at)[key], values));
-  return said.find((value) => typeof value === 'boolean') === false;
+  const conditionValues = paths.map((path) => path.split('.').reduce<unknown>((at, key) => fieldsOf(at)[key], values));
+  return conditionValues.find((value) => typeof value === 'boolean') === false;
 }
 
 function prefixOf(folder: string): string {

@@ -23,7 +23,7 @@ export interface GitFetchOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
-const LONGEST_FETCH_MS = 60_000;
+const FETCH_TIMEOUT_MS = 60_000;
 /** Larger files are skipped, since Helm values and manifests are far smaller. */
 const LARGEST_FILE = 1024 * 1024;
 
@@ -50,26 +50,26 @@ export async function readCheckout(folder: string): Promise<GitFiles> {
   return files;
 }
 
-export async function fetchRepository(order: GitFetchOptions, signal: AbortSignal): Promise<GitFiles> {
+export async function fetchRepository(options: GitFetchOptions, signal: AbortSignal): Promise<GitFiles> {
   const folder = await mkdtemp(join(tmpdir(), 'ichor-git-'));
   const agents: { end?: () => void } = {};
   try {
     const env = {
-      ...order.env,
+      ...options.env,
       GIT_TERMINAL_PROMPT: '0',
-      ...passwordHelper(order),
-      ...(await sshSettings(order, { folder, agents, signal })),
+      ...passwordHelper(options),
+      ...(await sshSettings(options, { folder, agents, signal })),
     };
-    const limit = timeoutSignal(LONGEST_FETCH_MS, signal);
+    const limit = timeoutSignal(FETCH_TIMEOUT_MS, signal);
     const tree = join(folder, 'tree');
     const git = (...args: readonly string[]): Promise<string> => run('git', args, { env, signal: limit });
     await git('init', '--quiet', tree);
-    await git('-C', tree, 'fetch', '--quiet', '--depth', '1', '--no-tags', '--', order.repo, order.revision);
+    await git('-C', tree, 'fetch', '--quiet', '--depth', '1', '--no-tags', '--', options.repo, options.revision);
     await git('-C', tree, '-c', 'core.symlinks=false', 'checkout', '--quiet', '--detach', 'FETCH_HEAD');
     return await readCheckout(tree);
   } catch (reason) {
     signal.throwIfAborted();
-    const what = `git could not fetch ${order.repo} (${order.revision}): ${messageOf(reason)}`;
+    const what = `git could not fetch ${options.repo} (${options.revision}): ${messageOf(reason)}`;
     throw new IchorError('unreachable', withoutPassword(what), {
       hint: 'With `checkout: FOLDER` Ichor reads a clone on this computer instead.',
     });
@@ -144,9 +144,9 @@ export function run(program: string, args: readonly string[], { env, signal, inp
   return new Promise((resolve, reject) => {
     // `extractGitError` reads Git's English messages.
     const child = spawn(program, args, { env: { ...env, LANGUAGE: 'en' }, signal, stdio: ['pipe', 'pipe', 'pipe'] });
-    let [out, said] = ['', ''];
+    let [out, stderrOutput] = ['', ''];
     child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
-    child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-1_000)));
+    child.stderr.on('data', (chunk: Buffer) => (stderrOutput = (stderrOutput + chunk.toString()).slice(-1_000)));
     // If the program exits without reading its input, stderr has the reason.
     child.stdin.on('error', () => undefined);
     child.stdin.end(input);
@@ -156,7 +156,7 @@ export function run(program: string, args: readonly string[], { env, signal, inp
       else reject(signal.reason instanceof Error ? new Error('it timed out after a minute') : reason);
     });
     child.on('close', (code) =>
-      code === 0 ? resolve(out) : reject(new Error(extractGitError(said) || `exit code ${code}`)),
+      code === 0 ? resolve(out) : reject(new Error(extractGitError(stderrOutput) || `exit code ${code}`)),
     );
   });
 }

@@ -29,11 +29,11 @@ const API_OUTAGE = /cluster unreachable|etcdserver: |\/apis?\/[^"]*": (?:dial tc
 /** An outage of the API server gets the code `unreachable`, so that the step tries again. */
 export function helmFailure(command: HelmCommand, output: string): IchorError {
   const { args, source } = command;
-  const said = output.slice(Math.max(output.search(/^Error: /m), 0)).replace(/^Error: /, '');
-  const why = withoutSecrets(said, source?.values).replaceAll(/\s+/g, ' ').trim().slice(0, 1_000);
+  const errorText = output.slice(Math.max(output.search(/^Error: /m), 0)).replace(/^Error: /, '');
+  const why = withoutSecrets(errorText, source?.values).replaceAll(/\s+/g, ' ').trim().slice(0, 1_000);
   const subject = source === undefined ? `the release ${args[1]}` : `the chart ${source.chart}`;
   const message = `helm ${args[0]} of ${subject} failed: ${why}`;
-  const code = API_OUTAGE.test(said) ? 'unreachable' : 'failed';
+  const code = API_OUTAGE.test(errorText) ? 'unreachable' : 'failed';
   if (args[0] === 'uninstall')
     return new IchorError(code, message, {
       hint: 'Check the Jobs and events in the namespace of the release. Then run the same command again to finish the removal.',

@@ -24,7 +24,7 @@ export interface HelmRun {
 }
 
 export interface Upgrade {
-  readonly order: ChartRequest;
+  readonly chartRequest: ChartRequest;
   /** A keyed digest of the chart request and of a local chart's files. */
   readonly digest: string;
   /** The objects of the new revision, as the cluster has them now. */
@@ -37,23 +37,24 @@ export interface Upgrade {
 }
 
 export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<void> {
-  const { order, running } = upgrade;
+  const { chartRequest, running } = upgrade;
   const { helm, session, signal, report } = run;
   const { objects: server } = session;
-  const place = { name: order.release, namespace: order.namespace };
-  for (const name of new Set([order.namespace, order.storage ?? order.namespace])) await provideNamespace(name, run);
+  const place = { name: chartRequest.release, namespace: chartRequest.namespace };
+  for (const name of new Set([chartRequest.namespace, chartRequest.storage ?? chartRequest.namespace]))
+    await provideNamespace(name, run);
   if (running?.name === place.name) await moveRecords(server, storageOf(running), place.namespace, signal);
   const claimed = await prepareObjects(upgrade, place, run);
-  await recover(order, place, run);
+  await recover(chartRequest, place, run);
   const revision = ((await readHelmHistory(server, place, { signal })).at(-1)?.revision ?? 0) + 1;
   report(`Helm installs revision ${revision} of the release ${place.namespace}/${place.name}`);
   const labels = { [RECORDS.revision.name]: String(revision), [RECORD_FIELDS.digest]: upgrade.digest };
-  await helm(upgradeCommand(order, labels), session, signal);
+  await helm(upgradeCommand(chartRequest, labels), session, signal);
   const release = runningRevision(await readHelmHistory(server, place, { signal }));
   if (release?.status !== 'deployed' || !isIchorsRevision(release))
     throw new IchorError('failed', `Helm finished, but the release ${place.name} has no deployed revision ${revision}`);
   await restoreObjects(release, new Set([...claimed, ...upgrade.overwritten]), run);
-  await moveRecords(server, place, order.storage ?? place.namespace, signal);
+  await moveRecords(server, place, chartRequest.storage ?? place.namespace, signal);
 }
 
 async function provideNamespace(name: string, { session: { objects: server }, signal }: HelmRun): Promise<void> {
@@ -94,7 +95,7 @@ export function isInRelease(live: LiveObject, { name, namespace }: NamespacedNam
 }
 
 /** Clears what a killed or failed attempt has left. The run holds the Lease, so that attempt is over. */
-async function recover(order: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
+async function recover(chartRequest: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
   const { helm, session, signal, report } = run;
   const history = await readHelmHistory(session.objects, place, { signal });
   const [latest, deployed] = [history.at(-1), history.findLast(({ status }) => status === 'deployed')];
@@ -106,7 +107,8 @@ async function recover(order: ChartRequest, place: NamespacedName, run: HelmRun)
   if (latest.status !== 'failed')
     await changeRecord(session.objects, latest, { info: { ...info, status: 'failed' } }, signal);
   const isRetry =
-    !isOtherVersion(latest.version, order.version) && changedValues(latest.values, order.values).length === 0;
+    !isOtherVersion(latest.version, chartRequest.version) &&
+    changedValues(latest.values, chartRequest.values).length === 0;
   if (deployed === undefined || isRetry || text(info, 'description')?.includes('pre-upgrade hooks') === true) return;
   // An upgrade starts from the last deployed revision, and would keep what the failed one has added.
   report(`Helm rolls the failed revision ${latest.revision} back first`);
@@ -134,8 +136,8 @@ export async function restoreObjects(
     signal,
   )) {
     if (address === undefined || !keys.has(objectKey(reference)) || (live && !differsFrom(applied, live))) continue;
-    const how = { manager: HELM_MANAGER, force: true };
-    await server.apply(address, withHelmMarks(applied, release), how, { signal, timeoutMs: 60_000 });
+    const applyOptions = { manager: HELM_MANAGER, force: true };
+    await server.apply(address, withHelmMarks(applied, release), applyOptions, { signal, timeoutMs: 60_000 });
   }
 }
 
@@ -155,13 +157,13 @@ export async function uninstallRelease(
     ({ live }) => live !== undefined && isInRelease(live, latest),
   );
   // Helm deletes whatever its record lists, even a CRD, or an object that has another owner by now.
-  const doomed = own.filter(({ reference }) => !NEVER_PRUNED.has(reference.kind));
-  const manifest = doomed.map(({ applied }) => `---\n${JSON.stringify(applied)}\n`).join('');
+  const toDelete = own.filter(({ reference }) => !NEVER_PRUNED.has(reference.kind));
+  const manifest = toDelete.map(({ applied }) => `---\n${JSON.stringify(applied)}\n`).join('');
   await changeRecord(server, latest, { manifest }, signal);
   await moveRecords(server, storage, latest.namespace, signal);
   const hooks = objects(latest.record['hooks']).filter((hook) => listField(hook, 'events').includes('pre-delete'));
   const hasCleanedUp = hooks.length > 0 && hooks.every((hook) => text(map(hook, 'last_run'), 'phase') === 'Succeeded');
   if (!hasCleanedUp) await announce?.();
   await helm(uninstallCommand(latest, !hasCleanedUp), session, signal);
-  return own.filter((object) => !doomed.includes(object)).map(({ reference }) => reference);
+  return own.filter((object) => !toDelete.includes(object)).map(({ reference }) => reference);
 }

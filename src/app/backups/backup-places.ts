@@ -14,19 +14,19 @@ import type { Cluster } from '../../spec/model.ts';
 import { parseSecretReference } from '../../spec/secret-reference.ts';
 import { toPathSegment } from '../../store/paths.ts';
 import type { Host } from '../environment/host.ts';
-import { webFetch, type Surroundings } from '../environment/surroundings.ts';
+import { webFetch, type Environment } from '../environment/environment.ts';
 
-type BackupEnvironment = Pick<Surroundings, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
-  Partial<Pick<Surroundings, 'store'>>;
+type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
+  Partial<Pick<Environment, 'store'>>;
 
 /** Lists all backups, newest first, including the automatic copies from before upgrades and recoveries. Rejects if a location cannot be listed. */
 export async function listBackups(
   host: Host,
   cluster: Cluster,
-  around: BackupEnvironment,
+  environment: BackupEnvironment,
 ): Promise<readonly ListedBackup[]> {
-  const named = new Set([defaultBackupLocation(cluster, around), localFolder(cluster, around)]);
-  const ofPods = around.store?.isShared === true ? podCopyLocation(cluster, around) : undefined;
+  const named = new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)]);
+  const ofPods = environment.store?.isShared === true ? podCopyLocation(cluster, environment) : undefined;
   if (ofPods !== undefined) named.add(ofPods);
   const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
   return (await Promise.all(lists)).flat().toSorted(newestFirst);
@@ -38,14 +38,14 @@ const LIST_TIMEOUT_MS = 10_000;
 export function listBackupsWithTimeout(
   host: Host,
   cluster: Cluster,
-  around: BackupEnvironment,
+  environment: BackupEnvironment,
 ): Promise<readonly ListedBackup[]> {
-  return listBackups({ ...host, signal: timeoutSignal(LIST_TIMEOUT_MS, host.signal) }, cluster, around);
+  return listBackups({ ...host, signal: timeoutSignal(LIST_TIMEOUT_MS, host.signal) }, cluster, environment);
 }
 
 /** The default backup destination. Backups of simulated machines are kept apart from real ones. */
-export function defaultBackupLocation(cluster: Cluster, around: BackupEnvironment): string {
-  return (around.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, around);
+export function defaultBackupLocation(cluster: Cluster, environment: BackupEnvironment): string {
+  return (environment.simulated === undefined ? cluster.backup?.to : undefined) ?? localFolder(cluster, environment);
 }
 
 export function localFolder({ name }: Cluster, { stateFolder, volume }: BackupEnvironment): string {
@@ -56,20 +56,21 @@ export function localFolder({ name }: Cluster, { stateFolder, volume }: BackupEn
 export async function openPlaceForCopies(
   host: Host,
   cluster: Cluster,
-  around: BackupEnvironment,
+  environment: BackupEnvironment,
   isEncrypted: boolean,
 ): Promise<BackupPlace> {
-  if (around.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, around));
-  const named = podCopyLocation(cluster, around);
+  if (environment.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, environment));
+  const named = podCopyLocation(cluster, environment);
   if (named === undefined) throw lostWithPod(cluster);
   if (isEncrypted) return openPlace(host, named, cluster);
   throw new IchorError('refused', `a copy of etcd would be stored in ${named} unencrypted: set \`backup.recipients\``);
 }
 
 /** The destination for a new backup. Throws if the backup would be lost with the pod. */
-export function durableBackupLocation(cluster: Cluster, around: BackupEnvironment): string {
-  const named = defaultBackupLocation(cluster, around);
-  if (around.isStateLostWithPod === true && podCopyLocation(cluster, around) === undefined) throw lostWithPod(cluster);
+export function durableBackupLocation(cluster: Cluster, environment: BackupEnvironment): string {
+  const named = defaultBackupLocation(cluster, environment);
+  if (environment.isStateLostWithPod === true && podCopyLocation(cluster, environment) === undefined)
+    throw lostWithPod(cluster);
   return named;
 }
 

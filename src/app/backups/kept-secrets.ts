@@ -11,7 +11,7 @@ import { recipientsOfFile } from '../../secrets/recipients.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { simulatedState } from '../environment/surroundings.ts';
+import { simulatedState } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
 
 export interface KeptFile {

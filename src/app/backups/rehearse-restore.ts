@@ -21,18 +21,18 @@ export interface Rehearsal {
   readonly notChecked: readonly string[];
 }
 
-/** Rejects if a restore would fail. `look` must include object counts. */
+/** Rejects if a restore would fail. `inspection` must include object counts. */
 export async function rehearseRestore(
   host: Host,
-  { file, look }: { readonly file: StoredDatabase; readonly look: WholeDatabase },
+  { file, inspection }: { readonly file: StoredDatabase; readonly inspection: WholeDatabase },
   cluster: Cluster | undefined,
 ): Promise<Rehearsal> {
-  const { objects = {}, secretKeys, kubernetesCa } = look.contents;
+  const { objects = {}, secretKeys, kubernetesCa } = inspection.contents;
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw new IchorError('invalid-input', `${file.path} is an etcd database, but not of a Kubernetes cluster`);
-  const served = await serve(host, file, look);
+  const served = await serve(host, file, inspection);
   const used = secretKeys.map((key) => withServedSample(key, served));
-  const keys = await chooseKeys(host, { path: file.path, archive: look.archive, used }, cluster);
+  const keys = await chooseKeys(host, { path: file.path, archive: inspection.archive, used }, cluster);
   const notChecked = [
     ...(served === undefined ? ['No etcd was started: there is none on the PATH.'] : []),
     ...(keys === undefined ? ['No Secret was decrypted: neither the backup nor a cluster file has a bundle.'] : []),
@@ -58,13 +58,13 @@ function withServedSample(used: UsedKey, served: Served | undefined): UsedKey {
   return value !== undefined && isSame ? { ...used, sample: { key: used.sample.key, value } } : used;
 }
 
-async function serve(host: Host, file: StoredDatabase, look: WholeDatabase): Promise<Served | undefined> {
+async function serve(host: Host, file: StoredDatabase, inspection: WholeDatabase): Promise<Served | undefined> {
   const program = findProgram(host, 'etcd');
   if (program === undefined) return undefined;
-  const keys = look.contents.secretKeys.map(({ sample }) => sample.key);
-  const trial = { program, chunks: file.read(), snapshot: look, keys, clock: wallClock, signal: host.signal };
+  const keys = inspection.contents.secretKeys.map(({ sample }) => sample.key);
+  const trial = { program, chunks: file.read(), snapshot: inspection, keys, clock: wallClock, signal: host.signal };
   const served = await tryInEtcd(trial);
-  const count = Object.values(look.contents.objects ?? {}).reduce((sum, one) => sum + one, 0);
+  const count = Object.values(inspection.contents.objects ?? {}).reduce((sum, one) => sum + one, 0);
   if (served.count === count) return served;
   throw new IchorError('failed', `etcd serves ${served.count} keys from ${file.path}, but the file has ${count}`, {
     hint: 'Do not rely on this backup. Take a new one with `ichor backup`.',

@@ -13,7 +13,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { backupRecipients, openBundle } from '../credentials/secrets.ts';
 import { verifyBundleOver } from '../credentials/verify-bundle.ts';
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
 import { durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
@@ -28,7 +28,7 @@ export interface BackupRequest {
 
 interface BackupSubject {
   readonly cluster: Cluster;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   /** The run's bundle. Used to test decryption only if the backup includes no bundle. */
   readonly bundle: SecretsBundle;
   /** True if `bundle` was made for a rehearsal. The real bundle then stays out of the backup. */
@@ -41,7 +41,7 @@ interface BackupSubject {
  */
 export async function takeBackup(
   host: Host,
-  { cluster, surroundings }: { readonly cluster: Cluster; readonly surroundings: Surroundings },
+  { cluster, environment }: { readonly cluster: Cluster; readonly environment: Environment },
   { to, plaintext = false, at }: BackupRequest,
 ): Promise<TakenBackup> {
   const bundle = await openBundle(host, cluster);
@@ -54,9 +54,9 @@ export async function takeBackup(
         hint: `Set \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
       },
     );
-  const place = await openPlace(host, to ?? durableBackupLocation(cluster, surroundings), cluster);
+  const place = await openPlace(host, to ?? durableBackupLocation(cluster, environment), cluster);
   const write = await openBackupWriter({
-    ...(await collectSettings(host, { cluster, surroundings, bundle }, true)),
+    ...(await collectSettings(host, { cluster, environment, bundle }, true)),
     place,
     recipients,
     nameAt: (time) => backupName(cluster.name, time, !plaintext),
@@ -66,8 +66,8 @@ export async function takeBackup(
     taken = await write(snapshot);
     return taken.location;
   };
-  const { way } = await openAccess(host, { cluster, bundle, surroundings, at });
-  reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, surroundings }, host.signal), cluster);
+  const { way } = await openAccess(host, { cluster, bundle, environment, at });
+  reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, environment }, host.signal), cluster);
   const reach = new NodeSessions(way);
   const nodes = controlPlanes(cluster).map((node) => node.name);
   const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
@@ -94,10 +94,10 @@ export async function takeAutomaticCopy(
   snapshot: AsyncIterable<Uint8Array>,
   occasion: SnapshotOccasion = {},
 ): Promise<string> {
-  const { cluster, surroundings, isThrowaway = false } = subject;
+  const { cluster, environment, isThrowaway = false } = subject;
   const recipients = await backupRecipients(host, cluster);
   const isEncrypted = recipients.length > 0;
-  const place = await openPlaceForCopies(host, cluster, surroundings, isEncrypted);
+  const place = await openPlaceForCopies(host, cluster, environment, isEncrypted);
   const settings = await collectSettings(host, subject, isEncrypted && !isThrowaway);
   const { location, manifest } = await saveAutomaticCopy(snapshot, occasion, { ...settings, place, recipients });
   if (manifest.missingKey === undefined) return location;
@@ -111,7 +111,7 @@ export async function takeAutomaticCopy(
 /** Checks keys against the bundle that goes into the backup, since a rotation or checkout may have changed the file during the run. */
 async function collectSettings(
   host: Host,
-  { cluster, surroundings, bundle }: BackupSubject,
+  { cluster, environment, bundle }: BackupSubject,
   withSecrets: boolean,
 ): Promise<Omit<BackupSettings, 'place' | 'recipients' | 'nameAt'>> {
   const project = await collectProject(host, cluster, withSecrets);
@@ -119,7 +119,7 @@ async function collectSettings(
   return {
     cluster: cluster.name,
     project,
-    now: surroundings.clock.now(),
+    now: environment.clock.now(),
     signal: host.signal,
     findMissingKey: (used) => findMissingKey(used, source),
   };

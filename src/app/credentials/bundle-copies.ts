@@ -6,21 +6,21 @@ import { makeFolder } from '../../base/written-file.ts';
 import { replacePrivateFile } from '../../secrets/private-file.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { toPathSegment } from '../../store/paths.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 
-interface Site {
+interface CopyTarget {
   readonly cluster: Cluster;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
 }
 
-function copiesFolder({ cluster, surroundings }: Site): string {
-  return join(surroundings.volume ?? surroundings.stateFolder, 'bundles', toPathSegment(cluster.name));
+function copiesFolder({ cluster, environment }: CopyTarget): string {
+  return join(environment.volume ?? environment.stateFolder, 'bundles', toPathSegment(cluster.name));
 }
 
 /** The path for the copy of a run that starts now. Names sort by time. */
-export function bundleCopyPath(site: Site): string {
-  const time = new Date(site.surroundings.clock.now()).toISOString().replaceAll(/[-:.]/g, '');
-  return join(copiesFolder(site), `secrets-${time}.yaml`);
+export function bundleCopyPath(target: CopyTarget): string {
+  const time = new Date(target.environment.clock.now()).toISOString().replaceAll(/[-:.]/g, '');
+  return join(copiesFolder(target), `secrets-${time}.yaml`);
 }
 
 /** Resolves once the copy was read back. */
@@ -34,11 +34,11 @@ export async function writeBundleCopy(path: string, encrypted: string | Uint8Arr
 }
 
 /** Returns undefined if there is no copy or the folder cannot be read. */
-export async function newestBundleCopy(site: Site): Promise<string | undefined> {
-  const names = await readdir(copiesFolder(site)).catch(() => []);
+export async function newestBundleCopy(target: CopyTarget): Promise<string | undefined> {
+  const names = await readdir(copiesFolder(target)).catch(() => []);
   const newest = names
     .filter((name) => /^secrets-\w+\.yaml$/.test(name))
     .toSorted()
     .at(-1);
-  return newest && join(copiesFolder(site), newest);
+  return newest && join(copiesFolder(target), newest);
 }

@@ -33,13 +33,13 @@ function expiryStatus(pem: string, now: number, noticeMs: number): Pick<Expiry, 
   return { expiresAt: notAfter.toISOString(), state: leftMs <= 0 ? 'expired' : isLate ? 'expiring' : 'valid' };
 }
 
-export function bundleExpiries({ cluster, bundle, surroundings }: AccessRequest): readonly Expiry[] {
+export function bundleExpiries({ cluster, bundle, environment }: AccessRequest): readonly Expiry[] {
   const all = SECRET_NAMES.map((secret): Expiry => {
     const [crt, fix] = [secretIn(bundle, secret)?.crt, `ichor rotate ${secret}`];
     const life =
       crt === undefined
         ? { state: 'valid' as const }
-        : expiryStatus(decodePem(crt), surroundings.clock.now(), CA_NOTICE_MS);
+        : expiryStatus(decodePem(crt), environment.clock.now(), CA_NOTICE_MS);
     return { name: SECRET_TITLES[secret], source: 'bundle', place: cluster.secrets, ...life, renewal: fix, fix };
   });
   return all.toSorted((one, other) => Number(one.expiresAt === undefined) - Number(other.expiresAt === undefined));
@@ -48,7 +48,7 @@ export function bundleExpiries({ cluster, bundle, surroundings }: AccessRequest)
 /** Expiry dates of the credentials in the user's talosconfig and kubeconfig. */
 export async function clientExpiries(
   host: Host,
-  { cluster, bundle, surroundings }: AccessRequest,
+  { cluster, bundle, environment }: AccessRequest,
   verified: BundleState | undefined,
 ): Promise<readonly Expiry[]> {
   const expiry = (name: string, secret: SecretName, place: string, encoded: string | undefined): readonly Expiry[] => {
@@ -60,7 +60,7 @@ export async function clientExpiries(
     const state = verified?.secrets.find((one) => one.name === secret)?.state;
     const isRevoked = !isFromBundle && (state === 'current' || state === 'in-rotation');
     const fix = `ichor ${name}${isRevoked ? ' --replace' : ''}`;
-    const life = expiryStatus(pem, surroundings.clock.now(), NOTICE_MS);
+    const life = expiryStatus(pem, environment.clock.now(), NOTICE_MS);
     return [
       {
         name: `your ${name}`,
@@ -100,7 +100,7 @@ export function nodeExpiries(
   nodes: readonly NodeSpec[],
 ): Promise<NodeAnswers<readonly Expiry[]>> {
   return askNodes(host, way, nodes, (node, session) =>
-    expiriesOfNode(node, session, { now: way.surroundings.clock.now(), signal: host.signal }),
+    expiriesOfNode(node, session, { now: way.environment.clock.now(), signal: host.signal }),
   );
 }
 
@@ -128,10 +128,10 @@ export async function watchedExpiries(
   way: AccessRequest,
   observation: Observation,
 ): Promise<readonly Expiry[]> {
-  const { cluster, surroundings } = way;
+  const { cluster, environment } = way;
   const old = cluster.nodes.filter(({ name }) => {
     const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
-    return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < surroundings.clock.now() - LONG_UP_MS;
+    return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < environment.clock.now() - LONG_UP_MS;
   });
   return [
     ...bundleExpiries(way),

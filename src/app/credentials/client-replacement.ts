@@ -10,14 +10,14 @@ import type { ClientCredential } from '../../secrets/talosconfig.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { talosNetwork } from '../nodes/access.ts';
 
 export interface ClientTarget {
   readonly api: keyof typeof CALLS;
   readonly cluster: Cluster;
   /** Called only when an entry is replaced: all other uses of the commands stay offline. */
-  surroundings(): Surroundings;
+  environment(): Environment;
 }
 
 type Verdict = 'accepted' | 'refused' | 'unknown';
@@ -32,7 +32,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
     async verify(previous, next, path) {
       const own = [...next.endpoints, ...controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? [])];
       const endpoints = [...new Set([...own, ...(previous?.endpoints ?? [])])];
-      const call = { surroundings: target.surroundings(), signal: host.signal };
+      const call = { environment: target.environment(), signal: host.signal };
       const trials = await Promise.all(
         endpoints.map(async (endpoint) => {
           const [before, after] = await Promise.all(
@@ -62,7 +62,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
 }
 
 interface Call {
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   /** A host, `host:port`, or the URL of an API server. */
   readonly endpoint: string;
   readonly signal: AbortSignal;
@@ -87,13 +87,13 @@ async function tryCredential(
 
 /** For each API, a call that every authenticated client may make. */
 const CALLS = {
-  async Talos(identity: ClientIdentity, { surroundings, endpoint, signal }: Call): Promise<void> {
-    const { connector } = talosNetwork(surroundings);
+  async Talos(identity: ClientIdentity, { environment, endpoint, signal }: Call): Promise<void> {
+    const { connector } = talosNetwork(environment);
     const session = connector.secure({ node: endpoint, ...parseEndpoint(endpoint, TALOS_API_PORT) }, identity);
     await session.version({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());
   },
-  async Kubernetes(identity: ClientIdentity, { surroundings, endpoint, signal }: Call): Promise<void> {
-    const connector = surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings);
+  async Kubernetes(identity: ClientIdentity, { environment, endpoint, signal }: Call): Promise<void> {
+    const connector = environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment);
     const session = connector.connect(parseEndpoint(endpoint, KUBERNETES_API_PORT), identity);
     await session.objects.apiVersions({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());
   },

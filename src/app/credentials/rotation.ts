@@ -13,22 +13,22 @@ import { samplesFor } from '../../spec/node-features.ts';
 import { SECRET_NAMES, type SecretChange, type SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { listBackups } from '../backups/backup-places.ts';
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
 import { backupRecipients, bundleFile } from './secrets.ts';
 
 /** A `Rotation` without its API connectors and credentials, which are added when the session opens. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
 
-interface Site {
+interface RotationTarget {
   readonly cluster: Cluster;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
 }
 
 /** Returns the bundle unchanged if the operation rotates nothing. Writes nothing. */
 export async function prepareRotation(
   host: Host,
-  site: Site,
+  site: RotationTarget,
   stored: SecretsBundle,
   { rotates }: Pick<Operation, 'rotates'>,
 ): Promise<{ readonly bundle: SecretsBundle; readonly rotation?: PreparedRotation }> {
@@ -38,13 +38,13 @@ export async function prepareRotation(
   if (begun !== undefined && (begun !== request || dropsOld))
     throw unfinishedRotation(begun, 'another rotation cannot begin');
   const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
-  const making = { now: wallClock.date(), random: host.random };
-  const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, making);
+  const generation = { now: wallClock.date(), random: host.random };
+  const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, generation);
   const changes = dropsOld ? await droppableKeys(host, site, stored) : pendingRotations(bundle);
   const final = finishRotation(
     bundle,
     changes.map(({ id }) => id),
-    making.now,
+    generation.now,
   );
   const { copy, write } = await openBundleWriter(host, site, stored, bundle);
   return {
@@ -55,10 +55,10 @@ export async function prepareRotation(
       copy,
       isResumed: begun !== undefined,
       skipped: stored.ichor?.rotation?.skipped ?? [],
-      isSimulated: site.surroundings.simulated !== undefined,
+      isSimulated: site.environment.simulated !== undefined,
       finalConfig: finalConfigs(site.cluster, final),
       store: (ids) => write(() => skipOthers(bundle, ids)),
-      finish: (ids) => write((written) => finishRotation(written, ids, new Date(site.surroundings.clock.now()))),
+      finish: (ids) => write((written) => finishRotation(written, ids, new Date(site.environment.clock.now()))),
       now: () => wallClock.date(),
       random: host.random,
     },
@@ -73,7 +73,7 @@ interface BundleWriter extends Pick<Rotation, 'copy'> {
 /** Rejects if `planned` could not be written, so that this is known before the plan is shown. */
 async function openBundleWriter(
   host: Host,
-  site: Site,
+  site: RotationTarget,
   stored: SecretsBundle,
   planned: SecretsBundle,
 ): Promise<BundleWriter> {
@@ -105,11 +105,11 @@ function finalConfigs(cluster: Cluster, bundle: SecretsBundle): Rotation['finalC
 /** The retired Secrets keys that no backup needs. Refuses when backups need all of them. */
 async function droppableKeys(
   host: Host,
-  { cluster, surroundings }: Site,
+  { cluster, environment }: RotationTarget,
   bundle: SecretsBundle,
 ): Promise<readonly SecretChange[]> {
   const retired = bundle.ichor?.retired ?? [];
-  const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, surroundings)).at(-1);
+  const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, environment)).at(-1);
   if (oldest === undefined) return retirementsOf(bundle);
   // Allow one second: backup names have whole seconds, and a rotation takes a backup right after it retires a key.
   const free = retired

@@ -69,7 +69,7 @@ export function identitiesOf(host: Host, cluster: Cluster | undefined): Database
 
 /** Snapshots are opened with the keys that open the bundle. */
 export function snapshotKeys(host: Host, cluster: Cluster): DatabaseKeys {
-  return { seal: () => createSnapshotEncryptor(host, cluster), identities: sourcesOf(host, cluster).identities };
+  return { encryptor: () => createSnapshotEncryptor(host, cluster), identities: sourcesOf(host, cluster).identities };
 }
 
 /** Whether the cluster has secrets yet. */

@@ -86,22 +86,24 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
   const planes = controlPlanes(cluster).map((node) => ({ name: node.name, ip: wantedIp(node) }));
   const { vip } = cluster.network;
   const hosts = endpoints.map(endpointHost);
-  const strange = hosts.filter((host) => host !== vip && !planes.some(({ ip }) => ip === host));
+  const unknownHosts = hosts.filter((host) => host !== vip && !planes.some(({ ip }) => ip === host));
   const missing = planes.filter(({ ip }) => ip !== undefined && !hosts.includes(ip));
   // If a control plane has no address in the cluster file, an unknown endpoint may belong to it.
   const areAllKnown = planes.every(({ ip }) => ip !== undefined);
-  const parts = [
+  const problems = [
     ...(vip !== undefined && hosts.includes(vip)
       ? [`${vip} is the VIP, which does not answer while etcd is down: talosctl needs the addresses of the nodes`]
       : []),
-    ...(strange.length > 0 && areAllKnown ? [`${strange.join(', ')} is not a control plane in ${cluster.file}`] : []),
+    ...(unknownHosts.length > 0 && areAllKnown
+      ? [`${unknownHosts.join(', ')} is not a control plane in ${cluster.file}`]
+      : []),
     ...(missing.length > 0 ? [`${missing.map(({ name, ip }) => `${name} (${ip})`).join(', ')} is missing`] : []),
   ];
-  if (parts.length === 0) return [];
+  if (problems.length === 0) return [];
   return [
     {
       ...byRule('talosconfig-endpoints'),
-      message: `endpoints of context ${cluster.name} in ${path}: ${parts.join('; ')}`,
+      message: `endpoints of context ${cluster.name} in ${path}: ${problems.join('; ')}`,
       hint: RENEW,
     },
   ];

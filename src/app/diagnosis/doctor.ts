@@ -16,11 +16,11 @@ export { diagnose } from '../../health/diagnose.ts';
 /** Gathers the evidence over separate connections, so that a diagnosis can run during an operation. The bundle is the only secret needed. */
 export async function examine(
   host: Host,
-  { cluster, surroundings, at, isProbing = false }: ClusterTarget & { readonly isProbing?: boolean | undefined },
+  { cluster, environment, at, isProbing = false }: ClusterTarget & { readonly isProbing?: boolean | undefined },
   opened?: SecretsBundle,
 ): Promise<Evidence> {
   const bundle = opened ?? (await openBundle(host, cluster));
-  const { clock } = surroundings;
+  const { clock } = environment;
   const authority = decodePem(bundle.certs.os.crt);
   const findings = await readAndCheckTalosconfig(host, { cluster, authority, now: new Date(clock.now()) });
   const probe = {
@@ -29,10 +29,10 @@ export async function examine(
     onLeftover: (reason: unknown) =>
       host.say(`The probe's pods could not be removed, and expire in five minutes: ${messageOf(reason)}`),
   };
-  const parts = { clock, findings, secrets: secretValuesOf(bundle), ...(isProbing && { probe }) };
+  const options = { clock, findings, secrets: secretValuesOf(bundle), ...(isProbing && { probe }) };
   const session = {
     cluster,
-    surroundings,
+    environment,
     at,
     bundle,
     command: 'ichor status',
@@ -41,6 +41,6 @@ export async function examine(
   } as const;
   return withLifecycle(host, session, async (lifecycle) => {
     const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
-    return gatherEvidence(evidence, { ...parts, sessions: lifecycle.sessions }, host.signal);
+    return gatherEvidence(evidence, { ...options, sessions: lifecycle.sessions }, host.signal);
   });
 }

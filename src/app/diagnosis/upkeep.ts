@@ -8,10 +8,10 @@ import type { Host } from '../environment/host.ts';
 import type { AccessRequest } from '../nodes/access.ts';
 
 export async function readUpkeep(host: Host, way: AccessRequest, observation: Observation): Promise<Upkeep> {
-  const { cluster, surroundings } = way;
+  const { cluster, environment } = way;
   // Without `maxAge`, backups are not checked, so this computer needs no credentials for them.
   const listing =
-    cluster.backup?.maxAgeMs === undefined ? undefined : listBackupsWithTimeout(host, cluster, surroundings);
+    cluster.backup?.maxAgeMs === undefined ? undefined : listBackupsWithTimeout(host, cluster, environment);
   const [backups, certificates] = await Promise.all([
     listing?.then(
       (all) => read(all, 'backup.to'),

@@ -11,7 +11,7 @@ import { durableBackupLocation, listBackups, openPlaceForCopies } from '../backu
 import { loadFile } from '../project/cluster-file.ts';
 import { throwawayBundle } from '../credentials/secrets.ts';
 import { takeAutomaticCopy } from '../backups/take-backup.ts';
-import { chooseSurroundings } from './world.ts';
+import { chooseEnvironment } from './world.ts';
 
 const folder = new CommandFolder();
 afterAll(() => folder.remove());
@@ -21,8 +21,8 @@ const hostOf = (env: Record<string, string>) => silentContext(folder.path(), env
 test('simulated machines ignore the store of real ones', () => {
   writeFileSync(folder.path('world.json'), JSON.stringify({ v: 1, speed: 1, pid: 1, sockets: {} }));
 
-  expect(chooseSurroundings(hostOf(POD), 'world.json').store.isShared).toBe(false);
-  expect(chooseSurroundings(hostOf(POD), undefined).store.isShared).toBe(true);
+  expect(chooseEnvironment(hostOf(POD), 'world.json').store.isShared).toBe(false);
+  expect(chooseEnvironment(hostOf(POD), undefined).store.isShared).toBe(true);
 });
 
 test.each([
@@ -30,7 +30,7 @@ test.each([
   [{ ICHOR_STORE: 'kubernetes:../x' }, 'ICHOR_STORE is not a valid store'],
   [{ ...POD, ICHOR_STORE_LEASE: '1m' }, 'must be a number of seconds'],
 ])('%j is refused', (env, why) => {
-  expect(() => chooseSurroundings(hostOf(env), undefined)).toThrow(why);
+  expect(() => chooseEnvironment(hostOf(env), undefined)).toThrow(why);
 });
 
 describe('a kubeconfig', () => {
@@ -69,7 +69,7 @@ describe('in a pod', () => {
     const host = hostOf({ ...POD, ...env });
     const { cluster } = await loadFile(host, 'cluster.yaml');
     if (cluster === undefined) throw new Error('the file has errors');
-    return { host, cluster, around: chooseSurroundings(host, undefined) };
+    return { host, cluster, around: chooseEnvironment(host, undefined) };
   }
 
   test.each(['', 'backups'])('no copy of etcd is taken that would go with it (`backup.to`: "%s")', async (to) => {
@@ -94,10 +94,10 @@ describe('in a pod', () => {
     const encrypting = (await pod(folder.path('share'), {}, recipient)).cluster;
     const snapshot = gunzipSync(readFileSync(new URL('../../../test/fixtures/etcd/snapshot.db.gz', import.meta.url)));
     const save = (day: number, isEncrypted = true) => {
-      const surroundings = { ...around, clock: { ...around.clock, now: () => Date.UTC(2026, 0, day) } };
+      const environment = { ...around, clock: { ...around.clock, now: () => Date.UTC(2026, 0, day) } };
       return takeAutomaticCopy(
         host,
-        { cluster: isEncrypted ? encrypting : cluster, surroundings, bundle },
+        { cluster: isEncrypted ? encrypting : cluster, environment, bundle },
         Readable.from([snapshot]),
       );
     };
@@ -105,7 +105,7 @@ describe('in a pod', () => {
     for (const day of [1, 2, 3, 4]) await save(day);
 
     const person = hostOf({ ICHOR_STORE: POD.ICHOR_STORE });
-    const listed = await listBackups(person, cluster, chooseSurroundings(person, undefined));
+    const listed = await listBackups(person, cluster, chooseEnvironment(person, undefined));
     expect(listed.map(({ takenAt }) => new Date(takenAt).getUTCDate())).toEqual([4, 3, 2]);
     expect(readdirSync(folder.path('share', 'snapshots', cluster.name))).toHaveLength(3);
     await expect(save(5, false)).rejects.toThrow('unencrypted');

@@ -9,19 +9,19 @@ import { wallClock } from '../../base/system.ts';
 import { socketKey } from '../../base/world.ts';
 import type { Store } from '../../store/port.ts';
 import type { Host } from './host.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { Environment } from './environment.ts';
 
 /** Default lease duration. The first two thirds cover an API server restart; the last third gives a stopped run time to uncordon its node. */
 const LEASE_SECONDS = 75;
 
-export function withNamedStore(host: Host, surroundings: Surroundings): Surroundings {
+export function withNamedStore(host: Host, environment: Environment): Environment {
   const { env } = host;
-  const isSimulated = surroundings.simulated !== undefined;
+  const isSimulated = environment.simulated !== undefined;
   // Simulations use a separate variable, so that a setting for real clusters never makes them contact a real server.
   const [variable, named = 'files'] = isSimulated
     ? ['ICHOR_WORLD_STORE', textField(env, 'ICHOR_WORLD_STORE')]
     : ['ICHOR_STORE', textField(env, 'ICHOR_STORE')];
-  if (named === 'files') return surroundings;
+  if (named === 'files') return environment;
   const namespace = /^kubernetes:([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)$/.exec(named)?.[1];
   if (namespace === undefined)
     throw new IchorError('invalid-input', `${variable} is not a valid store`, {
@@ -33,9 +33,9 @@ export function withNamedStore(host: Host, surroundings: Surroundings): Surround
     once(() => openStore(host, { namespace, leaseMs, prefix: isSimulated ? 'simulated' : 'ichor' })),
   );
   const volume = textField(env, 'ICHOR_VOLUME');
-  if (volume !== undefined && !isSimulated) return { ...surroundings, store, volume: resolve(host.cwd, volume) };
+  if (volume !== undefined && !isSimulated) return { ...environment, store, volume: resolve(host.cwd, volume) };
   const isInPod = textField(env, 'KUBERNETES_SERVICE_HOST') !== undefined;
-  return { ...surroundings, store, isStateLostWithPod: isInPod && volume === undefined };
+  return { ...environment, store, isStateLostWithPod: isInPod && volume === undefined };
 }
 
 function leaseSecondsOf(env: Host['env']): number {

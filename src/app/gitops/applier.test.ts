@@ -18,14 +18,14 @@ function fleet(first: string[] = []) {
   const stored = new Map<string, unknown>();
   const world = {
     now: 0,
-    isStoreAway: false,
+    isStoreDown: false,
     runs: [] as string[],
     next: { kind: 'ended', hasChanged: true } as Attempt,
   };
   const records = {
     read: async (cluster: string) => stored.get(cluster),
     async update(cluster: string, _: string, change: () => unknown) {
-      if (world.isStoreAway) throw new Error('the store is away');
+      if (world.isStoreDown) throw new Error('the store is away');
       stored.set(cluster, change());
     },
   };
@@ -42,23 +42,23 @@ function fleet(first: string[] = []) {
         return world.next;
       },
     });
-    return async (name: string, revision: string, steps = [CHANGE], more: { sight?: object; state?: object } = {}) => {
+    return async (name: string, revision: string, steps = [CHANGE], more: { poll?: object; state?: object } = {}) => {
       const state = { ...stateOf(name), revision, ...more.state };
-      const sight = {
+      const poll = {
         spec: state.spec,
         plan: { steps, differences: [], findings: [] },
         observation: seen(),
         conditions: [],
-        ...more.sight,
+        ...more.poll,
       };
       const host = { signal: new AbortController().signal, say() {} };
-      const surroundings = { store: { records }, clock: { now: () => world.now } };
+      const environment = { store: { records }, clock: { now: () => world.now } };
       let told: ApplyStatus | undefined;
       await actor.act({
         state,
-        sight,
+        poll,
         host,
-        surroundings,
+        environment,
         report: (_: unknown, { apply }: ClusterState) => (told = apply),
       } as never);
       return told;
@@ -70,7 +70,7 @@ function fleet(first: string[] = []) {
 test('production waits until another replica has seen staging healthy at the same commit', async () => {
   const { world, replica } = fleet(['staging']);
   const [one, other] = [replica(), replica()];
-  const unwell = { sight: { conditions: [{ state: 'failed', title: 'etcd', message: 'down' }] } };
+  const unwell = { poll: { conditions: [{ state: 'failed', title: 'etcd', message: 'down' }] } };
   await other('staging', 'a1', []);
 
   for (const happen of [async () => {}, () => other('staging', 'a2'), () => other('staging', 'a2', [], unwell)]) {
@@ -110,10 +110,10 @@ test('a failure ends when a person has applied the commit', async () => {
 
 test('a failure is kept until the store takes it', async () => {
   const { world, replica } = fleet();
-  const one = replica(() => (world.isStoreAway = true));
+  const one = replica(() => (world.isStoreDown = true));
   world.next = FAILED;
   await expect(one('staging', 'a1')).rejects.toThrow('away');
-  world.isStoreAway = false;
+  world.isStoreDown = false;
 
   await one('staging', 'a1');
   await replica()('staging', 'a1');
@@ -123,12 +123,7 @@ test('a failure is kept until the store takes it', async () => {
 
 test.each([
   ['a replica has an older commit', 'a1', {}, 'already received commit a2'],
-  [
-    "a person's run is at work",
-    'a3',
-    { sight: { run: { holder: '`ichor apply`' } } },
-    'being changed by `ichor apply`',
-  ],
+  ["a person's run is at work", 'a3', { poll: { run: { holder: '`ichor apply`' } } }, 'being changed by `ichor apply`'],
   ['a newer commit has an error', 'a2', { state: { fileError: { message: 'a typo' } } }, 'a typo'],
 ])('nothing runs while %s', async (_, revision, more, words) => {
   const { world, replica } = fleet();

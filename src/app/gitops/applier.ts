@@ -11,7 +11,7 @@ import {
   isEmpty,
   traitsOf,
   UNATTENDED_COMMAND,
-  unattendedPart,
+  unattendedSubplan,
   type Plan,
 } from '../../lifecycle/core/index.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
@@ -39,7 +39,7 @@ interface Memory {
   unsaved?: ApplyRecord | undefined;
   /** Backoff after a run that could not start. */
   pause?:
-    | { readonly revision: string; readonly ms: number; readonly until: number; readonly said: StatusReport }
+    | { readonly revision: string; readonly ms: number; readonly until: number; readonly status: StatusReport }
     | undefined;
 }
 
@@ -71,35 +71,35 @@ class Decision {
   #record: ApplyRecord | undefined;
 
   constructor(turn: ActorContext, options: ApplierOptions, memory: Memory) {
-    const { spec, plan, observation } = turn.sight;
+    const { spec, plan, observation } = turn.poll;
     [this.#turn, this.#options, this.#memory] = [turn, options, memory];
     this.#revision = turn.state.revision ?? digestOfSpec(spec);
-    this.#allowed = unattendedPart(plan, { cluster: spec, observation });
+    this.#allowed = unattendedSubplan(plan, { cluster: spec, observation });
   }
 
   /** Resolves with whether the cluster was changed. */
   async make(): Promise<boolean> {
-    const { state, sight, surroundings } = this.#turn;
+    const { state, poll, environment } = this.#turn;
     if (this.#memory.unsaved !== undefined) await this.#save(this.#memory.unsaved);
-    this.#record = await readApplyRecord(surroundings.store.records, state.name);
+    this.#record = await readApplyRecord(environment.store.records, state.name);
     const behind = await this.#whyBehind();
     if (behind !== undefined) return this.#hold(behind);
-    const { plan, conditions } = sight;
+    const { plan, conditions } = poll;
     if (isEmpty(plan) && barringFindings(plan).length === 0 && isSettled(conditions)) return this.#noteApplied();
-    if (this.#own?.state === 'failed') return this.#hold(this.#failure(this.#own.message ?? ''));
-    if (this.#own?.state === 'applied') await this.#write('drifted');
-    if (this.#allowed.steps.length === 0) return this.#tell(this.#rest(this.#allowed));
+    if (this.#currentRecord?.state === 'failed') return this.#hold(this.#failure(this.#currentRecord.message ?? ''));
+    if (this.#currentRecord?.state === 'applied') await this.#write('drifted');
+    if (this.#allowed.steps.length === 0) return this.#report(this.#remainderStatus(this.#allowed));
     // Apply nothing while newer files are invalid: they may revert this change.
     if (state.fileError !== undefined)
       return this.#hold({ state: 'waiting', message: `newer files have an error: ${troubleText(state.fileError)}` });
     // The rollout order is checked only before the cluster's first run of this revision.
-    const parts = { ...this.#options, states: this.#options.states(), records: surroundings.store.records };
-    const why = this.#own === undefined ? await rolloutWaitReason(state, parts) : undefined;
+    const rollout = { ...this.#options, states: this.#options.states(), records: environment.store.records };
+    const why = this.#currentRecord === undefined ? await rolloutWaitReason(state, rollout) : undefined;
     return why === undefined ? this.#run() : this.#hold({ state: 'waiting', message: why });
   }
 
   /** The stored record, if it is for this revision. */
-  get #own(): ApplyRecord | undefined {
+  get #currentRecord(): ApplyRecord | undefined {
     return this.#record?.revision === this.#revision ? this.#record : undefined;
   }
 
@@ -114,27 +114,27 @@ class Decision {
 
   async #noteApplied(): Promise<boolean> {
     const hasRun = this.#record?.state === 'begun' || this.#record?.state === 'failed';
-    if (this.#own?.state !== 'applied') await this.#write('applied');
+    if (this.#currentRecord?.state !== 'applied') await this.#write('applied');
     this.#memory.pause = undefined;
-    const said = { state: 'applied', message: 'the cluster is healthy and matches the cluster file' } as const;
+    const status = { state: 'applied', message: 'the cluster is healthy and matches the cluster file' } as const;
     // Changes that are planned only with consent, such as removing an add-on, do not block other clusters.
-    if (hasRun || remainderOf(this.#allowed) === undefined) this.#tell(said, hasRun);
-    return remainderOf(this.#allowed) !== undefined && this.#tell(this.#rest(this.#allowed));
+    if (hasRun || remainderOf(this.#allowed) === undefined) this.#report(status, hasRun);
+    return remainderOf(this.#allowed) !== undefined && this.#report(this.#remainderStatus(this.#allowed));
   }
 
   /** Holds the revision back, but still cleans up after an interrupted run, for example by uncordoning. */
-  async #hold(said: StatusReport): Promise<boolean> {
-    this.#tell(said);
+  async #hold(status: StatusReport): Promise<boolean> {
+    this.#report(status);
     if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#delayReason() !== undefined) return false;
     const result = await this.#options.attempt(this.#turn, 'leftovers');
-    if (result.kind === 'failed' || result.kind === 'refused') this.#pause(said);
+    if (result.kind === 'failed' || result.kind === 'refused') this.#pause(status);
     return result.kind === 'ended' && result.hasChanged;
   }
 
   async #run(): Promise<boolean> {
-    const notNow = this.#delayReason();
-    if (notNow !== undefined) return this.#tell(notNow);
-    const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#own?.unfinished];
+    const delay = this.#delayReason();
+    if (delay !== undefined) return this.#report(delay);
+    const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#currentRecord?.unfinished];
     const starts = before?.steps === steps ? before.starts + 1 : 1;
     if (starts > MAX_STARTS) {
       const message = `${MAX_STARTS} runs in a row were interrupted without progress; perhaps \`ichor watch\` can run only on the node that it drains`;
@@ -144,7 +144,7 @@ class Decision {
     const { length } = this.#allowed.steps;
     // A refused run is usually refused again, so keep reporting its problem during the retry.
     if (this.#memory.pause?.revision !== this.#revision)
-      this.#tell({ state: 'running', message: `${counted(length, 'step')} to run` });
+      this.#report({ state: 'running', message: `${counted(length, 'step')} to run` });
     return this.#conclude(await this.#options.attempt(this.#turn, 'all'));
   }
 
@@ -161,12 +161,12 @@ class Decision {
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
       // A change triggers an immediate observation, which reports the result.
-      return result.hasChanged || this.#tell(this.#rest(result.plan ?? this.#allowed));
+      return result.hasChanged || this.#report(this.#remainderStatus(result.plan ?? this.#allowed));
     }
     const { kind, message, hint } = result;
-    if (kind === 'busy') return this.#tell({ state: 'waiting', message });
-    if (kind === 'refused') return this.#tell(this.#pause({ state: 'held', message, fix: this.#command([], hint) }));
-    this.#tell(this.#failure(message));
+    if (kind === 'busy') return this.#report({ state: 'waiting', message });
+    if (kind === 'refused') return this.#report(this.#pause({ state: 'held', message, fix: this.#command([], hint) }));
+    this.#report(this.#failure(message));
     this.#memory.unsaved = { ...this.#recordOf('failed'), message };
     await this.#save(this.#memory.unsaved);
     return true;
@@ -174,25 +174,25 @@ class Decision {
 
   /** The reason to delay the run, if any. Other watchers' runs are left to the lock and the Lease, which also detect a dead holder. */
   #delayReason(): StatusReport | undefined {
-    const [{ sight, surroundings }, { pause }] = [this.#turn, this.#memory];
-    if (sight.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, sight.run.holder))
-      return { state: 'waiting', message: `the cluster is being changed by ${sight.run.holder}` };
-    return pause?.revision === this.#revision && monotonic(surroundings.clock) < pause.until ? pause.said : undefined;
+    const [{ poll, environment }, { pause }] = [this.#turn, this.#memory];
+    if (poll.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, poll.run.holder))
+      return { state: 'waiting', message: `the cluster is being changed by ${poll.run.holder}` };
+    return pause?.revision === this.#revision && monotonic(environment.clock) < pause.until ? pause.status : undefined;
   }
 
-  #pause(said: StatusReport): StatusReport {
+  #pause(status: StatusReport): StatusReport {
     const { pause } = this.#memory;
     const ms = pause?.revision === this.#revision ? Math.min(2 * pause.ms, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
-    this.#memory.pause = { revision: this.#revision, ms, until: monotonic(this.#turn.surroundings.clock) + ms, said };
-    return said;
+    this.#memory.pause = { revision: this.#revision, ms, until: monotonic(this.#turn.environment.clock) + ms, status };
+    return status;
   }
 
-  #rest(plan: Plan): StatusReport {
+  #remainderStatus(plan: Plan): StatusReport {
     const rest = remainderOf(plan);
     if (rest !== undefined)
       return { state: rest.state, message: rest.message, fix: this.#command(rest.confirm, rest.hint) };
-    const unwell = this.#turn.sight.conditions.find((condition) => !isSettled([condition]));
-    const why = unwell === undefined ? '' : `: ${unwell.title}: ${unwell.message}`;
+    const unsettled = this.#turn.poll.conditions.find((condition) => !isSettled([condition]));
+    const why = unsettled === undefined ? '' : `: ${unsettled.title}: ${unsettled.message}`;
     return { state: 'waiting', message: `nothing is left to run, but the cluster is not healthy yet${why}` };
   }
 
@@ -206,16 +206,16 @@ class Decision {
   }
 
   #command(confirm: readonly string[], hint?: string): string {
-    const { state, surroundings } = this.#turn;
+    const { state, environment } = this.#turn;
     const where = state.revision === undefined ? '' : `, in a clone at commit ${shortCommit(state.revision)}`;
-    const command = applyCommand(state.file, confirm, surroundings.simulated);
+    const command = applyCommand(state.file, confirm, environment.simulated);
     // Commands in hints assume the default cluster.yaml, so tell the user to add --file.
     const file = hint?.includes('`ichor ') === true ? [`Add \`--file ${shellWord(state.file)}\` to that command.`] : [];
     return [...(hint === undefined ? [] : [hint]), ...file, `By hand${where}: \`${command}\``].join(' ');
   }
 
   /** Reports the status. Always returns false, meaning that the cluster was not changed. */
-  #tell(said: StatusReport, hasRun = false): false {
+  #report(status: StatusReport, hasRun = false): false {
     const { state, report } = this.#turn;
     const subject = state.revision === undefined ? state.file : `Commit ${shortCommit(state.revision)}`;
     const verb = {
@@ -225,15 +225,23 @@ class Decision {
       held: 'is held on',
       failed: 'has failed on',
     };
-    const summary = `${subject} ${verb[said.state]} ${state.name}: ${said.message}.`;
+    const summary = `${subject} ${verb[status.state]} ${state.name}: ${status.message}.`;
     const problems: readonly Problem[] =
-      said.state === 'failed'
-        ? [{ name: 'ApplyFailed', subject: shortCommit(this.#revision), severity: 'critical', summary, fix: said.fix }]
-        : said.state === 'held'
-          ? [{ name: 'ApplyHeld', severity: 'warning', summary, fix: said.fix }]
+      status.state === 'failed'
+        ? [
+            {
+              name: 'ApplyFailed',
+              subject: shortCommit(this.#revision),
+              severity: 'critical',
+              summary,
+              fix: status.fix,
+            },
+          ]
+        : status.state === 'held'
+          ? [{ name: 'ApplyHeld', severity: 'warning', summary, fix: status.fix }]
           : [];
-    const wasApplied = this.#own?.state === 'applied' || this.#own?.state === 'drifted';
-    report(problems, { apply: { ...said, message: summary, revision: this.#revision, hasRun, wasApplied } });
+    const wasApplied = this.#currentRecord?.state === 'applied' || this.#currentRecord?.state === 'drifted';
+    report(problems, { apply: { ...status, message: summary, revision: this.#revision, hasRun, wasApplied } });
     return false;
   }
 
@@ -248,7 +256,7 @@ class Decision {
   }
 
   async #save(record: ApplyRecord): Promise<void> {
-    await writeApplyRecord(this.#turn.surroundings.store.records, this.#turn.state.name, record);
+    await writeApplyRecord(this.#turn.environment.store.records, this.#turn.state.name, record);
     [this.#record, this.#memory.unsaved] = [record, undefined];
   }
 }

@@ -27,7 +27,7 @@ export async function attempt(turn: ActorContext, work: 'all' | 'leftovers'): Pr
 }
 
 async function runUnattended(
-  { host, sight, state, surroundings }: ActorContext,
+  { host, poll, state, environment }: ActorContext,
   work: 'all' | 'leftovers',
 ): Promise<Attempt> {
   let hasBegun = false;
@@ -43,9 +43,9 @@ async function runUnattended(
     if (text !== undefined) host.say(text);
   };
   // Ignore the health of image and feature components, since the run installs them.
-  const operation = convergeUnattended(work, isSettled(sight.conditions.filter(({ stage }) => stage !== 'parts')));
+  const operation = convergeUnattended(work, isSettled(poll.conditions.filter(({ stage }) => stage !== 'parts')));
   try {
-    const result = await operate(host, { cluster: sight.spec, surroundings, sink }, operation, {
+    const result = await operate(host, { cluster: poll.spec, environment, sink }, operation, {
       commit: state.revision,
     });
     return classifyRunResult(result, hasBegun);

@@ -51,7 +51,7 @@ export class Clone {
   async fetchTip(known: string | undefined): Promise<string> {
     const { url, branch } = this.#remote;
     const ref = branch === undefined ? 'HEAD' : `refs/heads/${branch}`;
-    const listed = await this.#askServer(['ls-remote', '--', url, ref], LS_REMOTE_TIMEOUT_MS);
+    const listed = await this.#runRemote(['ls-remote', '--', url, ref], LS_REMOTE_TIMEOUT_MS);
     const [tip] =
       listed
         .split('\n')
@@ -68,7 +68,7 @@ export class Clone {
     if (tip === known) return tip;
     await this.#create(tip);
     const fetch = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', '--no-write-fetch-head', '--', url, ref];
-    await this.#askServer([`--git-dir=${this.#folder}`, ...fetch], FETCH_TIMEOUT_MS);
+    await this.#runRemote([`--git-dir=${this.#folder}`, ...fetch], FETCH_TIMEOUT_MS);
     return tip;
   }
 
@@ -117,8 +117,8 @@ export class Clone {
     await writeFile(attributes, ATTRIBUTES);
   }
 
-  async #askServer(args: readonly string[], timeoutMs: number): Promise<string> {
-    const late = timeoutSignal(timeoutMs);
+  async #runRemote(args: readonly string[], timeoutMs: number): Promise<string> {
+    const timeout = timeoutSignal(timeoutMs);
     const { env, signal } = this.#host;
     try {
       const ssh = env['GIT_SSH'] === undefined && {
@@ -127,11 +127,11 @@ export class Clone {
       return await this.#run(
         args,
         { GIT_TERMINAL_PROMPT: '0', ...ssh, ...loginOf(env) },
-        AbortSignal.any([signal, late]),
+        AbortSignal.any([signal, timeout]),
       );
     } catch (reason) {
       signal.throwIfAborted();
-      const why = late.aborted ? `it did not finish within ${renderDuration(timeoutMs)}` : messageOf(reason);
+      const why = timeout.aborted ? `it did not finish within ${renderDuration(timeoutMs)}` : messageOf(reason);
       throw new IchorError('unreachable', `git could not fetch ${this.#remote.url}: ${why}`, {
         hint: 'Check the URL and the credentials: ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD, or GIT_SSH_COMMAND.',
       });

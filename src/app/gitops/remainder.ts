@@ -24,17 +24,17 @@ export interface Remainder {
 
 const MAX_REASONS = 5;
 
-/** Describes the work that `unattendedPart` removed from the plan. Undefined if there is none. */
+/** Describes the work that `unattendedSubplan` removed from the plan. Undefined if there is none. */
 export function remainderOf(plan: Plan): Remainder | undefined {
   const { left = [], held = [] } = plan;
   const errors = barringFindings(plan);
   const reasons = (to: string): readonly string[] => leftReasons(left.filter((one) => one.to === to));
-  const ofPerson = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
-  const ofTime = [...reasons('cluster'), ...windowTexts(held)];
+  const manualReasons = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
+  const waitReasons = [...reasons('cluster'), ...windowTexts(held)];
   // List pending differences only if there is no other reason, since the other reasons usually cause them.
-  const others = ofPerson.length + ofTime.length === 0 ? differenceTexts(plan) : [];
-  const forPerson = [...ofPerson, ...others.filter((text) => !text.includes(': it waits '))];
-  const all = [...new Set([...ofPerson, ...ofTime, ...others])];
+  const others = manualReasons.length + waitReasons.length === 0 ? differenceTexts(plan) : [];
+  const forPerson = [...manualReasons, ...others.filter((text) => !text.includes(': it waits '))];
+  const all = [...new Set([...manualReasons, ...waitReasons, ...others])];
   if (all.length === 0) return undefined;
   const more = all.length > MAX_REASONS ? `; and ${all.length - MAX_REASONS} more` : '';
   const words = [...left.flatMap((one) => one.confirm), ...neededConsents(plan).map(consentToken)];

@@ -118,8 +118,8 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     ),
     {
       secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
-      open: [],
-      ...(input.paths.variables !== undefined && { newIn: input.paths.variables }),
+      nonSecret: [],
+      ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
     },
   );
   const { draft, variables } = withAddons(referring, input.addons, input.paths.variables);
@@ -223,7 +223,7 @@ async function draftWithoutConflictingKeys(
 ): Promise<ConfigsDraft> {
   const unfit = new Set<string>();
   for (;;) {
-    const made = draftFromConfigs(configs, { ...options, isUnfit: (node, key) => unfit.has(`${node} ${key}`) });
+    const made = draftFromConfigs(configs, { ...options, needsPatch: (node, key) => unfit.has(`${node} ${key}`) });
     const remainders = await remaindersOf(made, rendering);
     const before = unfit.size;
     for (const [node, remainder] of remainders)

@@ -45,12 +45,12 @@ export interface CheckedFile {
 export async function checkedFile(draft: string, check: FileCheck): Promise<CheckedFile> {
   const first = await loadAndVerify(draft, check);
   const { redact } = createRedactor(check.secrets);
-  const told = first.findings.map(({ message, hint, ...finding }) => ({
+  const redactedFindings = first.findings.map(({ message, hint, ...finding }) => ({
     ...finding,
     message: redact(message),
     ...(hint !== undefined && { hint: redact(hint) }),
   }));
-  const text = withFixes(draft, told, CLUSTER_FILE);
+  const text = withFixes(draft, redactedFindings, CLUSTER_FILE);
   // Check again, because the inserted comments shift the line numbers.
   const { findings, cluster } = text === draft ? first : await loadAndVerify(text, check);
   return { text, findings: findings.filter(({ severity }) => severity === 'error'), cluster };

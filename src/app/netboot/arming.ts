@@ -27,12 +27,12 @@ export function isIdentified({ identity: { macs, uuid, serial } }: NodeSpec): bo
 /** Arms the nodes at startup. A window that is still open is not extended, because a restart grants no new permission. */
 export async function armAtStart(
   host: ServerHost,
-  { server, standings }: Pick<RunningConfigServer, 'server' | 'standings'>,
+  { server, deliveries }: Pick<RunningConfigServer, 'server' | 'deliveries'>,
   { nodes, ms }: Arming,
   now: number,
 ): Promise<void> {
   for (const node of nodes) {
-    const { until = 0, servedAt, isInstalled } = standings.get(node) ?? {};
+    const { until = 0, servedAt, isInstalled } = deliveries.get(node) ?? {};
     if (isInstalled === true) host.inform(`${node} is installed: its config is no longer served`);
     else if (until <= now) await server.arm(node, ms);
     else

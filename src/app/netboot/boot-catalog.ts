@@ -22,12 +22,12 @@ export interface BootCatalog {
   readonly left: readonly string[];
 }
 
-export interface CatalogParts {
+export interface CatalogDeps {
   readonly fetchImage: FetchImage;
   readonly matchbox: Pick<MatchboxFolder, 'tree'> | undefined;
 }
 
-export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }: CatalogParts): Promise<BootCatalog> {
+export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }: CatalogDeps): Promise<BootCatalog> {
   const fetchTarget = createTargetFetcher(cluster, { fetchImage });
   const planOf = createImagePlanner(cluster);
   const nodes: BootNode[] = [];
@@ -71,7 +71,7 @@ const POLL_INTERVAL_MS = 2_000;
 /** Retry delay while the Image Factory is unreachable. */
 const TRY_AGAIN_MS = 15_000;
 
-export interface FollowedFile extends CatalogParts {
+export interface FollowedFile extends CatalogDeps {
   readonly source: ClusterSource;
   /** The cluster as loaded at startup. */
   readonly cluster: Cluster;
@@ -89,7 +89,7 @@ export async function followBootCatalog(
   const { file, read } = followed.source;
   let seen = followed.cluster;
   let served = serialize(seen);
-  let told = '';
+  let lastWarning = '';
   for (let wait = POLL_INTERVAL_MS; !host.signal.aborted;) {
     await sleep(clock, wait, host.signal).catch(() => undefined);
     if (host.signal.aborted) return;
@@ -101,14 +101,14 @@ export async function followBootCatalog(
       if (now !== served) onChange(await loadBootCatalog(cluster, followed), cluster);
       served = now;
       seen = cluster;
-      told = '';
+      lastWarning = '';
       followed.onProblem(undefined);
       wait = POLL_INTERVAL_MS;
     } catch (reason) {
       const why = `${file} was not reloaded, so its previous version is still served: ${messageOf(reason)}`;
-      if (why !== told && !host.signal.aborted) host.warn(why);
+      if (why !== lastWarning && !host.signal.aborted) host.warn(why);
       followed.onProblem(why);
-      told = why;
+      lastWarning = why;
       wait = reason instanceof IchorError && reason.code === 'invalid-input' ? POLL_INTERVAL_MS : TRY_AGAIN_MS;
     }
   }

@@ -15,7 +15,7 @@ export interface BootConfigs {
   /** Kernel arguments that point to the config server. Empty if the node is installed or not armed; an unarmed node waits in maintenance mode. */
   argumentsFor(node: string): readonly string[];
   /** The arming and delivery status restored from the previous server's journal. */
-  readonly standings: DeliveryStates;
+  readonly deliveries: DeliveryStates;
   close(): void;
 }
 
@@ -24,11 +24,11 @@ export interface BootConfigsRequest {
   readonly cluster: Cluster;
   readonly address: string;
   readonly port: number;
-  tell(event: ConfigServerEvent): void;
+  emit(event: ConfigServerEvent): void;
 }
 
 export async function startBootConfigs(host: ServerHost, request: BootConfigsRequest): Promise<BootConfigs> {
-  const { source, cluster, address, tell } = request;
+  const { source, cluster, address, emit } = request;
   const clock = wallClock;
   const running = await startConfigServer(host, {
     source,
@@ -37,16 +37,16 @@ export async function startBootConfigs(host: ServerHost, request: BootConfigsReq
     listen: { host: address, port: request.port },
     hosts: [address],
     isInsecure: false,
-    hearsOfInstalls: true,
-    tell,
+    tracksInstalls: true,
+    emit,
   });
-  const { server, port, authority, standings } = running;
+  const { server, port, authority, deliveries } = running;
   void refreshPeriodically(server, host.signal);
   const leading = configArguments(`https://${address}:${port}`, authority);
   return {
     server,
     argumentsFor: (node) => (server.isArmed(node) ? leading : []),
-    standings,
+    deliveries,
     close: running.close,
   };
 }
@@ -69,14 +69,14 @@ export function requireConfigUrlInSignedImage(
   { address, port }: Pick<BootConfigsRequest, 'address' | 'port'>,
 ): void {
   const url = `https://${address}:${port}`;
-  const untold = directory.nodes.find(
+  const withoutConfigUrl = directory.nodes.find(
     ({ name, target: { image } }) =>
       armed.includes(name) && image.files.kind === 'uki' && !image.args.includes(`talos.config=${url}/config`),
   );
-  if (untold === undefined) return;
+  if (withoutConfigUrl === undefined) return;
   throw new IchorError(
     'invalid-input',
-    `${untold.name} boots with Secure Boot, but its signed image lacks the config URL ${url}`,
+    `${withoutConfigUrl.name} boots with Secure Boot, but its signed image lacks the config URL ${url}`,
     {
       hint: `Copy the arguments that \`ichor serve config --listen ${address}:${port}\` prints into the node's \`image.kernelArgs\`. Or omit the node from --arm: it then waits in maintenance, and \`ichor apply\` sends its config.`,
     },

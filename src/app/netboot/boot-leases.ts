@@ -23,11 +23,11 @@ const RUN_ID = 'netboot-leases';
 
 const record = z.object({ kind: z.literal('lease'), mac: z.string(), address: z.string() });
 
-export async function openLeases(host: ServerHost, needs: LeaseOptions): Promise<Leases> {
-  const { range, own, clock, cluster } = needs;
+export async function openLeases(host: ServerHost, options: LeaseOptions): Promise<Leases> {
+  const { range, own, clock, cluster } = options;
   const subnet = subnetOf(own);
   const ranges = parseRanges(range, subnet);
-  const { kept, keep } = await openLeaseJournal(host, needs);
+  const { kept, keep } = await openLeaseJournal(host, options);
   const books = new Map<string, LeaseBook>();
   /** Cached per version of the cluster file, because every packet needs the networks. */
   let served: { readonly cluster: Cluster; readonly networks: ReadonlyMap<string, ServedNetwork> } | undefined;
@@ -61,10 +61,10 @@ interface LeaseJournal {
   keep(mac: string, address: string): void;
 }
 
-async function openLeaseJournal(host: ServerHost, needs: LeaseOptions): Promise<LeaseJournal> {
-  const { clock } = needs;
-  const cluster = needs.cluster().name;
-  const journal = host.surroundings.store.journal;
+async function openLeaseJournal(host: ServerHost, options: LeaseOptions): Promise<LeaseJournal> {
+  const { clock } = options;
+  const cluster = options.cluster().name;
+  const journal = host.environment.store.journal;
   const records = await journal.read(cluster, RUN_ID);
   let seq = records.length;
   return {

@@ -7,7 +7,7 @@ test('a machine that the file does not identify is neither wiped nor armed: any 
   const changed: string[] = [];
   const change = async (node: string): Promise<void> => void changed.push(node);
   const orders = createBootOrders({
-    standing: { order: change, diskOf: () => 'installed' },
+    installTracker: { order: change, diskOf: () => 'installed' },
     configServer: { arm: change },
     armMs: 1,
     checkReinstall: async () => {},

@@ -14,8 +14,8 @@ export interface BootOrders {
   refuseInstalled(nodes: readonly NodeSpec[]): void;
 }
 
-export interface OrderParts {
-  readonly standing: Pick<InstallTracker, 'order' | 'diskOf'>;
+export interface OrderDeps {
+  readonly installTracker: Pick<InstallTracker, 'order' | 'diskOf'>;
   readonly configServer: Pick<ConfigServer, 'arm'> | undefined;
   /** How long a reinstalled node may fetch its config. */
   readonly armMs: number;
@@ -23,22 +23,22 @@ export interface OrderParts {
   readonly checkReinstall: (nodes: readonly string[]) => Promise<void>;
 }
 
-export function createBootOrders({ standing, configServer, armMs, checkReinstall }: OrderParts): BootOrders {
+export function createBootOrders({ installTracker, configServer, armMs, checkReinstall }: OrderDeps): BootOrders {
   return {
     boot(nodes) {
-      for (const { name } of nodes) void standing.order(name, 'from-network');
+      for (const { name } of nodes) void installTracker.order(name, 'from-network');
     },
     async reinstall(nodes) {
       for (const node of nodes) refuseToWipe(node);
       const names = nodesToArm(nodes);
       await checkReinstall(names);
       for (const name of names) {
-        void standing.order(name, 'wipe');
+        void installTracker.order(name, 'wipe');
         void configServer?.arm(name, armMs);
       }
     },
     refuseInstalled(nodes) {
-      const installed = nodes.find(({ name }) => standing.diskOf(name) === 'installed');
+      const installed = nodes.find(({ name }) => installTracker.diskOf(name) === 'installed');
       if (installed === undefined) return;
       throw new IchorError(
         'refused',

@@ -9,7 +9,7 @@ import type { ServerHost } from './host.ts';
 
 export interface BootTimelines {
   timelines(): Timelines;
-  take(news: TimelineEvent): void;
+  take(timelineEvent: TimelineEvent): void;
   /** The reason why the last record could not be saved. */
   problem(): string | undefined;
 }
@@ -17,33 +17,33 @@ export interface BootTimelines {
 export interface TimelineOptions {
   readonly clock: Clock;
   readonly cluster: string;
-  tell(event: NetbootEvent): void;
+  emit(event: NetbootEvent): void;
 }
 
 const POLL_INTERVAL_MS = 5_000;
 
 export async function followTimelines(
   host: ServerHost,
-  { clock, cluster, tell }: TimelineOptions,
+  { clock, cluster, emit }: TimelineOptions,
 ): Promise<BootTimelines> {
-  const journal = await openTimelines(host.surroundings.store.journal, cluster);
+  const journal = await openTimelines(host.environment.store.journal, cluster);
   const startedAt = clock.now();
   let problem: string | undefined;
   /** Keyed by machine and step, so that each stall is reported once. */
-  const told = new Set<string>();
+  const reported = new Set<string>();
 
-  async function look(): Promise<void> {
+  async function poll(): Promise<void> {
     while (!host.signal.aborted) {
       await sleep(clock, POLL_INTERVAL_MS, host.signal).catch(() => undefined);
       for (const [key, timeline] of journal.timelines()) {
         const last = timeline.steps.at(-1);
         const stuck = stuckMachine(timeline, clock.now());
         const id = `${key} ${last?.step} ${last?.time}`;
-        if (stuck === undefined || last === undefined || last.time < startedAt || told.has(id)) continue;
-        told.add(id);
+        if (stuck === undefined || last === undefined || last.time < startedAt || reported.has(id)) continue;
+        reported.add(id);
         const { node, mac, address } = timeline;
         const subject = { ...(node !== undefined && { node }), ...(mac !== undefined && { mac }) };
-        tell({
+        emit({
           v: 1,
           time: Math.round(clock.now()),
           kind: 'stuck',
@@ -55,12 +55,12 @@ export async function followTimelines(
     }
   }
 
-  void look();
+  void poll();
   return {
     timelines: journal.timelines,
     problem: () => problem,
-    take(news) {
-      void journal.take(news).then(
+    take(timelineEvent) {
+      void journal.take(timelineEvent).then(
         (record) => {
           if (record !== undefined) problem = undefined;
         },

@@ -12,7 +12,7 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import type { Dialer } from '../../base/world.ts';
 
-export interface BootWatchParts {
+export interface BootWatchDeps {
   readonly clock: Clock;
   readonly dialer: Dialer;
   readonly credentials: TalosCredentials;
@@ -41,8 +41,8 @@ const SWEEP_MS = 60_000;
 const PARALLEL = 32;
 const LONGEST_BOOT_MS = 60 * 60_000;
 
-export function watchBoots(parts: BootWatchParts): BootWatch {
-  const { clock, dialer, signal } = parts;
+export function watchBoots(deps: BootWatchDeps): BootWatch {
+  const { clock, dialer, signal } = deps;
   /** Maps each polled node to the address it had while booting. */
   const expected = new Map<string, string>();
   const stages = new Map<string, MachineStage>();
@@ -51,24 +51,24 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
   const probe = createTcpProbe(dialer, clock);
   const connector = createTalosConnector({ clock, dialer });
 
-  async function look(node: NodeSpec): Promise<void> {
+  async function poll(node: NodeSpec): Promise<void> {
     for (const address of new Set([expected.get(node.name), wantedIp(node)])) {
       if (address === undefined || (await probe.look(address, TALOS_API_PORT, signal)) !== 'open') continue;
-      const stage = await stageAt({ ...parts, connector }, node, address);
+      const stage = await stageAt({ ...deps, connector }, node, address);
       if (stage === 'installed') expected.delete(node.name);
       if (stage === undefined || stages.get(node.name) === stage) continue;
       stages.set(node.name, stage);
-      await parts.onStage(node.name, address, stage);
+      await deps.onStage(node.name, address, stage);
     }
   }
 
   /** Also polls nodes that another server booted, since that server may have stopped. */
   function expectOthers(): void {
-    for (const [node, { address, time }] of parts.startsOf()) {
+    for (const [node, { address, time }] of deps.startsOf()) {
       if (taken.get(node) === time) continue;
       taken.set(node, time);
-      const isOver = parts.diskOf(node) === 'installed' || clock.now() - time > LONGEST_BOOT_MS;
-      if (!isOver && !parts.isOrdered(node) && !expected.has(node)) expected.set(node, address);
+      const isOver = deps.diskOf(node) === 'installed' || clock.now() - time > LONGEST_BOOT_MS;
+      if (!isOver && !deps.isOrdered(node) && !expected.has(node)) expected.set(node, address);
     }
   }
 
@@ -80,12 +80,12 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
       const isSweep = monotonic(clock) - sweptAt >= SWEEP_MS;
       const isFirst = sweptAt === -Infinity;
       // Later sweeps skip recorded nodes, since a running node may have been ordered to netboot.
-      const isToBeAsked = (name: string): boolean =>
-        isFirst ? parts.diskOf(name) === 'from-network' && !parts.isOrdered(name) : !parts.isRecorded(name);
+      const shouldPoll = (name: string): boolean =>
+        isFirst ? deps.diskOf(name) === 'from-network' && !deps.isOrdered(name) : !deps.isRecorded(name);
       if (isSweep) sweptAt = monotonic(clock);
-      const nodes = parts.cluster().nodes.filter(({ name }) => expected.has(name) || (isSweep && isToBeAsked(name)));
+      const nodes = deps.cluster().nodes.filter(({ name }) => expected.has(name) || (isSweep && shouldPoll(name)));
       for (let from = 0; from < nodes.length && !signal.aborted; from += PARALLEL)
-        await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => look(node).catch(() => undefined)));
+        await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => poll(node).catch(() => undefined)));
       await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined);
     }
   }
@@ -99,7 +99,7 @@ export function watchBoots(parts: BootWatchParts): BootWatch {
   };
 }
 
-interface StageQuery extends Pick<BootWatchParts, 'credentials' | 'signal'> {
+interface StageQuery extends Pick<BootWatchDeps, 'credentials' | 'signal'> {
   readonly connector: TalosConnector;
 }
 

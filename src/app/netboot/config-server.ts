@@ -26,25 +26,25 @@ export interface ConfigServerRequest {
   /** Plain HTTP. */
   readonly isInsecure: boolean;
   /** True if the caller detects installed machines and notifies the server. */
-  readonly hearsOfInstalls?: boolean;
-  tell(event: ConfigServerEvent): void;
+  readonly tracksInstalls?: boolean;
+  emit(event: ConfigServerEvent): void;
 }
 
 export interface RunningConfigServer {
   readonly server: ConfigServer;
   readonly port: number;
   /** The arming and delivery status restored from the previous server's journal. */
-  readonly standings: DeliveryStates;
+  readonly deliveries: DeliveryStates;
   /** PEM of the CA that signed the server's certificate. */
   readonly authority: string;
   close(): void;
 }
 
 export async function startConfigServer(host: ServerHost, request: ConfigServerRequest): Promise<RunningConfigServer> {
-  const { source, cluster, clock, listen, hosts, isInsecure, hearsOfInstalls = false, tell } = request;
+  const { source, cluster, clock, listen, hosts, isInsecure, tracksInstalls = false, emit } = request;
   const bundle = await source.openBundle(cluster);
   const authority = decodePair(bundle.certs.os);
-  const journal = await openServerJournal(host.surroundings.store.journal, {
+  const journal = await openServerJournal(host.environment.store.journal, {
     name: cluster.name,
     id: bundle.cluster.id,
   });
@@ -53,12 +53,12 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     clock,
     random: host.random,
     maintenance: trustedRoot(authority.crt),
-    standings: journal.standings,
+    deliveries: journal.deliveries,
     latest: journal.latest,
-    isShared: host.surroundings.store.isShared,
-    hearsOfInstalls,
-    tell: async (event) => {
-      tell(event);
+    isShared: host.environment.store.isShared,
+    tracksInstalls,
+    emit: async (event) => {
+      emit(event);
       await journal.keep(event).catch((reason: unknown) => {
         host.warn(
           `the journal could not be written (${messageOf(reason)}); this change will be lost if the server restarts`,
@@ -85,7 +85,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
   return {
     server,
     port,
-    standings: journal.standings,
+    deliveries: journal.deliveries,
     authority: authority.crt,
     close() {
       for (const socket of sockets) socket.destroy();

@@ -26,7 +26,7 @@ import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 import type { Dialer } from '../../base/world.ts';
 
-export interface DiskWatchParts {
+export interface DiskWatchDeps {
   readonly clock: Clock;
   readonly dialer: Dialer;
   readonly credentials: TalosCredentials;
@@ -44,9 +44,9 @@ export interface DiskWatchParts {
 const POLL_INTERVAL_MS = 2_000;
 
 /** Runs until the signal aborts. */
-export async function watchDisks(parts: DiskWatchParts): Promise<void> {
-  const { clock, signal, cluster } = parts;
-  const watch = new DiskWatch(parts);
+export async function watchDisks(deps: DiskWatchDeps): Promise<void> {
+  const { clock, signal, cluster } = deps;
+  const watch = new DiskWatch(deps);
   const followed = new Set<string>();
   while (!signal.aborted) {
     for (const node of cluster().nodes) {
@@ -62,15 +62,15 @@ export async function watchDisks(parts: DiskWatchParts): Promise<void> {
 }
 
 class DiskWatch {
-  readonly #parts: DiskWatchParts;
+  readonly #deps: DiskWatchDeps;
 
-  constructor(parts: DiskWatchParts) {
-    this.#parts = parts;
+  constructor(deps: DiskWatchDeps) {
+    this.#deps = deps;
   }
 
   /** Follows the node until it stops responding. */
   async follow(node: NodeSpec): Promise<void> {
-    const { clock, dialer, credentials, signal, addressesOf } = this.#parts;
+    const { clock, dialer, credentials, signal, addressesOf } = this.#deps;
     const connector = createTalosConnector({ clock, dialer });
     for (const address of addressesOf(node)) {
       if ((await createTcpProbe(dialer, clock).look(address, TALOS_API_PORT, signal)) !== 'open') continue;
@@ -79,11 +79,11 @@ class DiskWatch {
       const { session, mode, identity, talos, status } = meeting;
       try {
         if (compareIdentity(node, identity).kind === 'other') continue;
-        if (mode === 'maintenance') return await this.#parts.onEmpty(node.name);
+        if (mode === 'maintenance') return await this.#deps.onEmpty(node.name);
         if (talos === undefined || (await readOne(session, systemDiskKind, undefined, { signal })) === undefined)
           continue;
-        const isGoing = status?.stage === 'upgrading' || status?.stage === 'rebooting';
-        return await this.#followDisk(node.name, session, { talos, isGoing });
+        const isInProgress = status?.stage === 'upgrading' || status?.stage === 'rebooting';
+        return await this.#followDisk(node.name, session, { talos, isInProgress });
       } finally {
         session.close();
       }
@@ -93,9 +93,9 @@ class DiskWatch {
   async #followDisk(
     node: string,
     session: TalosNodeSession,
-    { talos, isGoing }: { readonly talos: string; readonly isGoing: boolean },
+    { talos, isInProgress }: { readonly talos: string; readonly isInProgress: boolean },
   ): Promise<void> {
-    const { signal, imagesOf, keep, prepare } = this.#parts;
+    const { signal, imagesOf, keep, prepare } = this.#deps;
     const bootId = await readBootId(session, { signal });
     if (bootId === undefined) return;
     const { schematic } = await readBootedImage(session, { signal });
@@ -105,18 +105,18 @@ class DiskWatch {
     prepare(node, images.current);
     let writing: DiskImage | undefined;
     // Replay recent log lines if an upgrade or reboot is in progress and no disk write is recorded yet.
-    const isNews = isGoing && images.writtenIn !== bootId;
-    const request = { id: 'machined', follow: true, tailLines: isNews ? REPLAYED_LOG_LINES : 0 };
+    const isNewWrite = isInProgress && images.writtenIn !== bootId;
+    const request = { id: 'machined', follow: true, tailLines: isNewWrite ? REPLAYED_LOG_LINES : 0 };
     for await (const line of session.logs(request, { signal })) {
-      const news = parseInstallerEvent(line);
-      if (news?.kind === 'writing') {
-        writing = imageIn(news.installer, running);
+      const installerEvent = parseInstallerEvent(line);
+      if (installerEvent?.kind === 'writing') {
+        writing = imageIn(installerEvent.installer, running);
         prepare(node, writing);
         continue;
       }
-      if (news?.kind === 'written' && writing !== undefined) images = afterWriting(images, writing, bootId);
-      else if (news?.kind === 'kexec') images = afterStart(images);
-      else if (news?.kind === 'reverted') images = afterReverting(images, bootId);
+      if (installerEvent?.kind === 'written' && writing !== undefined) images = afterWriting(images, writing, bootId);
+      else if (installerEvent?.kind === 'kexec') images = afterStart(images);
+      else if (installerEvent?.kind === 'reverted') images = afterReverting(images, bootId);
       else continue;
       await keep(node, images);
     }

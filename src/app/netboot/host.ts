@@ -10,10 +10,10 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ResolvedFeature } from '../../spec/node-features.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 
 export interface ServerHost {
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly random: Random;
   /** Stops background work. */
   readonly signal: AbortSignal;

@@ -7,15 +7,15 @@ import { comparePublished, readPublishedChecksum } from '../../images/factory/pu
 import { imageOfAsset } from '../../images/node-image.ts';
 import type { FetchImage, ServerHost } from './host.ts';
 
-export interface ImageFetcherParts extends Pick<ServerHost, 'surroundings' | 'signal' | 'inform'> {
+export interface ImageFetcherDeps extends Pick<ServerHost, 'environment' | 'signal' | 'inform'> {
   /** Submits the image's schematic to its factory. That may need the operator's consent. */
   submit(...wanted: Parameters<FetchImage>): Promise<void>;
   onProgress(progress: DownloadProgress): void;
 }
 
-export function createImageFetcher(parts: ImageFetcherParts): FetchImage {
-  const { surroundings, signal, inform, submit, onProgress } = parts;
-  const { fetchImages: fetch, imageFolder, simulated } = surroundings;
+export function createImageFetcher(deps: ImageFetcherDeps): FetchImage {
+  const { environment, signal, inform, submit, onProgress } = deps;
+  const { fetchImages: fetch, imageFolder, simulated } = environment;
   return async (cluster, node, asset) => {
     if (fetch === undefined)
       throw new IchorError('unsupported', `the simulation ${simulated} has no Image Factory`, {

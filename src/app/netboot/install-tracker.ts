@@ -41,102 +41,103 @@ export interface InstallTrackerOptions {
 const BUNDLE_POLL_MS = 5_000;
 const REFRESH_MS = 5_000;
 
-export async function startInstallTracker(host: ServerHost, needs: InstallTrackerOptions): Promise<InstallTracker> {
-  const followed = new JournaledInstallTracker(host, needs);
+export async function startInstallTracker(host: ServerHost, options: InstallTrackerOptions): Promise<InstallTracker> {
+  const followed = new JournaledInstallTracker(host, options);
   // Open an existing bundle now, so that a failure stops the command before it serves anything.
-  if (needs.source.hasBundle(needs.cluster())) await followed.open();
+  if (options.source.hasBundle(options.cluster())) await followed.open();
   else void followed.openLater();
   return followed;
 }
 
 class JournaledInstallTracker implements InstallTracker {
   readonly #host: ServerHost;
-  readonly #needs: InstallTrackerOptions;
+  readonly #options: InstallTrackerOptions;
   readonly #early = new Map<string, string>();
-  #standing: DiskStateStore | undefined;
+  #diskStates: DiskStateStore | undefined;
   #watch: BootWatch | undefined;
 
-  constructor(host: ServerHost, needs: InstallTrackerOptions) {
+  constructor(host: ServerHost, options: InstallTrackerOptions) {
     this.#host = host;
-    this.#needs = needs;
+    this.#options = options;
   }
 
-  readonly diskOf = (node: string): DiskState => this.#standing?.stateOf(node) ?? 'from-network';
+  readonly diskOf = (node: string): DiskState => this.#diskStates?.stateOf(node) ?? 'from-network';
 
   diskImageOf(node: string): DiskImage | undefined {
-    const images = this.#standing?.imagesOf(node);
+    const images = this.#diskStates?.imagesOf(node);
     return images === undefined ? undefined : imageToServe(images);
   }
 
   readonly started = (node: string, address: string): void => {
     this.isAt(node, address);
-    const standing = this.#standing;
-    const images = standing?.imagesOf(node);
-    if (standing !== undefined && images !== undefined) void this.#keep(standing.setImages(node, afterStart(images)));
+    const diskStates = this.#diskStates;
+    const images = diskStates?.imagesOf(node);
+    if (diskStates !== undefined && images !== undefined)
+      void this.#keep(diskStates.setImages(node, afterStart(images)));
   };
 
   readonly isAt = (node: string, address: string): void => {
-    const [standing, watch] = [this.#standing, this.#watch];
-    if (standing === undefined || watch === undefined) {
+    const [diskStates, watch] = [this.#diskStates, this.#watch];
+    if (diskStates === undefined || watch === undefined) {
       this.#early.set(node, address);
       return;
     }
     watch.expect(node, address);
-    void this.#keep(standing.setStart(node, address));
+    void this.#keep(diskStates.setStart(node, address));
   };
 
   order(node: string, state: 'from-network' | 'wipe'): Promise<void> {
-    return this.#keep(this.#standing?.order(node, state) ?? Promise.resolve());
+    return this.#keep(this.#diskStates?.order(node, state) ?? Promise.resolve());
   }
 
   wiped(node: string): Promise<void> {
-    return this.#keep(this.#standing?.wiped(node) ?? Promise.resolve());
+    return this.#keep(this.#diskStates?.wiped(node) ?? Promise.resolve());
   }
 
   readonly catchUp = (): Promise<boolean> =>
-    (this.#standing?.refresh() ?? Promise.resolve()).then(
+    (this.#diskStates?.refresh() ?? Promise.resolve()).then(
       () => true,
-      () => !this.#host.surroundings.store.isShared,
+      () => !this.#host.environment.store.isShared,
     );
 
   async open(): Promise<void> {
-    const { source, cluster, onStage } = this.#needs;
-    const { surroundings, signal } = this.#host;
+    const { source, cluster, onStage } = this.#options;
+    const { environment, signal } = this.#host;
     const bundle = await source.openBundle(cluster());
-    const { journal } = surroundings.store;
+    const { journal } = environment.store;
     const id = { name: cluster().name, id: bundle.cluster.id };
-    const standing = await openDiskStateStore({
+    const diskStates = await openDiskStateStore({
       journal,
       cluster: id,
-      now: () => surroundings.clock.now(),
+      now: () => environment.clock.now(),
       sharedNow: wallClock.now,
     });
-    this.#standing = standing;
+    this.#diskStates = diskStates;
     const credentials = await source.issueCredentials(bundle);
     this.#watch = watchBoots({
-      ...surroundings,
+      ...environment,
       credentials,
       signal,
       cluster,
-      startsOf: () => standing.starts(),
-      diskOf: standing.stateOf,
-      isRecorded: standing.isRecorded,
-      isOrdered: standing.isOrdered,
+      startsOf: () => diskStates.starts(),
+      diskOf: diskStates.stateOf,
+      isRecorded: diskStates.isRecorded,
+      isOrdered: diskStates.isOrdered,
       onStage: async (node, address, stage) => {
         onStage(node, address, stage);
-        if (stage === 'installed') await this.#keep(standing.set(node, 'installed'));
+        if (stage === 'installed') await this.#keep(diskStates.set(node, 'installed'));
       },
     });
-    this.#followDisks(standing, credentials);
+    this.#followDisks(diskStates, credentials);
     for (const [node, address] of this.#early) this.started(node, address);
-    void this.#refreshAgain(standing);
+    void this.#refreshPeriodically(diskStates);
   }
 
   async openLater(): Promise<void> {
-    const { cluster, source } = this.#needs;
-    const { surroundings, signal } = this.#host;
+    const { cluster, source } = this.#options;
+    const { environment, signal } = this.#host;
     while (!signal.aborted && !source.hasBundle(cluster()))
-      await sleep(surroundings.clock, BUNDLE_POLL_MS, signal).catch(() => undefined);
+      await sleep(environment.clock, BUNDLE_POLL_MS, signal).catch(() => undefined);
     if (signal.aborted) return;
     await this.open().catch((reason: unknown) =>
       this.#host.warn(
@@ -145,33 +146,33 @@ class JournaledInstallTracker implements InstallTracker {
     );
   }
 
-  #followDisks(standing: DiskStateStore, credentials: TalosCredentials): void {
-    const { cluster, prepareDisk } = this.#needs;
+  #followDisks(diskStates: DiskStateStore, credentials: TalosCredentials): void {
+    const { cluster, prepareDisk } = this.#options;
     void watchDisks({
-      ...this.#host.surroundings,
+      ...this.#host.environment,
       credentials,
       signal: this.#host.signal,
       cluster,
       addressesOf(node) {
-        const known = [wantedIp(node), standing.starts().get(node.name)?.address];
+        const known = [wantedIp(node), diskStates.starts().get(node.name)?.address];
         return [...new Set(known.filter((address) => address !== undefined))];
       },
-      imagesOf: standing.imagesOf,
-      keep: (node, images) => this.#keep(standing.setImages(node, images)),
+      imagesOf: diskStates.imagesOf,
+      keep: (node, images) => this.#keep(diskStates.setImages(node, images)),
       prepare: prepareDisk,
       onEmpty: async (node) => {
-        if (standing.stateOf(node) === 'installed') await this.#keep(standing.set(node, 'from-network'));
+        if (diskStates.stateOf(node) === 'installed') await this.#keep(diskStates.set(node, 'from-network'));
       },
     });
   }
 
   /** Periodically picks up the observations and orders of the cluster's other boot servers. */
-  async #refreshAgain(standing: DiskStateStore): Promise<void> {
+  async #refreshPeriodically(diskStates: DiskStateStore): Promise<void> {
     const { signal } = this.#host;
     while (!signal.aborted) {
-      await sleep(this.#host.surroundings.clock, REFRESH_MS, signal).catch(() => undefined);
-      await standing.refresh().catch(() => undefined);
-      if (!signal.aborted) await this.#keep(standing.takeSingleBoots());
+      await sleep(this.#host.environment.clock, REFRESH_MS, signal).catch(() => undefined);
+      await diskStates.refresh().catch(() => undefined);
+      if (!signal.aborted) await this.#keep(diskStates.takeSingleBoots());
     }
   }
 

@@ -19,24 +19,24 @@ const POLL_INTERVAL_MS = 5_000;
 
 export function openMatchboxFolder(host: ServerHost, folder: string, clock: Clock): MatchboxFolder {
   let tree = readTree(folder);
-  const told = new Set<string>();
+  const warned = new Set<string>();
   const warn = (problem: string): void => {
-    if (!told.has(problem)) host.warn(`matchbox: ${visibleText(problem)}`);
-    told.add(problem);
+    if (!warned.has(problem)) host.warn(`matchbox: ${visibleText(problem)}`);
+    warned.add(problem);
   };
   const warnOf = ({ path, why }: Withheld): void => warn(`assets/${path} ${why}: it is not served`);
   const assets = new PublicFolder(join(folder, 'assets'));
-  const tell = (): void => {
+  const reportProblems = (): void => {
     for (const problem of tree.problems) warn(problem);
   };
-  tell();
+  reportProblems();
   for (const file of assets.withheld()) warnOf(file);
   void (async () => {
     while (!host.signal.aborted) {
       await sleep(clock, POLL_INTERVAL_MS, host.signal).catch(() => undefined);
       try {
         tree = readTree(folder);
-        tell();
+        reportProblems();
       } catch {
         // The folder is probably being rewritten, so keep the previous contents.
       }
@@ -55,15 +55,15 @@ export function openMatchboxFolder(host: ServerHost, folder: string, clock: Cloc
 
 function readTree(folder: string): MatchboxTree {
   const files = new Map<string, string>();
-  for (const part of ['groups', 'profiles'])
-    for (const name of namesIn(folder, part))
-      files.set(`${part}/${name}`, readFileSync(join(folder, part, name), 'utf8'));
+  for (const subfolder of ['groups', 'profiles'])
+    for (const name of namesIn(folder, subfolder))
+      files.set(`${subfolder}/${name}`, readFileSync(join(folder, subfolder, name), 'utf8'));
   return readMatchboxTree(files);
 }
 
-function namesIn(folder: string, part: string): readonly string[] {
+function namesIn(folder: string, subfolder: string): readonly string[] {
   try {
-    return readdirSync(join(folder, part)).filter((name) => name.endsWith('.json'));
+    return readdirSync(join(folder, subfolder)).filter((name) => name.endsWith('.json'));
   } catch (reason) {
     throw new IchorError('not-found', `${folder} is not a matchbox data folder: ${messageOf(reason)}`, {
       hint: 'Pass the folder that matchbox uses as -data-path.',

@@ -68,7 +68,7 @@ export interface NetbootSummary {
 }
 
 export interface RunningNetboot {
-  readonly introduction: NetbootSummary;
+  readonly summary: NetbootSummary;
   /** Runs only if a node was armed at the start. */
   readonly configServer: ConfigServer | undefined;
   readonly orders: BootOrders;
@@ -84,7 +84,8 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
   const signal = AbortSignal.any([host.signal, ending.signal]);
   // Disable Node's listener limit, since each polled machine adds a listener to the signal.
   setMaxListeners(0, signal);
-  const closeLater = (part: { close(): void }): void => ending.signal.addEventListener('abort', () => part.close());
+  const closeLater = (resource: { close(): void }): void =>
+    ending.signal.addEventListener('abort', () => resource.close());
   try {
     const running = await assemble({ host: { ...host, signal }, request, clock: wallClock, closeLater });
     return { ...running, close: () => ending.abort() };
@@ -99,7 +100,7 @@ interface StartupContext {
   readonly request: NetbootRequest;
   /** Always the wall clock, even in a simulation, since firmware waits in real time. */
   readonly clock: Clock;
-  closeLater(part: { close(): void }): void;
+  closeLater(resource: { close(): void }): void;
 }
 
 /** State that changes while the server runs. */
@@ -113,9 +114,9 @@ interface Served {
 
 interface Machines {
   readonly boots: BootTimelines;
-  readonly standing: InstallTracker;
+  readonly installTracker: InstallTracker;
   readonly diskTargets: DiskTargets;
-  tell(event: NetbootEvent): void;
+  emit(event: NetbootEvent): void;
 }
 
 async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, 'close'>> {
@@ -147,7 +148,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
   const ports = await openPorts(setting, served, { ...machines, leases, matchbox, binaries });
   const configServer = served.configs?.server;
   return {
-    introduction: {
+    summary: {
       interface: own.name,
       address: own.address,
       nodes: served.catalog.directory.nodes.map(({ name }) => name),
@@ -161,7 +162,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
     },
     configServer,
     orders: createBootOrders({
-      standing: machines.standing,
+      installTracker: machines.installTracker,
       configServer,
       armMs: arming.ms,
       checkReinstall: (nodes) => request.source.checkReinstall(served.cluster, nodes),
@@ -189,8 +190,8 @@ async function openOwnLeases(
 async function followMachines({ host, request, clock }: StartupContext, served: Served): Promise<Machines> {
   const { source, fetchImage, own, onEvent } = request;
   const cluster = (): Cluster => served.cluster;
-  const boots = await followTimelines(host, { clock, cluster: cluster().name, tell: onEvent });
-  const tell = (event: NetbootEvent): void => {
+  const boots = await followTimelines(host, { clock, cluster: cluster().name, emit: onEvent });
+  const emit = (event: NetbootEvent): void => {
     // Ignore the probes of `ichor doctor netboot` on this computer.
     if ('mac' in event && event.mac === own.mac) return;
     onEvent(event);
@@ -198,11 +199,11 @@ async function followMachines({ host, request, clock }: StartupContext, served: 
   };
   const diskTargets = createDiskTargets(host, { clock, fetchImage, cluster });
   void keepInUse(clock, () => [...served.catalog.files.values(), ...diskTargets.files.values()], host.signal);
-  const standing = await startInstallTracker(host, {
+  const installTracker = await startInstallTracker(host, {
     source,
     cluster,
     onStage(node, address, stage) {
-      tell({ v: 1, time: Math.round(clock.now()), kind: 'stage', node, address, stage });
+      emit({ v: 1, time: Math.round(clock.now()), kind: 'stage', node, address, stage });
       if (stage === 'installed') void served.configs?.server.installed(node);
     },
     prepareDisk(name, image) {
@@ -210,21 +211,21 @@ async function followMachines({ host, request, clock }: StartupContext, served: 
       if (node !== undefined) diskTargets.find(node, image);
     },
   });
-  return { boots, standing, diskTargets, tell };
+  return { boots, installTracker, diskTargets, emit };
 }
 
-async function openConfigs(setting: StartupContext, { boots, standing }: Machines): Promise<BootConfigs> {
+async function openConfigs(setting: StartupContext, { boots, installTracker }: Machines): Promise<BootConfigs> {
   const { host, request, clock } = setting;
   const configs = await startBootConfigs(host, {
     source: request.source,
     cluster: request.cluster,
     address: request.own.address,
     port: request.configPort,
-    tell(event) {
+    emit(event) {
       request.onConfigEvent(event);
       if (event.kind !== 'served') return;
       boots.take({ kind: 'config', time: event.time, node: event.node });
-      standing.isAt(event.node, event.machine.address);
+      installTracker.isAt(event.node, event.machine.address);
     },
   });
   setting.closeLater(configs);
@@ -232,7 +233,7 @@ async function openConfigs(setting: StartupContext, { boots, standing }: Machine
   return configs;
 }
 
-interface PortParts extends Machines {
+interface PortDeps extends Machines {
   readonly leases: Leases | undefined;
   readonly matchbox: MatchboxFolder | undefined;
   readonly binaries: ReturnType<typeof findIpxeBinaries>;
@@ -242,7 +243,7 @@ interface PortParts extends Machines {
 async function openPorts(
   { host, request, clock, closeLater }: StartupContext,
   served: Served,
-  { boots, standing, diskTargets, tell, leases, matchbox, binaries }: PortParts,
+  { boots, installTracker, diskTargets, emit, leases, matchbox, binaries }: PortDeps,
 ): Promise<Pick<NetbootSummary, 'http' | 'hearsBroadcasts'>> {
   const { own, unknown, sockets } = request;
   const http = `http://${own.address}:${request.httpPort}`;
@@ -250,7 +251,7 @@ async function openPorts(
   // Fail at startup if the config arguments make a kernel command line too long.
   for (const { name, target } of served.catalog.directory.nodes) withConfigArguments(target, configArguments(name));
   const diskTarget = (node: BootNode): BootTarget | undefined => {
-    const image = standing.diskImageOf(node.name);
+    const image = installTracker.diskImageOf(node.name);
     return image === undefined ? node.target : diskTargets.find(node, image);
   };
   const server = await startBootServer({
@@ -261,15 +262,15 @@ async function openPorts(
     sockets,
     directory: () => served.catalog.directory,
     images: () => served.catalog.files,
-    diskOf: standing.diskOf,
+    diskOf: installTracker.diskOf,
     diskTarget,
     deferredTarget: diskTargets.findOwn,
     configArguments,
-    onTalos: standing.started,
-    catchUp: standing.catchUp,
-    onWipe: (node) => void standing.wiped(node),
+    onTalos: installTracker.started,
+    catchUp: installTracker.catchUp,
+    onWipe: (node) => void installTracker.wiped(node),
     problems: () => [served.problem, boots.problem()].filter((one) => one !== undefined),
-    tell,
+    emit,
     otherFile: (path) => diskTargets.files.get(path) ?? matchbox?.asset(path),
     ...(leases !== undefined && { leases }),
     ...(matchbox !== undefined && { profileFor: (labels) => matchbox.tree().find(labels) }),

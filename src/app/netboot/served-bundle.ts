@@ -14,7 +14,7 @@ const CACHE_MS = 10_000;
 
 /** The returned function rejects if the bundle is outdated or in rotation. Its message is logged as the reason why a machine waits. */
 export function createBundleCheck(
-  { surroundings, signal }: ServerHost,
+  { environment, signal }: ServerHost,
   source: ClusterSource,
   bundle: SecretsBundle,
 ): (cluster: Cluster) => Promise<void> {
@@ -22,13 +22,13 @@ export function createBundleCheck(
   const verify = async (cluster: Cluster): Promise<BundleState> => {
     const way = {
       cluster,
-      ...talosNetwork(withDnsNames(surroundings, cluster)),
+      ...talosNetwork(withDnsNames(environment, cluster)),
       credentials: await source.issueCredentials(bundle),
     };
-    return verifyBundleOver(way, { cluster, bundle, surroundings }, signal);
+    return verifyBundleOver(way, { cluster, bundle, environment }, signal);
   };
   return async (cluster) => {
-    const at = monotonic(surroundings.clock);
+    const at = monotonic(environment.clock);
     if (last === undefined || at - last.at >= CACHE_MS) last = { at, state: verify(cluster) };
     const state = await last.state;
     const why =

@@ -8,7 +8,7 @@ import { autoconfiguredIp } from '../../spec/autoconfigured.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { issueCredentials, type Credentials } from '../credentials/secrets.ts';
 import { endpointHost, readTalosconfig } from '../credentials/talosconfig-check.ts';
 import { selectNodes } from '../project/cluster-file.ts';
@@ -23,7 +23,7 @@ export interface At {
 export interface AccessRequest {
   readonly cluster: Cluster;
   readonly bundle: SecretsBundle;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly at?: readonly At[] | undefined;
 }
 
@@ -34,16 +34,16 @@ export interface OpenedAccess {
 
 export async function openAccess(
   host: Host,
-  { cluster, bundle, surroundings, at }: AccessRequest,
+  { cluster, bundle, environment, at }: AccessRequest,
 ): Promise<OpenedAccess> {
   const credentials = await issueCredentials(bundle, host);
   return {
     credentials,
     way: {
       cluster,
-      ...talosNetwork(withDnsNames(surroundings, cluster)),
+      ...talosNetwork(withDnsNames(environment, cluster)),
       credentials: credentials.talos,
-      at: await resolveNodeAddresses(cluster, surroundings, at),
+      at: await resolveNodeAddresses(cluster, environment, at),
       hints: [...(await formerEndpoints(host, cluster, decodePem(bundle.certs.os.crt))), ...autoconfiguredIps(cluster)],
     },
   };
@@ -53,7 +53,7 @@ export function talosNetwork({
   clock,
   dialer,
   ports,
-}: Surroundings): Pick<NodeSessionsOptions, 'clock' | 'connector' | 'probe'> {
+}: Environment): Pick<NodeSessionsOptions, 'clock' | 'connector' | 'probe'> {
   return {
     clock,
     connector: ports?.talos ?? createTalosConnector({ clock, dialer }),
@@ -65,17 +65,17 @@ export function talosNetwork({
  * Makes the dialer connect to a node's `dnsName` instead of its IP. Certificates are still checked against the IP, so the name may go through
  * NAT or a VPN and need not be in `certSANs`. Has no effect in a simulation.
  */
-export function withDnsNames(surroundings: Surroundings, { nodes }: Cluster): Surroundings {
-  const { dialer } = surroundings;
-  if (dialer.resolve === undefined) return surroundings;
+export function withDnsNames(environment: Environment, { nodes }: Cluster): Environment {
+  const { dialer } = environment;
+  if (dialer.resolve === undefined) return environment;
   const names = new Map(nodes.map((node) => [wantedIp(node), node.dnsName]));
-  return { ...surroundings, dialer: { ...dialer, dial: (host, port) => dialer.dial(names.get(host) ?? host, port) } };
+  return { ...environment, dialer: { ...dialer, dial: (host, port) => dialer.dial(names.get(host) ?? host, port) } };
 }
 
 /** Resolves `--at` hosts and the DNS names of DHCP nodes. An unresolvable name is kept, since a proxy may resolve it. */
 async function resolveNodeAddresses(
   cluster: Cluster,
-  { dialer }: Surroundings,
+  { dialer }: Environment,
   at: readonly At[] = [],
 ): Promise<ReadonlyMap<string, string>> {
   const given = at.flatMap(({ node, host }) => selectNodes(cluster, [node]).map(({ name }) => ({ node: name, host })));

@@ -30,18 +30,18 @@ export function readMachineDetails(host: Host, way: AccessRequest, node: string)
   const options = { signal: host.signal };
   return withNode(host, way, node, async (session) => {
     const unread: string[] = [];
-    const part = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
+    const readOptional = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
       reading.catch((reason: unknown) => void unread.push(`${node} did not report its ${what}: ${messageOf(reason)}.`));
     // A node in maintenance refuses these calls.
     const isSecure = session.mode() !== 'maintenance';
     const [version, system, processors, partitions, memory, mounts, load] = await Promise.all([
-      part('platform', session.version(options)),
-      part('model', readOne(session, systemInformationKind, undefined, options)),
-      part('processors', readAll(session, processorModelKind, options)),
-      part('partitions', readAll(session, discoveredVolumeKind, options)),
-      isSecure ? part('memory', session.memory(options)) : undefined,
-      isSecure ? part('mounts', session.mounts(options)) : undefined,
-      isSecure ? part('load', readLoad(session, options)) : undefined,
+      readOptional('platform', session.version(options)),
+      readOptional('model', readOne(session, systemInformationKind, undefined, options)),
+      readOptional('processors', readAll(session, processorModelKind, options)),
+      readOptional('partitions', readAll(session, discoveredVolumeKind, options)),
+      isSecure ? readOptional('memory', session.memory(options)) : undefined,
+      isSecure ? readOptional('mounts', session.mounts(options)) : undefined,
+      isSecure ? readOptional('load', readLoad(session, options)) : undefined,
     ]);
     return { version, system, processors, partitions, memory, mounts, load, unread: unread.toSorted() };
   });

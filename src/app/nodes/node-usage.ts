@@ -37,12 +37,12 @@ export async function readLoad(session: TalosNodeSession, options: CallOptions):
 /** Reads each node's load over the route that the observation used. Unreachable nodes map to undefined. */
 export async function readLoads(
   host: Host,
-  { cluster, bundle, surroundings }: AccessRequest,
+  { cluster, bundle, environment }: AccessRequest,
   observation: Observation,
   nodes: readonly string[],
 ): Promise<ReadonlyMap<string, NodeLoad | undefined>> {
   const { talos } = await issueCredentials(bundle, host);
-  const { connector } = talosNetwork(withDnsNames(surroundings, cluster));
+  const { connector } = talosNetwork(withDnsNames(environment, cluster));
   const wayTo = (node: string) => {
     const reached = nodeIn(observation, node)?.reached;
     return reached?.kind === 'secure'
@@ -70,7 +70,7 @@ export interface NodePods {
 /** Asks the API server, so it works for a node that is off. */
 export async function readNodePods(
   host: Host,
-  { cluster, bundle, surroundings }: AccessRequest,
+  { cluster, bundle, environment }: AccessRequest,
   observation: Observation,
   node: string,
 ): Promise<NodePods> {
@@ -80,7 +80,7 @@ export async function readNodePods(
   const facts = nodeIn(observation, node)?.facts;
   const name = (facts && valueOf(facts.kubernetesNode)?.name) ?? node;
   const connector =
-    surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(surroundings, cluster));
+    environment.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(environment, cluster));
   const session = connector.connect(
     { host: server, port: KUBERNETES_API_PORT },
     (await issueCredentials(bundle, host)).kubernetes,
@@ -88,7 +88,7 @@ export async function readNodePods(
   const list = (plural: string, fieldSelector: string) =>
     session.objects.list({ apiVersion: 'v1', plural, fieldSelector }, { signal: host.signal });
   try {
-    const now = surroundings.clock.now();
+    const now = environment.clock.now();
     const pods = await list('pods', `spec.nodeName=${name}`);
     const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
     const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');

@@ -13,9 +13,9 @@ export async function openNode(
 ): Promise<OpenConnection> {
   const direct = await reach.reach(node, 'thorough', signal);
   if (direct.kind === 'open') return direct;
-  const around =
+  const viaControlPlane =
     direct.reached.kind === 'unreachable' ? await reachViaControlPlane(reach, cluster, node, signal) : undefined;
-  if (around?.kind === 'open') return around;
+  if (viaControlPlane?.kind === 'open') return viaControlPlane;
   const { reached } = direct;
   if (reached.kind === 'foreign')
     throw new IchorError(

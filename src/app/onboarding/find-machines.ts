@@ -9,7 +9,7 @@ import { createTcpProbe, type PortProbe } from '../../observe/discovery/tcp-prob
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import { issueCredentials, throwawayBundle } from '../credentials/secrets.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
 
 export interface FoundMachines {
@@ -22,9 +22,9 @@ export interface FoundMachines {
 /** Retry settings for reading disks. Talos probes them some seconds after its API starts, and until then a used disk looks blank. */
 const DISK_READS = { attempts: 15, pauseMs: 2_000 };
 
-export async function findMachines(host: Host, surroundings: Surroundings, subnet: string): Promise<FoundMachines> {
+export async function findMachines(host: Host, environment: Environment, subnet: string): Promise<FoundMachines> {
   const { signal } = host;
-  const { clock, dialer, ports } = surroundings;
+  const { clock, dialer, ports } = environment;
   const ranges = searchRanges(subnet, []);
   if (ranges.length === 0)
     throw new IchorError('invalid-input', `${subnet} cannot be scanned`, {
@@ -57,7 +57,7 @@ export async function findMachines(host: Host, surroundings: Surroundings, subne
   };
   const addresses: string[] = [];
   for (const range of ranges)
-    addresses.push(...(await scanSubnet(probeOf(surroundings), range, TALOS_API_PORT, signal)));
+    addresses.push(...(await scanSubnet(probeOf(environment), range, TALOS_API_PORT, signal)));
   const results = await Promise.all(addresses.map(examine));
   const all = results.filter((one) => 'link' in one);
   return {
@@ -83,13 +83,13 @@ async function surveyWithDisks(read: () => Promise<Survey>, clock: Clock, signal
 const COMMON_PORTS = [TALOS_API_PORT, 6443, 22, 53, 80, 443, 445];
 
 /** True if a host responds at the IP. False does not prove that the IP is free: the host may be off, or drop every packet. */
-export async function isAddressInUse(surroundings: Surroundings, ip: string, signal: AbortSignal): Promise<boolean> {
-  const probe = probeOf(surroundings);
+export async function isAddressInUse(environment: Environment, ip: string, signal: AbortSignal): Promise<boolean> {
+  const probe = probeOf(environment);
   const states = await Promise.all(COMMON_PORTS.map((port) => probe.look(ip, port, signal)));
   signal.throwIfAborted();
   return states.some((state) => state === 'open' || state === 'refused');
 }
 
-function probeOf({ clock, dialer, ports }: Surroundings): PortProbe {
+function probeOf({ clock, dialer, ports }: Environment): PortProbe {
   return ports?.probe ?? createTcpProbe(dialer, clock);
 }

@@ -42,28 +42,28 @@ export interface ProposalOptions {
 
 const DEFAULT_TIME_SERVER = 'time.cloudflare.com';
 
-export function proposeCluster(machines: readonly Survey[], wishes: ProposalOptions): ClusterProposal {
+export function proposeCluster(machines: readonly Survey[], options: ProposalOptions): ClusterProposal {
   const count =
-    machines.length >= wishes.controlPlanes ? wishes.controlPlanes : machines.length - 1 + (machines.length % 2);
+    machines.length >= options.controlPlanes ? options.controlPlanes : machines.length - 1 + (machines.length % 2);
   const planes = new Set(machines.toSorted(compareForControlPlane).slice(0, count));
   const nodes: NodeProposal[] = [];
   for (const machine of machines.toSorted((left, right) => Number(planes.has(right)) - Number(planes.has(left)))) {
     const role = planes.has(machine) ? 'controlplane' : 'worker';
     nodes.push(proposeNode(machine, { role, name: freeName(role, nodes) }));
   }
-  const talos = wishes.talos === undefined ? proposedTalos(machines) : fullVersion(wishes.talos);
+  const talos = options.talos === undefined ? proposedTalos(machines) : fullVersion(options.talos);
   const usual = <Value>(read: (machine: Survey) => Value): Value | undefined => mostCommon(machines.map(read));
   return {
-    name: wishes.name,
+    name: options.name,
     talos,
-    kubernetes: tagOf(wishes.kubernetes ?? kubernetesFor(talos)),
+    kubernetes: tagOf(options.kubernetes ?? kubernetesFor(talos)),
     subnet: usual(({ subnet }) => subnet) ?? '',
-    gateway: wishes.gateway ?? usual(({ gateway }) => gateway),
+    gateway: options.gateway ?? usual(({ gateway }) => gateway),
     // Skip IPv6 nameservers, since the file gives the nodes no IPv6 address.
     nameservers:
       usual(({ nameservers }) => nameservers.filter((ip) => !ip.includes(':') && !ip.startsWith('127.'))) ?? [],
     timeservers: usual(({ timeservers }) => timeservers.filter((name) => name !== DEFAULT_TIME_SERVER)) ?? [],
-    vip: wishes.vip,
+    vip: options.vip,
     nodes,
   };
 }

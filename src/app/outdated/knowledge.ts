@@ -9,7 +9,7 @@ import { replaceFile } from '../../base/written-file.ts';
 import { RELEASES_READ_ON } from '../../catalog/releases.ts';
 import { rootCauseMessage } from '../../images/http.ts';
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import type { Component } from './components.ts';
 import { feedName, readFeed, releaseList, type Feed, type Release } from './feeds.ts';
 
@@ -37,20 +37,20 @@ type Cache = Map<string, { readonly asOf: string; readonly releases: readonly Re
 /** Replaces each component's built-in releases by the published ones. A feed that fails does not fail the others. */
 export async function withPublishedReleases(
   host: Host,
-  surroundings: Surroundings,
+  environment: Environment,
   components: readonly Component[],
   isOffline: boolean,
 ): Promise<readonly KnownComponent[]> {
-  const path = join(dirname(surroundings.imageFolder), 'releases.json');
+  const path = join(dirname(environment.imageFolder), 'releases.json');
   const cache = readCache(path);
   const feeds = new Map(
     components.flatMap(({ feed }) => (feed === undefined || isOffline ? [] : [[feedName(feed), feed] as const])),
   );
   const failures = new Map<string, string>();
-  const now = new Date(surroundings.clock.now()).toISOString();
+  const now = new Date(environment.clock.now()).toISOString();
   await Promise.all(
     [...feeds].map(([name, feed]) =>
-      ask(host, surroundings, feed).then(
+      ask(host, environment, feed).then(
         (releases) => cache.set(name, { asOf: now, releases }),
         (reason: unknown) => failures.set(name, rootCauseMessage(reason)),
       ),
@@ -78,7 +78,7 @@ export async function withPublishedReleases(
   });
 }
 
-async function ask(host: Host, { fetchImages, simulated }: Surroundings, feed: Feed): Promise<readonly Release[]> {
+async function ask(host: Host, { fetchImages, simulated }: Environment, feed: Feed): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
     throw new Error('the simulator has no such list');
   const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);

@@ -58,8 +58,8 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
 /** Merges findings. If Talos' validation and a lint rule flag the same value, keeps the rule's finding, which has better advice. */
 function mergeFindings(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
   const keyOf = ({ severity, where }: Finding): string => `${severity} ${where?.file}:${where?.line}:${where?.column}`;
-  const told = new Set(linted.map(keyOf));
-  return [...verified.filter((finding) => finding.where === undefined || !told.has(keyOf(finding))), ...linted];
+  const reportedKeys = new Set(linted.map(keyOf));
+  return [...verified.filter((finding) => finding.where === undefined || !reportedKeys.has(keyOf(finding))), ...linted];
 }
 
 function lintRendered(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>): readonly Finding[] {
@@ -87,10 +87,10 @@ export function verifySome(
   const chosen = new Set(
     representatives(cluster.nodes.filter(({ name }) => rendered.has(name))).map(({ name }) => name),
   );
-  const looked = new Map([...rendered].filter(([name, { config }]) => chosen.has(name) || mayBeUnfilled(config)));
+  const toCheck = new Map([...rendered].filter(([name, { config }]) => chosen.has(name) || mayBeUnfilled(config)));
   const found = groupAcrossNodes(
     cluster,
-    eachRendered(cluster, looked, secrets, (input, one) =>
+    eachRendered(cluster, toCheck, secrets, (input, one) =>
       chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
     ),
   );
@@ -101,12 +101,12 @@ function eachRendered(
   cluster: Cluster,
   rendered: ReadonlyMap<string, RenderedNode>,
   secrets: Secrets,
-  look: (input: RenderInput, rendered: RenderedNode) => readonly Finding[],
+  check: (input: RenderInput, rendered: RenderedNode) => readonly Finding[],
 ): readonly Finding[] {
   const inputOf = createInputs(cluster, secrets);
   return cluster.nodes.flatMap((node) => {
     const one = rendered.get(node.name);
-    return one === undefined ? [] : look(inputOf(node), one);
+    return one === undefined ? [] : check(inputOf(node), one);
   });
 }
 

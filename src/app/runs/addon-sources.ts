@@ -21,7 +21,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { chartFinding, manifestLocationFinding, refuseFinding } from '../project/confinement.ts';
 import type { Host } from '../environment/host.ts';
-import { webFetch } from '../environment/surroundings.ts';
+import { webFetch } from '../environment/environment.ts';
 import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 

@@ -24,7 +24,7 @@ export function declaredGates(
   const { gates = [] } = cluster;
   if (gates.length === 0) return undefined;
   return async ({ node, when, skips }, signal) => {
-    const around = { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: commandMs };
+    const context = { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: commandMs };
     const answers = await Promise.all(
       gates
         .filter(({ name }) => !skips(name))
@@ -33,7 +33,7 @@ export function declaredGates(
             'http' in gate
               ? await checkHttpGate(gate.http, signal)
               : 'command' in gate
-                ? await runCommand(gate.command, around)
+                ? await runCommand(gate.command, context)
                 : undefined;
           return why === undefined ? [] : [`gate ${gate.name}: ${why}`];
         }),
@@ -62,7 +62,7 @@ function commandEnvironment(
   host: Pick<Host, 'cwd' | 'env'>,
   cluster: Cluster,
   { node, when }: { readonly node: string; readonly when: string },
-): Pick<Surroundings, 'folder' | 'env'> {
+): Pick<CommandContext, 'folder' | 'env'> {
   const env = { ...host.env, ICHOR_CLUSTER: cluster.name, ICHOR_NODE: node, ICHOR_WHEN: when };
   return { folder: dirname(resolve(host.cwd, cluster.file)), env };
 }
@@ -89,7 +89,7 @@ async function checkHttpGate(address: string, signal: AbortSignal): Promise<stri
   }
 }
 
-interface Surroundings {
+interface CommandContext {
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal: AbortSignal;
@@ -99,20 +99,20 @@ interface Surroundings {
 /** Resolves with undefined on exit code 0, otherwise with a failure message that includes the last line of output. */
 function runCommand(
   [program = '', ...args]: readonly string[],
-  { folder, env, signal, withinMs }: Surroundings,
+  { folder, env, signal, withinMs }: CommandContext,
 ): Promise<string | undefined> {
-  const late = timeoutSignal(withinMs);
+  const timeout = timeoutSignal(withinMs);
   return new Promise((done) => {
-    const options = { cwd: folder, env: { ...env }, signal: AbortSignal.any([signal, late]) };
+    const options = { cwd: folder, env: { ...env }, signal: AbortSignal.any([signal, timeout]) };
     const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
-    const said = { stdout: '', stderr: '' };
+    const output = { stdout: '', stderr: '' };
     for (const stream of ['stdout', 'stderr'] as const)
       child[stream].on(
         'data',
-        (chunk: Buffer) => (said[stream] = (said[stream] + chunk.toString()).slice(-OUTPUT_TAIL_LENGTH)),
+        (chunk: Buffer) => (output[stream] = (output[stream] + chunk.toString()).slice(-OUTPUT_TAIL_LENGTH)),
       );
     const fail = (how: string): void => {
-      const last = `${said.stdout}\n${said.stderr}`.trimEnd().split('\n').at(-1) ?? '';
+      const last = `${output.stdout}\n${output.stderr}`.trimEnd().split('\n').at(-1) ?? '';
       const text = visibleText(last).slice(0, LONGEST_TEXT);
       done(`${program} ${how}${text === '' ? '' : `: ${text}`}`);
     };
@@ -120,7 +120,7 @@ function runCommand(
       // The program's child processes may keep the pipes open.
       child.stdout.destroy();
       child.stderr.destroy();
-      if (late.aborted) fail(`did not finish within ${renderDuration(withinMs)}`);
+      if (timeout.aborted) fail(`did not finish within ${renderDuration(withinMs)}`);
       else fail(`did not run (${'code' in reason ? String(reason.code) : messageOf(reason)})`);
     });
     child.on('close', (code, killedBy) => {

@@ -11,7 +11,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { takeBackup, type BackupRequest } from '../backups/take-backup.ts';
 import { openBundle, snapshotKeys } from '../credentials/secrets.ts';
 import type { Host } from '../environment/host.ts';
-import { chooseSurroundings } from '../environment/world.ts';
+import { chooseEnvironment } from '../environment/world.ts';
 import { loadFile, refuseErrors } from '../project/cluster-file.ts';
 import { defaultFile } from '../project/default-file.ts';
 import { operate, preview, withLifecycle, type OperateRequest, type ClusterTarget } from './operate.ts';
@@ -61,10 +61,10 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
   const { cluster, findings } = await loadFile(host, file);
   refuseErrors(file, findings);
   if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
-  const surroundings = chooseSurroundings(host, options.world);
+  const environment = chooseEnvironment(host, options.world);
   const placeOf = ({ confirm, prune = false, onEvent }: RunOptions = {}): ClusterTarget => ({
     cluster,
-    surroundings,
+    environment,
     at,
     confirmed: confirm,
     prunes: prune,
@@ -82,7 +82,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
       return { plan: structuredClone(plan), note };
     },
     run: (operation, given = {}) => operate(host, placeOf(given), operation, given),
-    backup: (request) => takeBackup(host, { cluster, surroundings }, { ...request, at }),
+    backup: (request) => takeBackup(host, { cluster, environment }, { ...request, at }),
     snapshot: (path) => createDatabaseFile(path, resolve(cwd, path), snapshotKeys(host, cluster)),
   };
 }

@@ -54,7 +54,7 @@ export async function operate(
 ): Promise<RunResult> {
   // Unattended runs get no consents and create no secrets: both need a person.
   const place = operation.isUnattended ? { ...given, confirmed: [], prunes: false } : given;
-  const { cluster, surroundings, confirmed } = place;
+  const { cluster, environment, confirmed } = place;
   const { keep, ...secrets }: RunSecrets =
     operation.converges && !operation.isUnattended
       ? await openOrDraftBundle(host, cluster, request.protection)
@@ -62,8 +62,8 @@ export async function operate(
   let isKept = keep === undefined;
   const session = { ...place, ...secrets, command: operation.command };
   const configs = (await plansConfigs(host, session, operation)) ? 'sent' : CONFIGS[operation.sends];
-  const isSimulated = surroundings.simulated !== undefined;
-  const access = { fetch: surroundings.fetchImages, confirmed, ask: request.ask, isSimulated };
+  const isSimulated = environment.simulated !== undefined;
+  const access = { fetch: environment.fetchImages, confirmed, ask: request.ask, isSimulated };
   const provideImages = request.submit === false ? undefined : createStepPreparation(host, cluster, access);
   const run: RunRequest = {
     ...request,

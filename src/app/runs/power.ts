@@ -14,25 +14,30 @@ import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 import { resolverOf } from './proxmox.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 
 export interface PowerOptions {
   readonly cluster: Cluster;
   /** The cluster id from the bundle. The boot server keys its orders by this id. */
   readonly clusterId: string;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly machines: NodeMachines | undefined;
 }
 
 /** Secrets and connections are opened lazily, when a node is first used. */
-export function openPower(host: Host, { cluster, clusterId, surroundings, machines }: PowerOptions): PowerLookup {
-  const { clock, dialer, simulated, store, ports } = surroundings;
-  const standing = {
+export function openPower(host: Host, { cluster, clusterId, environment, machines }: PowerOptions): PowerLookup {
+  const { clock, dialer, simulated, store, ports } = environment;
+  const diskStateOptions = {
     journal: store.journal,
     cluster: { name: cluster.name, id: clusterId },
     sharedNow: wallClock.now,
   };
-  const common = { cluster, clock, machines, bootServer: (node: string) => createBootOrderer(standing, clock, node) };
+  const common = {
+    cluster,
+    clock,
+    machines,
+    bootServer: (node: string) => createBootOrderer(diskStateOptions, clock, node),
+  };
   if (simulated !== undefined) {
     const wire = createRelayedTransport(ports?.power ?? ((call, signal) => askSimulator(dialer, call, signal)));
     return createPowerLookup({

@@ -11,7 +11,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { readFingerprint } from '../../base/world.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { imageOf, mediaImageOf } from '../../images/node-image.ts';
 import type { Host } from '../environment/host.ts';
 
@@ -19,18 +19,18 @@ import type { Host } from '../environment/host.ts';
 type Sources = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
 /** Returns undefined if Ichor manages no VM of the cluster. Connects lazily, on first use. */
-export function openMachines(host: Sources, cluster: Cluster, surroundings: Network): NodeMachines | undefined {
+export function openMachines(host: Sources, cluster: Cluster, environment: Network): NodeMachines | undefined {
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return undefined;
   const resolver = resolverOf(host, cluster);
   return createNodeMachines({
     cluster,
-    clock: surroundings.clock,
+    clock: environment.clock,
     imageOf: (node) => bootImage(cluster, node),
-    open: (api) => openProxmox(host, surroundings, { api, resolver }),
+    open: (api) => openProxmox(host, environment, { api, resolver }),
   });
 }
 
-type Network = Pick<Surroundings, 'clock' | 'dialer' | 'simulated' | 'ports'>;
+type Network = Pick<Environment, 'clock' | 'dialer' | 'simulated' | 'ports'>;
 
 export async function openProxmox(
   host: Sources,

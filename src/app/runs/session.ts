@@ -6,7 +6,7 @@ import { wantedImages } from '../../images/node-image.ts';
 import { createServerInspector } from '../../kubernetes/inspect-server.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import type { EventSink } from '../../lifecycle/core/index.ts';
-import { createLifecycle, type Lifecycle, type LifecycleParts } from '../../lifecycle/lifecycle.ts';
+import { createLifecycle, type Lifecycle, type LifecycleDeps } from '../../lifecycle/lifecycle.ts';
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
@@ -25,7 +25,7 @@ import { newestBundleCopy } from '../credentials/bundle-copies.ts';
 import type { PreparedRotation } from '../credentials/rotation.ts';
 import { readUpkeep } from '../diagnosis/upkeep.ts';
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { openAccess, withDnsNames, type At } from '../nodes/access.ts';
 import { refuseErrors } from '../project/cluster-file.ts';
 import { openFeatures, sampleFeatures } from '../project/features.ts';
@@ -52,7 +52,7 @@ export interface SessionRequest {
   readonly configs?: 'samples' | 'compared' | 'checked' | 'sent';
   /** Receives the config validation's findings before any error is thrown. */
   readonly onFindings?: (findings: readonly Finding[]) => void;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   /** The command that the user would rerun, such as `ichor apply`. */
   readonly command: string;
   readonly at?: readonly At[] | undefined;
@@ -69,21 +69,21 @@ export interface SessionRequest {
 
 export async function openLifecycle(host: Host, request: SessionRequest): Promise<Lifecycle> {
   const { cluster } = request;
-  const surroundings = withDnsNames(request.surroundings, cluster);
+  const environment = withDnsNames(request.environment, cluster);
   const bundle = 'draft' in request.bundle ? request.bundle.draft : request.bundle;
-  const { way, credentials } = await openAccess(host, { cluster, bundle, surroundings, at: request.at });
+  const { way, credentials } = await openAccess(host, { cluster, bundle, environment, at: request.at });
   const reach = new NodeSessions(way);
   const configs = await configsOf(host, request, reach).catch((reason: unknown) => {
     reach.close();
     throw reason;
   });
-  const { store } = surroundings;
-  const machines = openMachines(host, cluster, surroundings);
+  const { store } = environment;
+  const machines = openMachines(host, cluster, environment);
   // Skip gates in a simulation: they query real services, which know nothing about simulated machines.
-  const gates = surroundings.simulated === undefined ? declaredGates(host, cluster) : undefined;
+  const gates = environment.simulated === undefined ? declaredGates(host, cluster) : undefined;
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
     host.say('The checks and commands under `gates:` are not run for simulated machines.');
-  const kubernetes = surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings);
+  const kubernetes = environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment);
   const connections = {
     talos: way.connector,
     talosCredentials: credentials.talos,
@@ -93,20 +93,20 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   return createLifecycle({
     ...way,
     ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
-    cluster: withSimulatedKept(asConfigured(cluster), surroundings.simulated),
+    cluster: withSimulatedKept(asConfigured(cluster), environment.simulated),
     reach,
     ...(machines === undefined ? {} : { machines }),
-    powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, surroundings, machines }),
-    ...bundleParts(host, request),
+    powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, environment, machines }),
+    ...bundleDeps(host, request),
     ...configs,
     images: wantedImages(cluster),
     addonSources:
-      surroundings.simulated === undefined
-        ? addonSources(host, cluster, (target) => apiAccess(surroundings, target, credentials.kubernetes))
-        : addonsOfSimulation(host, cluster, surroundings.simulated),
+      environment.simulated === undefined
+        ? addonSources(host, cluster, (target) => apiAccess(environment, target, credentials.kubernetes))
+        : addonsOfSimulation(host, cluster, environment.simulated),
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,
-    lookAtServer: createServerInspector({ ...surroundings, caPem: credentials.kubernetes.caPem }),
+    inspectServer: createServerInspector({ ...environment, caPem: credentials.kubernetes.caPem }),
     digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
@@ -114,9 +114,9 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     journal: store.journal,
     notes: store.notes(cluster.name),
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
-    writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: surroundings.simulated }, secrets),
+    writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
-    listBackups: (signal) => listBackupsWithTimeout({ ...host, signal }, cluster, surroundings),
+    listBackups: (signal) => listBackupsWithTimeout({ ...host, signal }, cluster, environment),
     locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],
@@ -139,10 +139,10 @@ function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundl
   };
 }
 
-function bundleParts(
+function bundleDeps(
   host: Host,
   request: SessionRequest,
-): Pick<LifecycleParts, 'hasNewSecrets' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
+): Pick<LifecycleDeps, 'hasNewSecrets' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
   const { bundle, isThrowaway } = request;
   if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
   return {
@@ -157,11 +157,11 @@ async function configsOf(
   host: Host,
   request: SessionRequest,
   reach: NodeSessions,
-): Promise<Pick<LifecycleParts, 'rendered' | 'secretsMade'>> {
+): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade'>> {
   const { cluster, bundle } = request;
   // Simulated machines get no real secret.
   const usesSamples =
-    request.surroundings.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
+    request.environment.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
   const { features, ephemeral } = usesSamples
     ? sampleFeatures(host, cluster)
     : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent' });
@@ -196,7 +196,7 @@ async function scanDuringKeyGeneration(reach: NodeSessions, signal: AbortSignal)
   await reach.searchAhead(signal);
 }
 
-interface ConfigParts {
+interface ConfigOptions {
   readonly cluster: Cluster;
   readonly secrets: OpenedSecrets;
   readonly ephemeral: readonly string[];
@@ -205,7 +205,7 @@ interface ConfigParts {
 /** Converts rendered configs into the form that the lifecycle compares and sends. */
 export function wantedConfigs(
   rendered: ReadonlyMap<string, RenderedNode>,
-  { cluster, secrets, ephemeral }: ConfigParts,
+  { cluster, secrets, ephemeral }: ConfigOptions,
 ): Map<string, WantedConfig> {
   const olderOf = createOlderForms(cluster, secrets);
   return new Map(

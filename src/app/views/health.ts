@@ -53,17 +53,17 @@ export interface NodeRow {
   readonly disk: string;
 }
 
-export function nodeRows(scene: HealthViewInput, nodes: readonly NodeObservation[]): readonly NodeRow[] {
-  const planes = new Set(controlPlanes(scene.cluster).map(({ name }) => name));
+export function nodeRows(input: HealthViewInput, nodes: readonly NodeObservation[]): readonly NodeRow[] {
+  const planes = new Set(controlPlanes(input.cluster).map(({ name }) => name));
   return nodes.map((seen) => {
     const { node, reached, facts } = seen;
     const isUp = reached.kind === 'secure';
-    const away = !isUp && isMember(scene.observation, node) ? 'member, down' : '-';
+    const away = !isUp && isMember(input.observation, node) ? 'member, down' : '-';
     return {
       node,
       role: planes.has(node) ? 'control plane' : 'worker',
-      ...stateOf(scene, seen),
-      marks: isUp ? marksOf(scene, seen) : [],
+      ...stateOf(input, seen),
+      marks: isUp ? marksOf(input, seen) : [],
       talos: isUp ? cell(facts.talos, (tag) => tag) : (valueOf(facts.talos) ?? '-'),
       kubernetes: (isUp ? valueOf(facts.kubernetesNode)?.kubelet : undefined) ?? '-',
       etcd: isUp && planes.has(node) ? etcdCell(seen) : away,

@@ -34,10 +34,10 @@ export class RunFinder {
   readonly #clock: Clock;
   readonly #journal: Journal;
   #leased: { readonly run: ActiveRun; readonly at: number } | undefined;
-  readonly #signs = new Map<string, { readonly time: number; readonly at: number }>();
+  readonly #lastActivity = new Map<string, { readonly time: number; readonly at: number }>();
   #last: ActiveRun | undefined;
   /** Ids of journaled runs that need not be read again. */
-  #over: ReadonlySet<string> = new Set();
+  #endedRuns: ReadonlySet<string> = new Set();
 
   constructor(cluster: string, clock: Clock, journal: Journal) {
     this.#cluster = cluster;
@@ -47,11 +47,11 @@ export class RunFinder {
 
   async find({ lifecycle, observation, plan, conditions }: Seen, signal: AbortSignal): Promise<ActiveRun | undefined> {
     const leased = await this.#byLease(lifecycle, observation, signal);
-    const isWell = isEmpty(plan) && conditions.every(({ state }) => state !== 'failed');
+    const isConverged = isEmpty(plan) && conditions.every(({ state }) => state !== 'failed');
     const before = this.#last;
-    this.#last = leased === undefined && isWell ? undefined : await this.#withJournal(leased);
+    this.#last = leased === undefined && isConverged ? undefined : await this.#withJournal(leased);
     // The run may have ended after the observation was taken, so keep it for one more poll.
-    return this.#last ?? (isWell ? undefined : before);
+    return this.#last ?? (isConverged ? undefined : before);
   }
 
   async #withJournal(leased: ActiveRun | undefined): Promise<ActiveRun | undefined> {
@@ -84,18 +84,18 @@ export class RunFinder {
    * clock skew.
    */
   #silenceOf(source: string, time: number): number {
-    const [before, now] = [this.#signs.get(source), monotonic(this.#clock)];
+    const [before, now] = [this.#lastActivity.get(source), monotonic(this.#clock)];
     const ageMs = Math.max(0, this.#clock.now() - time);
     const at = before === undefined ? now - ageMs : before.time === time ? before.at : now;
-    this.#signs.set(source, { time, at });
+    this.#lastActivity.set(source, { time, at });
     return now - at;
   }
 
   async #byJournal(): Promise<ActiveRun | undefined> {
     const runs = await this.#journal.runs(this.#cluster);
-    const over = new Set(runs.flatMap(({ runId }) => (this.#over.has(runId) ? runId : [])));
-    this.#over = over;
-    for (const runId of over) this.#signs.delete(runId);
+    const over = new Set(runs.flatMap(({ runId }) => (this.#endedRuns.has(runId) ? runId : [])));
+    this.#endedRuns = over;
+    for (const runId of over) this.#lastActivity.delete(runId);
     for (const [index, { runId }] of runs.entries()) {
       if (over.has(runId)) continue;
       const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent).map(bindEvent);

@@ -29,19 +29,19 @@ export async function bounded<T>(
   }
 }
 
-/** An interruptible sleep. If `ring` is called while nobody waits, the next wait returns at once. */
+/** An interruptible sleep. If `wake` is called while nobody waits, the next wait returns at once. */
 export class InterruptibleSleep {
-  #isRung = false;
+  #isWoken = false;
   #end: (() => void) | undefined;
 
-  ring(): void {
-    this.#isRung = true;
+  wake(): void {
+    this.#isWoken = true;
     this.#end?.();
   }
 
   /** Also resolves when the signal aborts. */
   async wait(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-    if (!this.#isRung && !signal.aborted)
+    if (!this.#isWoken && !signal.aborted)
       await new Promise<void>((resolve) => {
         const end = (): void => {
           cancel();
@@ -53,6 +53,6 @@ export class InterruptibleSleep {
         signal.addEventListener('abort', end);
         this.#end = end;
       });
-    this.#isRung = false;
+    this.#isWoken = false;
   }
 }

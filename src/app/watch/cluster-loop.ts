@@ -5,7 +5,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import type { Host } from '../environment/host.ts';
 import { openBundle } from '../credentials/secrets.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { RunFinder } from './active-run.ts';
 import { InterruptibleSleep, bounded } from './bounded.ts';
 import type { LoadedClusterFile, WatchedFile } from './files.ts';
@@ -14,8 +14,8 @@ import { WatchSession, type Opened } from './session.ts';
 import { digestOfSpec } from './spec-digest.ts';
 import { troubleOf, type ClusterState, type PollResult, type Trouble, type WatchEvent } from './state.ts';
 
-export interface LoopParts {
-  readonly surroundings: Surroundings;
+export interface LoopDeps {
+  readonly environment: Environment;
   readonly intervalMs: number;
   readonly deadlineMs: number;
   readonly bundle: Opened['bundle'] | undefined;
@@ -35,31 +35,31 @@ interface RunningActor {
 }
 
 export class ClusterLoop {
-  readonly #parts: LoopParts;
-  readonly #bell = new InterruptibleSleep();
-  readonly #life = new AbortController();
+  readonly #deps: LoopDeps;
+  readonly #sleep = new InterruptibleSleep();
+  readonly #lifetime = new AbortController();
   readonly #runs: RunFinder;
   readonly #acting = new Map<Actor, RunningActor>();
   /** For each actor, the number of polls that had started when it last finished. */
   readonly #actedUntil = new Map<Actor, number>();
-  #begun = 0;
+  #pollsStarted = 0;
   #lead = 0;
   #file: WatchedFile;
   #state: ClusterState;
   #session:
     | { readonly of: LoadedClusterFile; readonly revision: string | undefined; readonly live: WatchSession }
     | undefined;
-  #unopened: { readonly of: LoadedClusterFile; readonly at: number; readonly error: Trouble } | undefined;
+  #openFailure: { readonly of: LoadedClusterFile; readonly at: number; readonly error: Trouble } | undefined;
   #opening: LoadedClusterFile | undefined;
-  #looking: Promise<void> | undefined;
+  #polling: Promise<void> | undefined;
 
-  constructor(parts: LoopParts, file: WatchedFile) {
-    this.#parts = parts;
+  constructor(deps: LoopDeps, file: WatchedFile) {
+    this.#deps = deps;
     this.#file = file;
-    this.#runs = new RunFinder(file.name, parts.surroundings.clock, parts.surroundings.store.journal);
-    const isMine = parts.ownership === undefined;
-    this.#state = { name: file.name, ...this.#ofFile(), isMine, looks: 0, failedLooks: 0, reports: noReports(parts) };
-    setMaxListeners(0, this.#life.signal);
+    this.#runs = new RunFinder(file.name, deps.environment.clock, deps.environment.store.journal);
+    const isMine = deps.ownership === undefined;
+    this.#state = { name: file.name, ...this.#ofFile(), isMine, polls: 0, failedPolls: 0, reports: noReports(deps) };
+    setMaxListeners(0, this.#lifetime.signal);
   }
 
   get state(): ClusterState {
@@ -88,11 +88,11 @@ export class ClusterLoop {
     if (this.#session !== undefined && this.#session.of === file.good)
       this.#session = { ...this.#session, revision: file.revision };
     this.#set('changed', this.#ofFile());
-    if (file.good !== before.good) this.#bell.ring();
+    if (file.good !== before.good) this.#sleep.wake();
   }
 
   stop(reason: unknown): void {
-    this.#life.abort(reason);
+    this.#lifetime.abort(reason);
   }
 
   /**
@@ -100,53 +100,53 @@ export class ClusterLoop {
    * shortened.
    */
   async run(lead: number): Promise<void> {
-    const { ownership, surroundings, intervalMs } = this.#parts;
-    const life = this.#life.signal;
+    const { ownership, environment, intervalMs } = this.#deps;
+    const lifetime = this.#lifetime.signal;
     this.#lead = lead;
-    while (!life.aborted) {
+    while (!lifetime.aborted) {
       const claim = await this.#claim();
       if (claim === undefined || claim.aborted)
-        await this.#bell.wait(surroundings.clock, Math.min(intervalMs, CLAIM_AGAIN_MS), life);
+        await this.#sleep.wait(environment.clock, Math.min(intervalMs, CLAIM_AGAIN_MS), lifetime);
       else await this.#own(claim, ownership === undefined);
     }
-    await this.#looking;
+    await this.#polling;
     this.#session?.live.close();
   }
 
   /** Polls now, or joins the poll in progress. Runs no actors. */
-  async lookOnce(): Promise<void> {
-    await this.#look(this.#life.signal);
+  async pollOnce(): Promise<void> {
+    await this.#poll(this.#lifetime.signal);
     if (!this.#state.isMine) this.#session?.live.close();
   }
 
   async #claim(): Promise<AbortSignal | undefined> {
-    const { ownership } = this.#parts;
+    const { ownership } = this.#deps;
     try {
-      return ownership === undefined ? this.#life.signal : await ownership.claim(this.#state.name);
+      return ownership === undefined ? this.#lifetime.signal : await ownership.claim(this.#state.name);
     } catch {
       return undefined;
     }
   }
 
   async #own(claim: AbortSignal, isAlone: boolean): Promise<void> {
-    const { surroundings, intervalMs } = this.#parts;
+    const { environment, intervalMs } = this.#deps;
     const tenure = new AbortController();
     setMaxListeners(0, tenure.signal);
     const end = (): void =>
       tenure.abort(
-        this.#life.signal.reason ?? new IchorError('interrupted', 'another replica has taken over the cluster'),
+        this.#lifetime.signal.reason ?? new IchorError('interrupted', 'another replica has taken over the cluster'),
       );
-    const ends = [claim, this.#life.signal];
+    const ends = [claim, this.#lifetime.signal];
     for (const signal of ends) signal.addEventListener('abort', end);
-    if (this.#life.signal.aborted) end();
-    if (!isAlone) this.#set('changed', { isMine: true, sight: undefined, error: undefined });
+    if (this.#lifetime.signal.aborted) end();
+    if (!isAlone) this.#set('changed', { isMine: true, poll: undefined, error: undefined });
     while (!tenure.signal.aborted) {
-      await this.#looking;
-      const number = (this.#begun += 1);
-      await this.#look(tenure.signal);
-      const { sight, error } = this.#state;
-      if (!tenure.signal.aborted && sight !== undefined && error === undefined) this.#act(sight, number, tenure.signal);
-      await this.#bell.wait(surroundings.clock, intervalMs * (1 - this.#lead), tenure.signal);
+      await this.#polling;
+      const number = (this.#pollsStarted += 1);
+      await this.#poll(tenure.signal);
+      const { poll, error } = this.#state;
+      if (!tenure.signal.aborted && poll !== undefined && error === undefined) this.#act(poll, number, tenure.signal);
+      await this.#sleep.wait(environment.clock, intervalMs * (1 - this.#lead), tenure.signal);
       this.#lead = 0;
       if (!tenure.signal.aborted && (await this.#claim()) === undefined) end();
     }
@@ -154,71 +154,71 @@ export class ClusterLoop {
     this.#session?.live.close();
     this.#set('changed', {
       isMine: false,
-      sight: undefined,
+      poll: undefined,
       error: undefined,
-      reports: noReports(this.#parts),
+      reports: noReports(this.#deps),
       failingActors: [],
       apply: undefined,
     });
     await Promise.all([...this.#acting.values()].map(({ ended }) => ended));
   }
 
-  #look(signal: AbortSignal): Promise<void> {
-    return (this.#looking ??= this.#lookNow(signal).finally(() => (this.#looking = undefined)));
+  #poll(signal: AbortSignal): Promise<void> {
+    return (this.#polling ??= this.#pollNow(signal).finally(() => (this.#polling = undefined)));
   }
 
-  async #lookNow(outer: AbortSignal): Promise<void> {
-    const { surroundings, deadlineMs } = this.#parts;
+  async #pollNow(outer: AbortSignal): Promise<void> {
+    const { environment, deadlineMs } = this.#deps;
     const { good, name } = this.#file;
-    const { clock } = surroundings;
-    if (good === undefined) return this.#set('looked', { lookedAt: clock.now() });
+    const { clock } = environment;
+    if (good === undefined) return this.#set('looked', { polledAt: clock.now() });
     this.#opening = good;
     const bound = { clock, ms: deadlineMs, signal: outer, what: `the poll of ${name}` };
-    const result = await bounded(bound, async (signal) => (await this.#open(good, signal)).look(signal)).then(
-      (sight) => ({ sight, error: undefined }),
-      (reason: unknown) => ({ error: troubleOf(reason), failedLooks: this.#state.failedLooks + 1 }),
+    const result = await bounded(bound, async (signal) => (await this.#open(good, signal)).poll(signal)).then(
+      (poll) => ({ poll, error: undefined }),
+      (reason: unknown) => ({ error: troubleOf(reason), failedPolls: this.#state.failedPolls + 1 }),
     );
     // Reconnect after a failure, in case a connection hangs.
     if (result.error !== undefined) this.#session?.live.close();
     if (outer.aborted) return;
-    this.#set('looked', { ...this.#ofFile(), ...result, lookedAt: clock.now(), looks: this.#state.looks + 1 });
+    this.#set('looked', { ...this.#ofFile(), ...result, polledAt: clock.now(), polls: this.#state.polls + 1 });
   }
 
   /** Opens a session for the current files. Keeps the previous session if that fails, for example on their secrets. */
   async #open(good: LoadedClusterFile, signal: AbortSignal): Promise<WatchSession> {
-    const { surroundings } = this.#parts;
-    const [before, at, { revision }] = [this.#session, monotonic(surroundings.clock), this.#file];
-    const hasJustFailed = this.#unopened?.of === good && at - this.#unopened.at < OPEN_AGAIN_MS;
+    const { environment } = this.#deps;
+    const [before, at, { revision }] = [this.#session, monotonic(environment.clock), this.#file];
+    const hasJustFailed = this.#openFailure?.of === good && at - this.#openFailure.at < OPEN_AGAIN_MS;
     if (before !== undefined && (before.of === good || hasJustFailed)) return before.live;
-    const host = this.#hostOf(good, this.#life.signal);
+    const host = this.#hostOf(good, this.#lifetime.signal);
     let live: WatchSession | undefined;
     try {
-      const bundle = this.#parts.bundle ?? (await openBundle({ ...host, signal }, good.spec));
-      live = new WatchSession({ host, cluster: good.spec, bundle, surroundings }, this.#runs);
+      const bundle = this.#deps.bundle ?? (await openBundle({ ...host, signal }, good.spec));
+      live = new WatchSession({ host, cluster: good.spec, bundle, environment }, this.#runs);
       await live.open();
       signal.throwIfAborted();
     } catch (reason) {
       live?.close();
       if (before === undefined || signal.aborted) throw reason;
-      this.#unopened = { of: good, at, error: { ...troubleOf(reason), revision } };
+      this.#openFailure = { of: good, at, error: { ...troubleOf(reason), revision } };
       return before.live;
     }
     before?.live.close();
-    [this.#session, this.#unopened] = [{ of: good, revision, live }, undefined];
+    [this.#session, this.#openFailure] = [{ of: good, revision, live }, undefined];
     return live;
   }
 
-  #act(sight: PollResult, look: number, signal: AbortSignal): void {
-    const { actors, surroundings } = this.#parts;
+  #act(poll: PollResult, pollNumber: number, signal: AbortSignal): void {
+    const { actors, environment } = this.#deps;
     const session = this.#session;
     // Skip if the files changed during the poll. Another poll follows immediately.
-    if (session === undefined || sight.spec !== this.#state.spec) return;
+    if (session === undefined || poll.spec !== this.#state.spec) return;
     const host = this.#hostOf(session.of, signal);
     for (const { of, superseded } of this.#acting.values())
-      if (digestOfSpec(of.spec) !== digestOfSpec(sight.spec))
+      if (digestOfSpec(of.spec) !== digestOfSpec(poll.spec))
         superseded.abort(new IchorError('interrupted', 'newer files change this cluster'));
     for (const actor of actors) {
-      if (this.#acting.has(actor) || look <= (this.#actedUntil.get(actor) ?? 0)) continue;
+      if (this.#acting.has(actor) || pollNumber <= (this.#actedUntil.get(actor) ?? 0)) continue;
       const report: Parameters<Actor['act']>[0]['report'] = (problems, more) => {
         const { reports, apply } = this.#state;
         const [before, now] = [
@@ -230,7 +230,7 @@ export class ClusterLoop {
       };
       const superseded = new AbortController();
       const acted = Promise.resolve()
-        .then(() => actor.act({ state: this.#state, sight, host, surroundings, superseded: superseded.signal, report }))
+        .then(() => actor.act({ state: this.#state, poll, host, environment, superseded: superseded.signal, report }))
         .catch((reason: unknown) => {
           if (signal.aborted) return true;
           host.say(`warning: ${actor.name}: ${messageOf(reason)}`);
@@ -239,8 +239,8 @@ export class ClusterLoop {
         .then((result) => {
           this.#noteFailing(actor, result === 'failed');
           this.#acting.delete(actor);
-          this.#actedUntil.set(actor, this.#begun);
-          if (result === true) this.#bell.ring();
+          this.#actedUntil.set(actor, this.#pollsStarted);
+          if (result === true) this.#sleep.wake();
         });
       this.#acting.set(actor, { of: session.of, ended: acted, superseded });
     }
@@ -253,33 +253,33 @@ export class ClusterLoop {
   }
 
   #hostOf({ host }: LoadedClusterFile, signal: AbortSignal): Host {
-    const { emit } = this.#parts;
-    const say = (said: string): void => {
-      const text = said.replace(/^warning: /, '');
-      emit({ kind: 'note', cluster: this.#file.name, level: text === said ? 'info' : 'warn', text });
+    const { emit } = this.#deps;
+    const say = (message: string): void => {
+      const text = message.replace(/^warning: /, '');
+      emit({ kind: 'note', cluster: this.#file.name, level: text === message ? 'info' : 'warn', text });
     };
     return { ...host, signal, say };
   }
 
   #ofFile(): Pick<ClusterState, 'file' | 'spec' | 'revision' | 'fileError'> {
     const { file, good, revision, error } = this.#file;
-    if (this.#session === undefined || this.#unopened === undefined || this.#unopened.of !== good)
+    if (this.#session === undefined || this.#openFailure === undefined || this.#openFailure.of !== good)
       return { file, spec: good?.spec, revision, fileError: error };
     return {
       file,
       spec: this.#session.of.spec,
       revision: this.#session.revision,
-      fileError: error ?? this.#unopened.error,
+      fileError: error ?? this.#openFailure.error,
     };
   }
 
   #set(kind: 'looked' | 'changed', change: Partial<ClusterState>): void {
-    if (this.#life.signal.aborted) return;
+    if (this.#lifetime.signal.aborted) return;
     this.#state = { ...this.#state, ...change };
-    this.#parts.emit({ kind, state: this.#state });
+    this.#deps.emit({ kind, state: this.#state });
   }
 }
 
-function noReports({ actors }: LoopParts): ClusterState['reports'] {
+function noReports({ actors }: LoopDeps): ClusterState['reports'] {
   return Object.fromEntries(actors.map(({ name }) => [name, undefined]));
 }

@@ -34,7 +34,7 @@ const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready'
 
 /** Lists the cluster's problems. After a failed poll, the last successful poll's problems remain. */
 export function problemsOf(state: ClusterState): readonly Problem[] {
-  const { file, fileError, error, sight: result, reports } = state;
+  const { file, fileError, error, poll: result, reports } = state;
   const own: Found[] = [];
   if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...summaryAndFix(fileError) });
   if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...summaryAndFix(error) });
@@ -52,11 +52,11 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
 
 /** True if the state has enough data to resolve the problem. For example, drift cannot be judged on an unreachable node. */
 export function canResolveProblem(
-  { sight: result, reports, lookedAt }: ClusterState,
+  { poll: result, reports, polledAt }: ClusterState,
   { name, node, subject, reportedBy }: Problem,
 ): boolean {
   if (reportedBy !== undefined) return !(reportedBy in reports) || reports[reportedBy] !== undefined;
-  if (name === 'FileInvalid') return lookedAt !== undefined;
+  if (name === 'FileInvalid') return polledAt !== undefined;
   if (result === undefined) return false;
   const seen = node === undefined ? undefined : nodeIn(result.observation, node);
   // The node was removed from the file.

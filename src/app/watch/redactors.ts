@@ -21,10 +21,10 @@ export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redac
   };
 }
 
-async function openRedactor({ host, cluster, bundle, surroundings }: Opened): Promise<Redact> {
+async function openRedactor({ host, cluster, bundle, environment }: Opened): Promise<Redact> {
   // Simulated machines never receive real feature secrets.
   const { secrets } =
-    surroundings.simulated === undefined
+    environment.simulated === undefined
       ? await openFeatures({ ...host, say() {} }, cluster, { fetchesEphemeral: false })
       : { secrets: [] };
   return createRedactor([...secretValuesOf(bundle), ...secrets]).redact;

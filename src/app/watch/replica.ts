@@ -6,22 +6,22 @@ import type { Watch } from './watch.ts';
 export interface Replica {
   /** Undefined if the store is not shared, in which case this watch owns all clusters. */
   readonly ownership: Ownership | undefined;
-  isStoreAway(): boolean;
+  isStoreDown(): boolean;
   /** Runs the watch, and hands its clusters over when all its work has stopped. */
   run(watch: Pick<Watch, 'run' | 'states' | 'isActing'>): Promise<void>;
 }
 
-export function createReplica(store: Store, tell: DivisionOptions['onProblem']): Replica {
+export function createReplica(store: Store, reportProblem: DivisionOptions['onProblem']): Replica {
   if (store.divide === undefined)
-    return { ownership: undefined, isStoreAway: () => false, run: (watch) => watch.run() };
+    return { ownership: undefined, isStoreDown: () => false, run: (watch) => watch.run() };
   let division: Division | undefined;
   let isAway = false;
   const onProblem = (why: string | undefined): void => {
     isAway = why !== undefined;
-    tell(why);
+    reportProblem(why);
   };
   return {
-    isStoreAway: () => isAway,
+    isStoreDown: () => isAway,
     ownership: { follow: (clusters) => division?.follow(clusters), claim: (cluster) => division?.claim(cluster) },
     async run(watch) {
       const clusters = watch.states().map(({ name }) => name);

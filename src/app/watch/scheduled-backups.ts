@@ -25,8 +25,8 @@ const DEADLINE_MS = 2 * HOUR_MS;
 export function backupPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | undefined {
   if (backup?.everyMs !== undefined) return backup.everyMs;
   const kept = (['hourly', 'daily', 'weekly'] as const).filter((rule) => backup?.retention?.[rule] !== undefined);
-  const wishes = [...kept.map((rule) => PERIODS_MS[rule]), ...(backup?.maxAgeMs ? [backup.maxAgeMs / 2] : [])];
-  return wishes.length === 0 ? undefined : Math.min(...wishes);
+  const periodsMs = [...kept.map((rule) => PERIODS_MS[rule]), ...(backup?.maxAgeMs ? [backup.maxAgeMs / 2] : [])];
+  return periodsMs.length === 0 ? undefined : Math.min(...periodsMs);
 }
 
 /** One good backup is due per UTC period. Manual backups count. talos-backup's snapshots do not, since they lack the files. */
@@ -48,9 +48,9 @@ export function scheduledBackups(): Actor {
   return {
     name: 'backup',
     async act(turn) {
-      const { sight, host, surroundings, report, state } = turn;
-      const { spec, backups, run } = sight;
-      const [periodMs, now] = [backupPeriodMs(spec), surroundings.clock.now()];
+      const { poll, host, environment, report, state } = turn;
+      const { spec, backups, run } = poll;
+      const [periodMs, now] = [backupPeriodMs(spec), environment.clock.now()];
       if (periodMs !== undefined && backups.kind === 'unread') return false;
       if (periodMs === undefined || !isBackupDue(valueOf(backups) ?? [], periodMs, now)) {
         const isPruned = spec.backup?.retention !== undefined;
@@ -58,37 +58,36 @@ export function scheduledBackups(): Actor {
         return false;
       }
       // Skip the backup if the cluster is unreachable, or during a run, which may be wiping or restoring etcd.
-      if (run !== undefined || isUnreachable(sight)) return false;
-      if (monotonic(surroundings.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs))
-        return false;
+      if (run !== undefined || isUnreachable(poll)) return false;
+      if (monotonic(environment.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs)) return false;
       // This period already has a backup with a missing key. Retrying with the same files would only pile up more, without pruning.
       if (failedAt.has(spec) && inPresentPeriod(valueOf(backups) ?? [], periodMs, now).length > 0) return false;
-      const deadline = withDeadline(surroundings.clock, DEADLINE_MS, host.signal);
+      const deadline = withDeadline(environment.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });
       deadline.dispose();
       if (host.signal.aborted) return false;
       report(problem === undefined ? [] : [problem]);
       if (problem?.name !== 'BackupFailed') return true;
       host.say(`warning: ${problem.summary}`);
-      failedAt.set(spec, monotonic(surroundings.clock));
+      failedAt.set(spec, monotonic(environment.clock));
       return false;
     },
   };
 }
 
 async function takeAndPrune({
-  sight: { spec: cluster },
+  poll: { spec: cluster },
   host,
-  surroundings,
+  environment,
 }: ActorContext): Promise<Problem | undefined> {
   let failure = { name: 'BackupFailed', text: 'The scheduled backup failed' };
   try {
-    const { location } = await takeBackup(host, { cluster, surroundings }, {});
+    const { location } = await takeBackup(host, { cluster, environment }, {});
     host.say(`Took the backup ${location}.`);
     if (cluster.backup?.retention === undefined) return undefined;
     failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
-    const place = await openPlace(host, defaultBackupLocation(cluster, surroundings), cluster);
-    const [now, verified] = [surroundings.clock.now(), basename(location)];
+    const place = await openPlace(host, defaultBackupLocation(cluster, environment), cluster);
+    const [now, verified] = [environment.clock.now(), basename(location)];
     const all = await pruneBackups(host, cluster, { place, isDryRun: false, now, verified });
     for (const one of all) if (one.keptAs.length === 0) host.say(`Deleted the backup ${one.location}.`);
     return undefined;

@@ -1,6 +1,6 @@
 /** A watch's extension points: the file source, cluster ownership, and the actors that run after each poll. */
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import type { ClusterState, Problem, PollResult, Trouble } from './state.ts';
 
 export interface FileSource {
@@ -44,11 +44,11 @@ export interface Actor {
 
 export interface ActorContext {
   readonly state: ClusterState;
-  readonly sight: PollResult;
-  /** `cwd` is the folder that `sight.spec` was loaded from. `signal` aborts when the watch stops, or the cluster is removed or changes owner. */
+  readonly poll: PollResult;
+  /** `cwd` is the folder that `poll.spec` was loaded from. `signal` aborts when the watch stops, or the cluster is removed or changes owner. */
   readonly host: Host;
-  readonly surroundings: Surroundings;
-  /** Aborts when newer files have loaded that describe the cluster differently than `sight.spec`. */
+  readonly environment: Environment;
+  /** Aborts when newer files have loaded that describe the cluster differently than `poll.spec`. */
   readonly superseded: AbortSignal;
   /** Replaces this actor's problems of the cluster. They reach metrics, logs and webhooks. */
   report(problems: readonly Problem[], more?: Pick<ClusterState, 'apply'>): void;

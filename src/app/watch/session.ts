@@ -13,7 +13,7 @@ import { localFolder, openPlace, defaultBackupLocation } from '../backups/backup
 import { bundleExpiries, clientExpiries, expiriesOfNode } from '../credentials/certificates.ts';
 import type { Host } from '../environment/host.ts';
 import { openLifecycle } from '../runs/session.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { createRedactors } from './redactors.ts';
 import type { RunFinder } from './active-run.ts';
 import { bounded } from './bounded.ts';
@@ -25,7 +25,7 @@ export interface Opened {
   readonly host: Host;
   readonly cluster: Cluster;
   readonly bundle: SecretsBundle;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
 }
 
 /** Reopen the session after half the lifetime of its credentials. */
@@ -47,7 +47,7 @@ export class WatchSession {
   constructor(opened: Opened, runs: RunFinder) {
     this.#opened = opened;
     this.#runs = runs;
-    this.#redactors = createRedactors(opened.surroundings.clock);
+    this.#redactors = createRedactors(opened.environment.clock);
   }
 
   get opened(): Opened {
@@ -57,16 +57,16 @@ export class WatchSession {
   /** Rejects if the configs cannot be rendered. */
   async open(): Promise<Lifecycle> {
     const { host, ...request } = this.#opened;
-    const at = request.surroundings.clock.now();
+    const at = request.environment.clock.now();
     // Certificate validity follows the wall clock, which can jump in either direction.
     if (this.#live !== undefined && Math.abs(at - this.#live.at) >= RENEW_MS) this.close();
     this.#live ??= { at, lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }) };
     return this.#live.lifecycle;
   }
 
-  async look(signal: AbortSignal): Promise<PollResult> {
-    const { cluster, surroundings } = this.#opened;
-    const [startedAt, timerStart] = [surroundings.clock.now(), monotonic(surroundings.clock)];
+  async poll(signal: AbortSignal): Promise<PollResult> {
+    const { cluster, environment } = this.#opened;
+    const [startedAt, timerStart] = [environment.clock.now(), monotonic(environment.clock)];
     const lifecycle = await this.open();
     const listing = this.#backups(signal);
     const status = await lifecycle.status(signal, {
@@ -79,7 +79,7 @@ export class WatchSession {
     const { run, certificates = [] } = status.evidence;
     const seen = { ...status, inventory: identify(cluster, status.observation), backups: await listing };
     const redact = await this.#redactors(this.#opened);
-    const tookMs = monotonic(surroundings.clock) - timerStart;
+    const tookMs = monotonic(environment.clock) - timerStart;
     return { startedAt, tookMs, spec: cluster, ...seen, certificates, run, redact };
   }
 
@@ -90,9 +90,9 @@ export class WatchSession {
   }
 
   async #backups(outer: AbortSignal): Promise<Fact<readonly ListedBackup[]>> {
-    const { host, cluster, surroundings } = this.#opened;
-    const names = [...new Set([defaultBackupLocation(cluster, surroundings), localFolder(cluster, surroundings)])];
-    const bound = { clock: surroundings.clock, ms: LIST_TIMEOUT_MS, signal: outer, what: 'listing the backups' };
+    const { host, cluster, environment } = this.#opened;
+    const names = [...new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)])];
+    const bound = { clock: environment.clock, ms: LIST_TIMEOUT_MS, signal: outer, what: 'listing the backups' };
     try {
       return await bounded(bound, async () => {
         this.#places ??= await Promise.all(names.map((name) => openPlace(host, name, cluster)));
@@ -108,8 +108,8 @@ export class WatchSession {
 
   /** Reads certificate expiry dates. An unreachable node keeps its last known values. */
   async #certificates(lifecycle: Lifecycle, observation: Observation, signal: AbortSignal): Promise<readonly Expiry[]> {
-    const { host, cluster, surroundings } = this.#opened;
-    const at = monotonic(surroundings.clock);
+    const { host, cluster, environment } = this.#opened;
+    const at = monotonic(environment.clock);
     if (this.#own === undefined || at - this.#own.at >= CERTIFICATES_MS) {
       const ofClients = await clientExpiries(host, this.#opened, observation.bundle).catch(() => []);
       this.#own = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
@@ -123,7 +123,7 @@ export class WatchSession {
       if (before !== undefined && before.boot === boot && at - before.at < CERTIFICATES_MS) return [];
       return limiter.run(async () => {
         const session = await lifecycle.sessions.talos(node.name, signal);
-        const options = { now: surroundings.clock.now(), signal };
+        const options = { now: environment.clock.now(), signal };
         const expiries = session && (await expiriesOfNode(node, session, options).catch(() => undefined));
         if (expiries !== undefined) this.#ofNodes.set(node.name, { at, boot, expiries });
       });

@@ -24,13 +24,13 @@ export interface ClusterState {
   /** False while another replica watches the cluster. */
   readonly isMine: boolean;
   /** The result of the last successful poll. */
-  readonly sight?: PollResult | undefined;
-  /** The error of the latest poll. Unreachable machines are reported in `sight`, not here. */
+  readonly poll?: PollResult | undefined;
+  /** The error of the latest poll. Unreachable machines are reported in `poll`, not here. */
   readonly error?: Trouble | undefined;
   /** The time when the latest poll succeeded or failed, in epoch milliseconds. */
-  readonly lookedAt?: number | undefined;
-  readonly looks: number;
-  readonly failedLooks: number;
+  readonly polledAt?: number | undefined;
+  readonly polls: number;
+  readonly failedPolls: number;
   /** Problems keyed by actor name. Undefined until that actor first reports. */
   readonly reports: Readonly<Record<string, readonly Problem[] | undefined>>;
   /** The actors whose last turn ended with an error. */

@@ -17,7 +17,7 @@ test('a cluster is looked at and acted on only while it is ours, and looks go on
       turn.host.signal.addEventListener('abort', () => resolve(false));
     });
   const watch = await Watch.open(host, {
-    surroundings: fleet.surroundings('here'),
+    environment: fleet.environment('here'),
     source: localFiles(host, ['home.yaml']),
     intervalMs: 10_000,
     ownership: { claim: () => claim?.signal },
@@ -26,19 +26,19 @@ test('a cluster is looked at and acted on only while it is ours, and looks go on
   let hasEnded = false;
   void watch.run().then(() => (hasEnded = true));
   await fleet.clock.pass(60_000);
-  expect(watch.state('home')).toMatchObject({ isMine: false, looks: 0 });
+  expect(watch.state('home')).toMatchObject({ isMine: false, polls: 0 });
 
   claim = new AbortController();
-  await fleet.clock.until(() => watch.state('home')?.looks === 3);
+  await fleet.clock.until(() => watch.state('home')?.polls === 3);
   expect(turns).toHaveLength(1);
   claim.abort();
   await fleet.clock.pass(60_000);
   expect(turns[0]?.host.signal.aborted).toBe(true);
-  expect(watch.state('home')).toMatchObject({ isMine: false, looks: 3, sight: undefined });
+  expect(watch.state('home')).toMatchObject({ isMine: false, polls: 3, poll: undefined });
 
   claim = new AbortController();
   await fleet.clock.until(() => turns.length === 2);
   stop.abort();
   await fleet.clock.until(() => hasEnded);
-  expect(watch.whyUnwell()).toBe('it is stopping');
+  expect(watch.whyUnhealthy()).toBe('it is stopping');
 });

@@ -3,16 +3,16 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import { defaultFile } from '../project/default-file.ts';
 import type { Host } from '../environment/host.ts';
-import type { Surroundings } from '../environment/surroundings.ts';
+import type { Environment } from '../environment/environment.ts';
 import { InterruptibleSleep, bounded } from './bounded.ts';
-import { ClusterLoop, type LoopParts } from './cluster-loop.ts';
+import { ClusterLoop, type LoopDeps } from './cluster-loop.ts';
 import { FileFollower, type WatchedFile } from './files.ts';
 import type { Actor, FileSource, Ownership } from './seams.ts';
 import type { Opened } from './session.ts';
 import { troubleOf, type ClusterState, type Trouble, type WatchEvent } from './state.ts';
 
 export interface WatchOptions {
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly source: FileSource;
   /** The delay between the end of a poll and the start of the next. */
   readonly intervalMs: number;
@@ -33,9 +33,9 @@ export function localFiles(host: Host, paths: readonly string[]): FileSource {
 const DEADLINE_MS = 5 * 60_000;
 
 export class Watch {
-  readonly #parts: LoopParts & { readonly host: Host; readonly source: FileSource };
+  readonly #deps: LoopDeps & { readonly host: Host; readonly source: FileSource };
   readonly #files = new FileFollower();
-  readonly #bell = new InterruptibleSleep();
+  readonly #sleep = new InterruptibleSleep();
   readonly #listeners = new Set<(event: WatchEvent) => void>();
   readonly #loops = new Map<string, ClusterLoop>();
   readonly #running = new Map<ClusterLoop, Promise<void>>();
@@ -44,10 +44,10 @@ export class Watch {
   #roundAt: number;
 
   private constructor(host: Host, options: WatchOptions) {
-    const { source, surroundings, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [], bundle } = options;
+    const { source, environment, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [], bundle } = options;
     const emit = (event: WatchEvent): void => this.#emit(event);
-    this.#parts = { host, source, surroundings, intervalMs, deadlineMs, ownership, actors, emit, bundle };
-    this.#roundAt = monotonic(surroundings.clock);
+    this.#deps = { host, source, environment, intervalMs, deadlineMs, ownership, actors, emit, bundle };
+    this.#roundAt = monotonic(environment.clock);
   }
 
   /** Reads the files without contacting any machine. Rejects if none is a valid cluster file. */
@@ -58,7 +58,7 @@ export class Watch {
     if (found.every(({ good }) => good === undefined))
       throw new IchorError(code, message, { hint: 'Specify a cluster file, or a folder of cluster files.', ...more });
     [watch.#found, watch.#sourceError] = [found, error];
-    for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#parts, file));
+    for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#deps, file));
     return watch;
   }
 
@@ -87,10 +87,10 @@ export class Watch {
   }
 
   /** The reason why the watch itself is unhealthy, or undefined. Cluster health does not affect it. */
-  whyUnwell(): string | undefined {
-    const { host, surroundings, intervalMs, deadlineMs } = this.#parts;
+  whyUnhealthy(): string | undefined {
+    const { host, environment, intervalMs, deadlineMs } = this.#deps;
     if (host.signal.aborted) return 'it is stopping';
-    return monotonic(surroundings.clock) - this.#roundAt > 2 * (intervalMs + deadlineMs)
+    return monotonic(environment.clock) - this.#roundAt > 2 * (intervalMs + deadlineMs)
       ? 'its loop has stalled'
       : undefined;
   }
@@ -102,41 +102,41 @@ export class Watch {
   }
 
   /** Polls now or joins the poll in progress, even if another replica owns the cluster. Runs no actors. */
-  async look(name: string): Promise<ClusterState | undefined> {
-    await this.#loops.get(name)?.lookOnce();
+  async poll(name: string): Promise<ClusterState | undefined> {
+    await this.#loops.get(name)?.pollOnce();
     return this.state(name);
   }
 
   /** Reads the source now. */
   reload(): void {
-    this.#bell.ring();
+    this.#sleep.wake();
   }
 
   /** Resolves when the host's signal has aborted, all actors have ended and all connections are closed. */
   async run(): Promise<void> {
-    const { host, surroundings, intervalMs } = this.#parts;
+    const { host, environment, intervalMs } = this.#deps;
     try {
       for (const state of this.states()) this.#emit({ kind: 'changed', state });
       if (this.#sourceError !== undefined) this.#emit({ kind: 'source', error: this.#sourceError });
       while (!host.signal.aborted) {
-        this.#arrange();
-        this.#parts.source.keep?.(
+        this.#reconcileLoops();
+        this.#deps.source.keep?.(
           new Set([...this.#loops.values(), ...this.#running.keys()].flatMap((loop) => loop.folders())),
         );
-        this.#roundAt = monotonic(surroundings.clock);
-        await this.#bell.wait(surroundings.clock, intervalMs, host.signal);
+        this.#roundAt = monotonic(environment.clock);
+        await this.#sleep.wait(environment.clock, intervalMs, host.signal);
         await this.#readAgain();
       }
     } finally {
       for (const loop of this.#loops.values()) loop.stop(host.signal.reason);
       await Promise.all(this.#running.values());
-      this.#parts.source.close?.();
+      this.#deps.source.close?.();
     }
   }
 
   #read(): Promise<{ readonly found: readonly WatchedFile[]; readonly error: Trouble | undefined }> {
-    const { host, source, surroundings, deadlineMs } = this.#parts;
-    const bound = { clock: surroundings.clock, ms: deadlineMs, signal: host.signal, what: 'reading the files' };
+    const { host, source, environment, deadlineMs } = this.#deps;
+    const bound = { clock: environment.clock, ms: deadlineMs, signal: host.signal, what: 'reading the files' };
     return bounded(bound, async (signal) => {
       const given = await source.read(signal);
       return { found: await this.#files.read(given, signal), error: given.error };
@@ -148,13 +148,13 @@ export class Watch {
     try {
       ({ found: this.#found, error: this.#sourceError } = await this.#read());
     } catch (reason) {
-      if (this.#parts.host.signal.aborted) return;
+      if (this.#deps.host.signal.aborted) return;
       this.#sourceError = troubleOf(reason);
     }
     if (before?.message !== this.#sourceError?.message) this.#emit({ kind: 'source', error: this.#sourceError });
   }
 
-  #arrange(): void {
+  #reconcileLoops(): void {
     const names = new Set(this.#found.map(({ name }) => name));
     for (const [name, loop] of this.#loops) {
       if (names.has(name)) continue;
@@ -162,10 +162,10 @@ export class Watch {
       loop.stop(new IchorError('interrupted', `the file of ${name} is gone`));
       this.#emit({ kind: 'removed', state: loop.state });
     }
-    this.#parts.ownership?.follow?.([...names]);
+    this.#deps.ownership?.follow?.([...names]);
     for (const [index, file] of this.#found.entries()) {
       const known = this.#loops.get(file.name);
-      const loop = known ?? new ClusterLoop(this.#parts, file);
+      const loop = known ?? new ClusterLoop(this.#deps, file);
       this.#loops.set(file.name, loop);
       if (known === undefined) this.#emit({ kind: 'changed', state: loop.state });
       else loop.follow(file);
@@ -182,7 +182,7 @@ export class Watch {
       try {
         listener(event);
       } catch (reason) {
-        this.#parts.host.say(`warning: ${messageOf(reason)}`);
+        this.#deps.host.say(`warning: ${messageOf(reason)}`);
       }
     }
   }

@@ -33,10 +33,10 @@ export function createS3Place(access: S3Access): BackupPlace {
   const folder = access.prefix === '' ? '' : `${access.prefix}/`;
   const locate = (name = ''): string => `s3://${access.bucket}/${folder}${name}`.replace(/\/$/, '');
   const client = createClient(access, access.signal);
-  const ask = <T>(name: string, call: () => Promise<T>): Promise<T> =>
+  const callStore = <T>(name: string, call: () => Promise<T>): Promise<T> =>
     retried(call, access.signal).catch((reason: unknown) => Promise.reject(translate(reason, locate(name), access)));
   const list = async (start: string): Promise<readonly StoredFile[]> => {
-    const objects = await ask('', () => client.listObjects('/', `${folder}${start}`));
+    const objects = await callStore('', () => client.listObjects('/', `${folder}${start}`));
     if (objects === null) throw translate(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
     return objects
       .map(({ Key, Size, LastModified, ETag }) => ({
@@ -52,7 +52,7 @@ export function createS3Place(access: S3Access): BackupPlace {
     list: () => list(''),
     find: async (name) => (await list(name)).find((file) => file.name === name),
     async *read(name) {
-      const body = (await ask(name, () => client.getObjectResponse(`${folder}${name}`)))?.body;
+      const body = (await callStore(name, () => client.getObjectResponse(`${folder}${name}`)))?.body;
       if (body == null) throw new IchorError('not-found', `${locate(name)}: there is no such object`);
       try {
         yield* body;
@@ -62,16 +62,16 @@ export function createS3Place(access: S3Access): BackupPlace {
     },
     async write(name, chunks) {
       const key = `${folder}${name}`;
-      const upload = await ask(name, () => client.getMultipartUploadId(key));
+      const upload = await callStore(name, () => client.getMultipartUploadId(key));
       try {
         const parts: UploadPart[] = [];
         for await (const part of inParts(chunks))
           parts.push(
-            await ask(name, () =>
+            await callStore(name, () =>
               client.uploadPart(key, upload, part, parts.length + 1, {}, undefined, checksumHeader(part)),
             ),
           );
-        await ask(name, async () =>
+        await callStore(name, async () =>
           requireCompleted(await client.completeMultipartUpload(key, upload, parts), locate(name)),
         );
       } catch (reason) {
@@ -82,7 +82,7 @@ export function createS3Place(access: S3Access): BackupPlace {
         throw reason;
       }
     },
-    remove: async (name) => void (await ask(name, () => client.deleteObject(`${folder}${name}`))),
+    remove: async (name) => void (await callStore(name, () => client.deleteObject(`${folder}${name}`))),
   };
 }
 
@@ -128,8 +128,8 @@ async function fetchWithBackoff(
     const response = await fetch(url, init);
     if (!isThrottled(response.status)) return response;
     await response.body?.cancel();
-    const askedMs = Number(response.headers.get('retry-after')) * 1000 || 0;
-    await sleep(clock, Math.min(Math.max(pauseMs, askedMs), LONGEST_PAUSE_MS), init.signal);
+    const retryAfterMs = Number(response.headers.get('retry-after')) * 1000 || 0;
+    await sleep(clock, Math.min(Math.max(pauseMs, retryAfterMs), LONGEST_PAUSE_MS), init.signal);
   }
   return fetch(url, init);
 }

@@ -101,20 +101,20 @@ const NVIDIA =
   /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia|nvidia-container-toolkit|nvidia-fabricmanager)-(lts|production)$/;
 
 function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
-  const parts = [...names].map((name) => NVIDIA.exec(name)).filter((match) => match !== null);
-  if (parts.length === 0) return [];
+  const nvidiaMatches = [...names].map((name) => NVIDIA.exec(name)).filter((match) => match !== null);
+  if (nvidiaMatches.length === 0) return [];
   const source =
     'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/hardware-and-drivers/nvidia-gpu';
   const findings: CatalogFinding[] = [];
-  const branches = new Set(parts.map(([, , branch]) => branch));
-  const kinds = parts.map(([, kind]) => kind);
-  const drivers = parts.filter(
+  const branches = new Set(nvidiaMatches.map(([, , branch]) => branch));
+  const kinds = nvidiaMatches.map(([, kind]) => kind);
+  const drivers = nvidiaMatches.filter(
     ([, kind]) => kind === 'nvidia-open-gpu-kernel-modules' || kind === 'nonfree-kmod-nvidia',
   );
   if (branches.size > 1) {
     findings.push({
       ...byRule('nvidia-branch'),
-      message: `NVIDIA extensions of two branches on one node: ${parts.map(([name]) => name).join(', ')}`,
+      message: `NVIDIA extensions of two branches on one node: ${nvidiaMatches.map(([name]) => name).join(', ')}`,
       hint: 'Use only -lts or only -production extensions.',
       source,
     });
@@ -139,8 +139,8 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
     findings.push({
       severity: 'error',
       rule: 'nvidia-pair',
-      message: `${parts[0]?.[0]} without a kernel module of the same branch: ${NEVER_BOOTED}`,
-      hint: `Add nvidia-open-gpu-kernel-modules-${parts[0]?.[2]} or nonfree-kmod-nvidia-${parts[0]?.[2]}.`,
+      message: `${nvidiaMatches[0]?.[0]} without a kernel module of the same branch: ${NEVER_BOOTED}`,
+      hint: `Add nvidia-open-gpu-kernel-modules-${nvidiaMatches[0]?.[2]} or nonfree-kmod-nvidia-${nvidiaMatches[0]?.[2]}.`,
       source: NEVER_BOOTED_SOURCE,
     });
   }

@@ -156,7 +156,7 @@ export interface FeatureDefinition {
   /** The feature adds an overlay network, and pins kubelet and etcd to `network.subnet` to keep them off it. */
   readonly isOverlay?: boolean;
   /** The feature's documents are merged last. Talos concatenates lists, and in some lists the later entry wins. */
-  readonly hasLastWord?: boolean;
+  readonly mergesLast?: boolean;
   /** The feature makes the kubelet delete unused images before the disk fills up. */
   readonly clearsImages?: boolean;
   /** Names of the ExtensionServiceConfig documents that `config` makes. */

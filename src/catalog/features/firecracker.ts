@@ -225,7 +225,7 @@ function scratchFileDaemonSet(use: FeatureUse): ReturnType<NonNullable<FeatureDe
     'mkfs.ext4 -q -F "$root/scratch.new"',
     'mv "$root/scratch.new" "$root/scratch"',
   ];
-  const maker = {
+  const scratchContainer = {
     name: 'make-scratch',
     image: 'docker.io/library/alpine:3.22',
     command: ['sh', '-c', `${script.join('\n')}\n`],
@@ -246,7 +246,7 @@ function scratchFileDaemonSet(use: FeatureUse): ReturnType<NonNullable<FeatureDe
           spec: {
             ...featureNodeSelector(NAME, use),
             tolerations: [{ operator: 'Exists' }],
-            initContainers: [maker],
+            initContainers: [scratchContainer],
             containers: [{ name: 'hold', image: 'registry.k8s.io/pause:3.10' }],
             volumes: [{ name: 'host', hostPath: { path: folder, type: 'Directory' } }],
           },

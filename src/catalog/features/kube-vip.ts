@@ -25,7 +25,7 @@ export const KUBE_VIP: FeatureDefinition = {
     documents:
       node.role === 'controlplane' && cluster.vip !== undefined ? lanAddresses(node, cluster.subnet, cluster.vip) : [],
   }),
-  hasLastWord: true,
+  mergesLast: true,
   checks: ({ options, node }) => {
     const link = textOption(options, 'link');
     return [

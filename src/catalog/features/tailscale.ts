@@ -264,8 +264,8 @@ function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
  * neither gets the notice.
  */
 function unknownExpiryNotice(options: FeatureOptions): FeatureRemark | undefined {
-  const isMade = options['oauth'] === true || 'exec' in mapOption(options, 'authKey');
-  if (options['authKey'] === undefined || isMade) return undefined;
+  const isGenerated = options['oauth'] === true || 'exec' in mapOption(options, 'authKey');
+  if (options['authKey'] === undefined || isGenerated) return undefined;
   return {
     severity: 'notice',
     rule: 'ts-key-expires',

@@ -89,9 +89,9 @@ function fits(detect: Detection, inventory: MachineInventory): boolean {
 }
 
 /** SMBIOS says `Advanced Micro Devices, Inc.`, CPUID `AuthenticAMD`. */
-function matchesManufacturer(said: string | undefined, maker: string): boolean {
-  if (said === undefined) return false;
-  return said.includes(maker) || (maker === 'AMD' && said.includes('Advanced Micro Devices'));
+function matchesManufacturer(reported: string | undefined, maker: string): boolean {
+  if (reported === undefined) return false;
+  return reported.includes(maker) || (maker === 'AMD' && reported.includes('Advanced Micro Devices'));
 }
 
 function matches(pattern: PciPattern, device: PciDevice): boolean {

@@ -12,8 +12,8 @@ export interface ProbedSettings {
   readonly sysctls?: Readonly<Record<string, string>>;
 }
 
-export function derivedProbes(brought: ProbedSettings, talos: string): readonly NodeProbe[] {
-  const { extensions = [], kernelArgs = [], modules = [], sysctls = {} } = brought;
+export function derivedProbes(settings: ProbedSettings, talos: string): readonly NodeProbe[] {
+  const { extensions = [], kernelArgs = [], modules = [], sysctls = {} } = settings;
   return [
     ...extensions.map((name): NodeProbe => ({ kind: 'extension', name })),
     ...extensions.flatMap((name) => serviceProbes(name, talos)),

@@ -7,8 +7,8 @@ import type { Probe } from './probe.ts';
 
 export function probesOfHardware(profile: HardwareProfile, talos: string): readonly Probe[] {
   const { extensions, kernelArgs = [], checks = [] } = profile;
-  const brought = { extensions, kernelArgs, modules: modulesOf(profile, talos), sysctls: sysctlsOf(profile, talos) };
-  return [...derivedProbes(brought, talos), ...checks].filter((probe) => isForTalos(probe, talos));
+  const settings = { extensions, kernelArgs, modules: modulesOf(profile, talos), sysctls: sysctlsOf(profile, talos) };
+  return [...derivedProbes(settings, talos), ...checks].filter((probe) => isForTalos(probe, talos));
 }
 
 /** The options need not be resolved: no probe holds a secret. */

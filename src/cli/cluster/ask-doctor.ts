@@ -24,51 +24,55 @@ const UNFINISHED = new Set([
 
 export class RunDoctor {
   readonly #context: IchorContext;
-  readonly #place: ClusterTarget;
+  readonly #target: ClusterTarget;
   readonly #print: (text: string) => void;
   readonly #stalled = new Set<string | undefined>();
   readonly #printed = new Set<string>();
   readonly #ended = new AbortController();
-  #asking: Promise<void> | undefined;
+  #pendingDiagnosis: Promise<void> | undefined;
 
   /** Each cause is printed once. */
-  constructor(context: IchorContext, place: ClusterTarget, print: (text: string) => void) {
+  constructor(context: IchorContext, target: ClusterTarget, print: (text: string) => void) {
     this.#context = context;
-    this.#place = place;
+    this.#target = target;
     this.#print = print;
   }
 
   /** Runs the doctor in the background, once per stalled step. */
   follow(event: RunEvent): void {
-    if (event.kind !== 'step-waiting' || this.#asking !== undefined || this.#stalled.has(event.step)) return;
+    if (event.kind !== 'step-waiting' || this.#pendingDiagnosis !== undefined || this.#stalled.has(event.step)) return;
     if (event.sinceMs < Math.max(2 * event.expectedMs, STALLED_MS)) return;
     this.#stalled.add(event.step);
-    this.#asking = this.ask(AbortSignal.any([this.#ended.signal, this.#context.signal])).finally(() => {
-      this.#asking = undefined;
-    });
+    this.#pendingDiagnosis = this.reportCauses(AbortSignal.any([this.#ended.signal, this.#context.signal])).finally(
+      () => {
+        this.#pendingDiagnosis = undefined;
+      },
+    );
   }
 
   /** Cancels any diagnosis that `follow` started. */
   async stop(): Promise<void> {
     this.#ended.abort();
-    await this.#asking;
+    await this.#pendingDiagnosis;
   }
 
   /** Runs the doctor and prints new causes. */
-  async ask(signal: AbortSignal): Promise<void> {
-    const deadline = withDeadline(this.#place.surroundings.clock, DIAGNOSIS_TIMEOUT_MS, signal);
+  async reportCauses(signal: AbortSignal): Promise<void> {
+    const deadline = withDeadline(this.#target.environment.clock, DIAGNOSIS_TIMEOUT_MS, signal);
     try {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
-      const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#place));
+      const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#target));
       const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
-      const news = causes
+      const newCauses = causes
         .filter(({ severity, rule }) => severity === 'error' && !UNFINISHED.has(rule))
         .slice(0, MAX_CAUSES)
         .filter((cause) => !this.#printed.has(keyOf(cause)));
-      for (const cause of news) this.#printed.add(keyOf(cause));
-      if (news.length > 0)
+      for (const cause of newCauses) this.#printed.add(keyOf(cause));
+      if (newCauses.length > 0)
         this.#print(
-          ['The doctor found:', ...news.map((cause) => renderCause(cause, stderrColours(this.#context)))].join('\n'),
+          ['The doctor found:', ...newCauses.map((cause) => renderCause(cause, stderrColours(this.#context)))].join(
+            '\n',
+          ),
         );
     } catch {
       // Ignore the doctor's failure: the run prints its own message anyway.

@@ -5,7 +5,7 @@ import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, WorldFlags } from '../flags.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import { openNode } from '../../app/nodes/open-node.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openAccess } from '../../app/nodes/access.ts';
@@ -26,13 +26,13 @@ export async function askNode<T>(
   const cluster = await requireCluster(context, flags.file);
   // Throws for an unknown node, listing the valid names.
   selectNodes(cluster, [node]);
-  const surroundings = openSurroundings(context, flags);
+  const environment = openEnvironment(context, flags);
   const bundle = await openBundle(context, cluster);
-  const { way } = await openAccess(context, { cluster, bundle, surroundings, at: flags.at });
+  const { way } = await openAccess(context, { cluster, bundle, environment, at: flags.at });
   const reach = new NodeSessions(way);
   try {
     const { session } = await openNode(reach, cluster, node, context.signal);
-    return await task({ node, session, clock: surroundings.clock });
+    return await task({ node, session, clock: environment.clock });
   } finally {
     reach.close();
   }

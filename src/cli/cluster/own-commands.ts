@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 
-const OWN: Readonly<Record<string, (node: string) => string>> = {
+const ICHOR_EQUIVALENTS: Readonly<Record<string, (node: string) => string>> = {
   reboot: (node) => `\`ichor reboot ${node}\``,
   shutdown: (node) => `\`ichor shutdown ${node}\``,
   rollback: (node) => `\`ichor rollback ${node}\``,
@@ -27,11 +27,11 @@ const WITH_VALUE = new Set([
 
 export function refuseUnsafeTalosctlCommand(node: string, args: readonly string[]): void {
   const command = commandIn(args);
-  if (command === undefined || !Object.hasOwn(OWN, command)) return;
+  if (command === undefined || !Object.hasOwn(ICHOR_EQUIVALENTS, command)) return;
   // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.
-  const meant = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
+  const nodeArgument = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not check the other nodes first`, {
-    hint: `${OWN[command]?.(meant)} does the same job with safety checks. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,
+    hint: `${ICHOR_EQUIVALENTS[command]?.(nodeArgument)} does the same job with safety checks. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,
   });
 }
 

@@ -4,7 +4,7 @@ import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Random } from '../../base/system.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import type { Surroundings } from '../world.ts';
+import type { Environment } from '../world.ts';
 
 export interface ProgramRequest {
   readonly program: 'talosctl' | 'kubectl';
@@ -36,14 +36,14 @@ export async function runRealProgram(context: IchorContext, { program, args, con
  * True if an external program can reach the machine at this address. Such programs do not read the world file, so simulated machines need real
  * addresses.
  */
-export function isReachableByExternalProgram({ dialer, simulated }: Surroundings, host: string, port: number): boolean {
+export function isReachableByExternalProgram({ dialer, simulated }: Environment, host: string, port: number): boolean {
   if (simulated === undefined) return true;
-  const meant = dialer.dial(host, port);
-  return meant?.host === host && meant.port === port;
+  const dialed = dialer.dial(host, port);
+  return dialed?.host === host && dialed.port === port;
 }
 
-export function refuseSimulated(surroundings: Surroundings, program: string, host: string, port: number): void {
-  if (isReachableByExternalProgram(surroundings, host, port)) return;
+export function refuseSimulated(environment: Environment, program: string, host: string, port: number): void {
+  if (isReachableByExternalProgram(environment, host, port)) return;
   throw new IchorError('refused', `${program} cannot reach the simulated machines, and would contact real ones`, {
     hint: 'Start `ichor sim --real-addresses` in a network namespace that has the nodes’ addresses, and run this command there. `ichor logs`, `services` and `events` work with any simulation.',
   });

@@ -21,7 +21,7 @@ import { renderSuggestedCommand } from '../terminal/line-to-copy.ts';
 import { renderWarningCount } from '../terminal/plan.ts';
 import { renderEnding } from '../terminal/run-ending.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import { createYesNoPrompt, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
 import { createPlanPrinter, planText, sayFindings, type ShownPlan } from './show-plan.ts';
@@ -45,40 +45,40 @@ export async function runOperation(
   given: IchorContext,
   flags: RebootingFlags & { readonly prune?: boolean },
   operation: Operation,
-  manner: RunOperationOptions = {},
+  options: RunOperationOptions = {},
 ): Promise<void> {
   const context = withDeferredWarnings(given, flags);
-  const cluster = manner.cluster ?? (await requireClusterAndWarn(context, flags.file));
+  const cluster = options.cluster ?? (await requireClusterAndWarn(context, flags.file));
   if (operation.node !== undefined && operation.takesUnlisted !== true) selectNodes(cluster, [operation.node]);
-  const place: ClusterTarget = {
+  const target: ClusterTarget = {
     cluster,
-    surroundings: openSurroundings(context, flags),
+    environment: openEnvironment(context, flags),
     at: flags.at,
     confirmed: flags.confirm,
     rebootMode: flags.rebootMode,
     prunes: flags.prune === true,
     onFindings: (findings) => exitOnErrors(context, cluster, findings),
   };
-  const scene = { cluster, goal: operation.goal };
+  const planContext = { cluster, goal: operation.goal };
   if (flags.dryRun)
-    return printDryRun(context, flags, { ...scene, ...(await preview(context, place, operation)) }, manner);
-  const { printResult } = manner;
-  const view = createRunView(context, place.surroundings.clock, { ...flags, ...(printResult && { output: 'text' }) });
-  const doctor = flags.output === 'text' ? new RunDoctor(context, place, view.say) : undefined;
+    return printDryRun(context, flags, { ...planContext, ...(await preview(context, target, operation)) }, options);
+  const { printResult } = options;
+  const view = createRunView(context, target.environment.clock, { ...flags, ...(printResult && { output: 'text' }) });
+  const doctor = flags.output === 'text' ? new RunDoctor(context, target, view.say) : undefined;
   let drill: NodeDrill | undefined;
   const sink: ClusterTarget['sink'] = (event) => {
     if (event.kind === 'drill') drill = event.drill;
     view.sink(event);
     doctor?.follow(event);
   };
-  const request = { ...dialogue(context, flags, view, { ...manner, scene }), ...manner.request };
-  const result = await operate({ ...context, say: view.say }, { ...place, sink }, operation, request).finally(
+  const request = { ...createPrompts(context, flags, view, { ...options, planContext }), ...options.request };
+  const result = await operate({ ...context, say: view.say }, { ...target, sink }, operation, request).finally(
     async () => {
       await doctor?.stop();
       view.close();
     },
   );
-  if (result.exit === 3 || result.exit === 5) await doctor?.ask(context.signal);
+  if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
   const warnings = result.plan?.steps.length === 0 && result.outcomes.length === 0 ? context.heldWarnings?.length : 0;
   for (const line of renderWarningCount(warnings)) say(context, line);
   if (printResult !== undefined && result.error !== undefined) throw result.error;
@@ -99,15 +99,15 @@ function sameFlags({ file, world }: OperationFlags): string {
 }
 
 /** Builds the run's prompts. `--yes` skips them, but grants no missing consent. */
-function dialogue(
+function createPrompts(
   context: IchorContext,
   flags: OperationFlags,
   view: RunView,
-  manner: RunOperationOptions & { readonly scene: Pick<ShownPlan, 'cluster' | 'goal'> },
+  options: RunOperationOptions & { readonly planContext: Pick<ShownPlan, 'cluster' | 'goal'> },
 ): OperateRequest {
   const show = createPlanPrinter(context, flags);
-  const { withoutTerminal = 'Add --yes, or preview the plan with --dry-run.' } = manner;
-  const holding = async (question: () => Promise<boolean>): Promise<boolean> => {
+  const { withoutTerminal = 'Add --yes, or preview the plan with --dry-run.' } = options;
+  const withViewPaused = async (question: () => Promise<boolean>): Promise<boolean> => {
     const release = view.hold();
     return question().finally(release);
   };
@@ -117,26 +117,26 @@ function dialogue(
     isNameTyped = false;
     if (flags.output !== 'text') return;
     const release = view.hold();
-    show({ ...manner.scene, plan, note, observation });
+    show({ ...options.planContext, plan, note, observation });
     release();
   };
   // A plan passed with `--plan` counts as approved.
-  const isApproved = flags.yes || manner.request?.expected !== undefined;
+  const isApproved = flags.yes || options.request?.expected !== undefined;
   const approve = async (): Promise<boolean> =>
-    isApproved || isNameTyped || holding(() => askToRun(context, withoutTerminal));
+    isApproved || isNameTyped || withViewPaused(() => askToRun(context, withoutTerminal));
   if (flags.yes || !canAsk(context)) return { onPlan, approve };
   return {
     onPlan,
     approve,
     ask: createYesNoPrompt(context),
     askConsent: (consents) =>
-      holding(async () => {
+      withViewPaused(async () => {
         if (consents.some(({ coveredBy }) => coveredBy === undefined)) return askConsent(context, consents);
-        isNameTyped = await askForName(context, manner.scene.cluster.name, consents);
+        isNameTyped = await askForName(context, options.planContext.cluster.name, consents);
         return isNameTyped;
       }),
     askToWait: (reasons, signal) =>
-      holding(() => {
+      withViewPaused(() => {
         say(context, reasons);
         return askYesOrNo(context, 'Keep waiting?', { byDefault: true, signal, stopped: 'stopped' });
       }),

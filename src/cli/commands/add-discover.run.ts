@@ -15,7 +15,7 @@ import { reviewNode } from '../onboarding/interview.ts';
 import { DHCP_NOTE, renderSurveys } from '../onboarding/machines.ts';
 import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { AddFlags } from './add.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
@@ -48,8 +48,7 @@ export async function nodeFromMachine(
     ...proposeNode(machine, { name, role: flags.role ?? 'worker' }),
     ...optional('address', flags.address),
   };
-  const isInUse = (ip: string): Promise<boolean> =>
-    isAddressInUse(openSurroundings(context, flags), ip, context.signal);
+  const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
   // Skip the review if --class or --disk is given: the proposal omits them, so it would not match what is written.
   const isAsked = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
   const node = isAsked ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
@@ -79,7 +78,7 @@ async function newMachines(context: IchorContext, cluster: Cluster, flags: AddFl
   const machines: Survey[] = [];
   for (const subnet of subnets) {
     say(context, `Looking for machines in maintenance mode in ${subnet} …`);
-    const found = await findMachines(context, openSurroundings(context, flags), subnet);
+    const found = await findMachines(context, openEnvironment(context, flags), subnet);
     machines.push(...found.machines);
     for (const { address, why } of found.skipped)
       if (!knownAddresses(cluster).includes(address)) say(context, `${address} was skipped: ${why}.`);

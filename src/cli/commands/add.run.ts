@@ -14,7 +14,7 @@ import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import { listNewMachines, nodeFromMachine } from './add-discover.run.ts';
 import type { AddFlags } from './add.ts';
 
@@ -46,7 +46,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
 /** Machines that contacted the boot server and are not in the cluster file yet. */
 async function waitingMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<readonly Timeline[]> {
   const known = new Set(cluster.nodes.flatMap(({ identity }) => identity.macs));
-  const timelines = await readBootTimelines(openSurroundings(context, flags).store, cluster.name);
+  const timelines = await readBootTimelines(openEnvironment(context, flags).store, cluster.name);
   // Validate the MAC, because earlier Ichor versions could record any text in that field.
   return [...timelines.values()].filter(
     ({ node, mac = '' }) => node === undefined && parseMac(mac) === mac && !known.has(mac),

@@ -13,39 +13,39 @@ import type { IchorContext } from '../context.ts';
 import type { FileFlags, OutputFlags } from '../flags.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderBackups, renderPruned, renderSummary, renderSavedBackup, summaryOf } from '../terminal/backups.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { CreateFlags, ListFlags, PruneFlags } from './backup.ts';
 
 export async function runCreate(this: IchorContext, flags: CreateFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const surroundings = openSurroundings(this, flags);
-  const taken = await takeBackup(this, { cluster, surroundings }, flags);
+  const environment = openEnvironment(this, flags);
+  const taken = await takeBackup(this, { cluster, environment }, flags);
   if (flags.output === 'json') printJson(this, taken);
   else print(this, renderSavedBackup(taken));
   if (flags.plaintext)
     say(this, 'warning: this backup is not encrypted. Whoever reads it may get access to the cluster.');
-  if (flags.to !== undefined || defaultBackupLocation(cluster, surroundings) !== localFolder(cluster, surroundings))
+  if (flags.to !== undefined || defaultBackupLocation(cluster, environment) !== localFolder(cluster, environment))
     return;
   say(
     this,
-    surroundings.simulated === undefined
+    environment.simulated === undefined
       ? 'warning: this backup is only on this computer. Specify a share or a bucket with `backup.to` or --to.'
       : 'Backups of simulated machines stay with the simulation, unless --to gives a destination.',
   );
 }
 
 export async function runList(this: IchorContext, flags: ListFlags): Promise<void> {
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const from = async (named: string) => {
     const cluster = await clusterIfThere(this, flags.file);
     return backupsIn(await openPlace(this, named, cluster), cluster?.name);
   };
   const backups = await (flags.from === undefined
-    ? listBackups(this, await requireCluster(this, flags.file), surroundings)
+    ? listBackups(this, await requireCluster(this, flags.file), environment)
     : from(flags.from));
   if (flags.output === 'json') printJson(this, { backups });
   else if (backups.length === 0) say(this, 'There is no backup. `ichor backup` takes one.');
-  else print(this, renderBackups(backups, surroundings.clock.now()));
+  else print(this, renderBackups(backups, environment.clock.now()));
 }
 
 export async function runVerify(this: IchorContext, flags: FileFlags & OutputFlags, location: string): Promise<void> {
@@ -63,9 +63,9 @@ export async function runVerify(this: IchorContext, flags: FileFlags & OutputFla
 
 export async function runPrune(this: IchorContext, flags: PruneFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const surroundings = openSurroundings(this, flags);
-  const place = await openPlace(this, flags.from ?? defaultBackupLocation(cluster, surroundings), cluster);
-  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun, now: surroundings.clock.now() });
+  const environment = openEnvironment(this, flags);
+  const place = await openPlace(this, flags.from ?? defaultBackupLocation(cluster, environment), cluster);
+  const backups = await pruneBackups(this, cluster, { place, isDryRun: flags.dryRun, now: environment.clock.now() });
   if (flags.output === 'json') printJson(this, { backups, isDryRun: flags.dryRun });
   else print(this, renderPruned(backups, flags.dryRun));
 }

@@ -8,31 +8,35 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { printJson, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { CertificatesFlags } from './certificates.ts';
 
 export async function runCertificates(this: IchorContext, flags: CertificatesFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const way = {
+  const target = {
     cluster,
     bundle: await openBundle(this, cluster),
-    surroundings: openSurroundings(this, flags),
+    environment: openEnvironment(this, flags),
     at: flags.at,
   };
   const [verified, { answers, silent }] = await Promise.all([
-    verifyBundle(this, way),
-    nodeExpiries(this, way, cluster.nodes),
+    verifyBundle(this, target),
+    nodeExpiries(this, target, cluster.nodes),
   ]);
   const outdated = outdatedBundle(verified);
   if (outdated !== undefined) this.say(`warning: ${outdated.message}. ${outdated.hint}`);
-  const certificates = [...bundleExpiries(way), ...(await clientExpiries(this, way, verified)), ...answers.flat()];
+  const certificates = [
+    ...bundleExpiries(target),
+    ...(await clientExpiries(this, target, verified)),
+    ...answers.flat(),
+  ];
   if (flags.output === 'json') printJson(this, { certificates, silent });
   else {
     const notes = [
       ...certificates.filter(({ state }) => state !== 'valid').map((one) => `${expiryText(one)}\n  ${one.fix}`),
       ...silent.map(({ node, why }) => `The certificates of ${node} were not read: ${why}.`),
     ];
-    printProse(this, [renderExpiries(certificates, way.surroundings.clock.now()), ...notes].join('\n\n'));
+    printProse(this, [renderExpiries(certificates, target.environment.clock.now()), ...notes].join('\n\n'));
   }
   if (certificates.some(({ state }) => state === 'expired' || state === 'revoked')) throw new Exit(3);
   if (silent.length > 0) throw new Exit(5);

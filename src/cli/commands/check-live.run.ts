@@ -21,7 +21,7 @@ import type { IchorContext } from '../context.ts';
 import type { WorldFlags } from '../flags.ts';
 import type { Colours } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
-import { openSurroundings, type Surroundings } from '../world.ts';
+import { openEnvironment, type Environment } from '../world.ts';
 
 export interface LiveCheck {
   readonly nodes: readonly LiveNode[];
@@ -39,14 +39,14 @@ const KUBERNETES_PORT = 6443;
 const PROBE_TIMEOUT_MS = 3_000;
 
 export async function checkLive(context: IchorContext, cluster: Cluster, flags: WorldFlags): Promise<LiveCheck> {
-  const surroundings = openSurroundings(context, flags);
+  const environment = openEnvironment(context, flags);
   const hasSecrets = hasBundle(context, cluster);
   const bundle = await (hasSecrets ? openBundle(context, cluster) : throwawayBundle(context, cluster.talos));
   const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
     isThrowaway: !hasSecrets,
-    surroundings,
+    environment,
     command: 'ichor check --live',
     at: flags.at,
   });
@@ -63,7 +63,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
       findings: [
         ...found,
         ...(plan.accepted ?? []),
-        ...(await kubernetesFindings(context, cluster, { observation, surroundings })),
+        ...(await kubernetesFindings(context, cluster, { observation, environment })),
         ...(await readAndCheckTalosconfig(context, {
           cluster,
           authority:
@@ -116,29 +116,29 @@ function shortState({ ports }: { readonly ports?: readonly PortProbeResult[] }):
 async function kubernetesFindings(
   context: IchorContext,
   cluster: Cluster,
-  seen: { readonly observation: Observation; readonly surroundings: Surroundings },
+  seen: { readonly observation: Observation; readonly environment: Environment },
 ): Promise<readonly Finding[]> {
-  const { clock, dialer, simulated } = withDnsNames(seen.surroundings, cluster);
+  const { clock, dialer, simulated } = withDnsNames(seen.environment, cluster);
   // Simulations have no firewalls.
   if (simulated !== undefined) return [];
   const probe = createTcpProbe(dialer, clock);
-  const looks = seen.observation.nodes.map(async ({ node, reached }) => {
-    const isPlane = cluster.nodes.some(({ name, role }) => name === node && role === 'controlplane');
-    if (!isPlane || reached.kind !== 'secure') return [];
-    const look = {
+  const probes = seen.observation.nodes.map(async ({ node, reached }) => {
+    const isControlPlane = cluster.nodes.some(({ name, role }) => name === node && role === 'controlplane');
+    if (!isControlPlane || reached.kind !== 'secure') return [];
+    const portResult = {
       address: reached.address,
       port: KUBERNETES_PORT,
       state: await probe.look(reached.address, KUBERNETES_PORT, context.signal, PROBE_TIMEOUT_MS),
     };
-    if (look.state === 'open' || look.state === 'refused') return [];
+    if (portResult.state === 'open' || portResult.state === 'refused') return [];
     return [
       {
         ...byRule('kubernetes-port-closed'),
-        message: `${node}: Talos answers, and ${describePort(look)}`,
-        hint: portHint(look.state).replace('50000', String(KUBERNETES_PORT)),
+        message: `${node}: Talos answers, and ${describePort(portResult)}`,
+        hint: portHint(portResult.state).replace('50000', String(KUBERNETES_PORT)),
         node,
       } satisfies Finding,
     ];
   });
-  return (await Promise.all(looks)).flat();
+  return (await Promise.all(probes)).flat();
 }

@@ -16,15 +16,15 @@ import type { CheckFlags } from './check.ts';
 export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<void> {
   const file = flags.file ?? defaultFile(this.cwd);
   const { cluster, understood, findings: linted, framed } = await loadFile(this, file);
-  const isSound = cluster !== undefined && !hasErrors(linted);
+  const isValid = cluster !== undefined && !hasErrors(linted);
   const inFile = framed([
     ...linted,
-    ...(isSound ? await verified(this, cluster) : await lintConfigsOnly(understood)),
+    ...(isValid ? await verified(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
-  const mayLook = flags.live && cluster !== undefined && !hasErrors(inFile);
-  const live = mayLook ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
+  const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
+  const live = canCheckLive ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
   const found = [...inFile, ...markAccepted(cluster ?? {}, live?.findings ?? [])];
   const findings = [...found, ...framed(unused(cluster, found, live))];
   const isBad = hasErrors(findings) || (flags.strict && findings.some((finding) => finding.severity === 'warning'));
@@ -51,8 +51,8 @@ function unused(
   live: LiveCheck | undefined,
 ): readonly Finding[] {
   if (cluster === undefined || hasErrors(found)) return [];
-  const sawAll = live?.nodes.every(({ reached }) => reached.kind === 'secure' || reached.kind === 'maintenance');
-  return unusedAcceptances(cluster, found, sawAll === true ? ['file', 'machines'] : ['file']);
+  const reachedAll = live?.nodes.every(({ reached }) => reached.kind === 'secure' || reached.kind === 'maintenance');
+  return unusedAcceptances(cluster, found, reachedAll === true ? ['file', 'machines'] : ['file']);
 }
 
 /** Lints the configs of a file that has errors. Skips Talos' validation, which would repeat those errors. */

@@ -16,7 +16,7 @@ import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { DiscoverFlags } from './discover.ts';
 
 export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Promise<void> {
@@ -29,7 +29,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     throw new IchorError('invalid-input', 'there is no cluster file to write into', {
       hint: 'Specify the cluster file with --file.',
     });
-  const { clock, dialer } = openSurroundings(this, flags);
+  const { clock, dialer } = openEnvironment(this, flags);
   const credentials = await credentialsFor(this, cluster);
   const request = {
     connector: createTalosConnector({ clock, dialer }),

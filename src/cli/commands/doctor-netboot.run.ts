@@ -10,7 +10,7 @@ import { listenAddress } from '../listen.ts';
 import { stdoutColours, print, printJson, say, type Colours } from '../output.ts';
 import { symptomHint } from '../terminal/boots.ts';
 import { renderSymptom } from '../terminal/diagnosis.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { DoctorNetbootFlags } from './doctor.ts';
 
 const HTTP_PORT = 8_080;
@@ -25,7 +25,7 @@ export async function runDoctorNetboot(
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const own = chooseInterface(cluster, listen?.host);
   say(this, `Checking ${own.name}, ${own.address}, for up to 15 seconds …`);
-  const { store } = openSurroundings(this, {});
+  const { store } = openEnvironment(this, {});
   const evidence = await gatherNetbootEvidence(this, { cluster, own, port: listen?.port ?? HTTP_PORT, store });
   const checks = judgeNetboot(evidence);
   if (flags.output === 'json') printJson(this, { address: own.address, checks });

@@ -14,7 +14,7 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { stdoutColours, printJson, printProse, say } from '../output.ts';
 import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { DoctorFlags } from './doctor.ts';
 import { notExamined } from '../../health/sources.ts';
 
@@ -50,7 +50,7 @@ async function gather(context: IchorContext, flags: DoctorFlags): Promise<Eviden
   const cluster = await requireCluster(context, flags.file);
   return examine(context, {
     cluster,
-    surroundings: openSurroundings(context, flags),
+    environment: openEnvironment(context, flags),
     at: flags.at,
     isProbing: flags.probe,
   });

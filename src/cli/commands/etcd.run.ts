@@ -10,7 +10,7 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { printJson, printProse } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { AlarmsFlags, EtcdFlags } from './etcd.ts';
 
 export async function runEtcdStatus(this: IchorContext, flags: EtcdFlags): Promise<void> {
@@ -56,13 +56,13 @@ export async function runEtcdAlarms(this: IchorContext, flags: AlarmsFlags): Pro
 
 async function readMembers(context: IchorContext, flags: EtcdFlags): Promise<NodeAnswers<MemberReport>> {
   const cluster = await requireCluster(context, flags.file);
-  const way = {
+  const target = {
     cluster,
     bundle: await openBundle(context, cluster),
-    surroundings: openSurroundings(context, flags),
+    environment: openEnvironment(context, flags),
     at: flags.at,
   };
-  const read = await askNodes(context, way, controlPlanes(cluster), ({ name }, session) =>
+  const read = await askNodes(context, target, controlPlanes(cluster), ({ name }, session) =>
     readMemberReport(name, session, { signal: context.signal }),
   );
   if (read.answers.length > 0) return read;

@@ -8,7 +8,7 @@ import { Exit } from '../failure.ts';
 import { stdoutColours, print, printJson, printProse } from '../output.ts';
 import { renderCondition } from '../terminal/conditions.ts';
 import { renderEvidence } from '../terminal/status.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { ExplainFlags } from './explain.ts';
 
 export async function explainLive(context: IchorContext, flags: ExplainFlags, name: string): Promise<void> {
@@ -24,12 +24,12 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
           ? 'The cluster file lists no features or hardware.'
           : `The cluster file has ${[...new Set(known)].join(', ')}.`,
     });
-  const surroundings = openSurroundings(context, flags);
+  const environment = openEnvironment(context, flags);
   const bundle = await openBundle(context, cluster);
   const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
-    surroundings,
+    environment,
     command: 'ichor explain',
   });
   try {

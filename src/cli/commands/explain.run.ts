@@ -13,7 +13,7 @@ import { defaultFile } from '../../app/project/default-file.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { sampleFeatures } from '../../app/project/features.ts';
 import { renderInput } from '../../observe/machine-config/render-nodes.ts';
-import { webFetch } from '../../app/environment/surroundings.ts';
+import { webFetch } from '../../app/environment/environment.ts';
 import { explainTerm } from '../cluster/explain-term.ts';
 import { stdoutColours, jsonValue, printProse, printJson, type Colours } from '../output.ts';
 import type { ExplainFlags } from './explain.ts';

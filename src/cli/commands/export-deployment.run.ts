@@ -33,7 +33,7 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service depend on it', {
       hint: 'Remove --listen.',
     });
-  const wish = {
+  const deploymentOptions = {
     image,
     namespace,
     replicas,
@@ -43,8 +43,8 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     mountsSshKey: valuesOf('git', words).some((url) => /^(?:ssh:\/\/|[^/:]+:(?!\/\/))/.test(url)),
     hasTls: given.includes('tls-cert'),
   };
-  const documents = deploymentObjects(wish).map(kubernetesYaml);
-  return print(this, [introduction(wish), ...documents].join('---\n').trimEnd());
+  const documents = deploymentObjects(deploymentOptions).map(kubernetesYaml);
+  return print(this, [headerComment(deploymentOptions), ...documents].join('---\n').trimEnd());
 }
 
 function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
@@ -87,7 +87,7 @@ function valuesOf(flag: string, words: readonly string[]): readonly string[] {
   );
 }
 
-function introduction({ namespace, mountsFiles, mountsSshKey, volume }: DeploymentOptions): string {
+function headerComment({ namespace, mountsFiles, mountsSshKey, volume }: DeploymentOptions): string {
   const create = `#   kubectl --namespace ${namespace} create secret generic`;
   return [
     '# Replicas of `ichor watch`, from `ichor export deployment`. Apply this, and create:',

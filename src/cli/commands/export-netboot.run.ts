@@ -1,7 +1,7 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
-import { realSurroundings } from '../../app/environment/surroundings.ts';
+import { realEnvironment } from '../../app/environment/environment.ts';
 import { IchorError } from '../../base/errors.ts';
 import { bootTarget, type BootTarget } from '../../netboot/boot-target.ts';
 import { configArguments } from '../../netboot/http/kernel-arguments.ts';
@@ -42,7 +42,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   const planOf = createImagePlanner(cluster);
   const config = flags.configServer === undefined ? [] : await configServerArguments(this, cluster, flags.configServer);
   const targets: BootTarget[] = [];
-  const fetchImage = openImageFetcher(this, realSurroundings(this), flags.confirm);
+  const fetchImage = openImageFetcher(this, realEnvironment(this), flags.confirm);
   const fetchTarget = createTargetFetcher(cluster, { fetchImage, config });
   for (const node of nodes) {
     const image = node.image.secureboot && node.meta !== undefined ? firstBootImageOf(cluster, node) : planOf(node);

@@ -17,7 +17,7 @@ import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { createTalosConnector } from '../../talos-api/sockets.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs.run.ts';
 import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
@@ -29,14 +29,14 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   const flags = { ...given, to, secretsTo, reveal: false, offline: true };
   const { ca, crt, key, endpoints, nodes = [], proxy } = contextOf(this, flags);
   await refuseUnwritable(this, flags);
-  const surroundings = openSurroundings({ ...this, env: { ICHOR_PROXY: proxy, ...this.env } }, flags);
+  const environment = openEnvironment({ ...this, env: { ICHOR_PROXY: proxy, ...this.env } }, flags);
   if (proxy !== undefined && this.env['ICHOR_PROXY'] === undefined)
     say(this, 'Using the `proxy-url` of the talosconfig. For other commands, set ICHOR_PROXY to it.');
   const api = proxmoxApiOf(flags);
-  const proxmox = api && (await openProxmox(this, surroundings, { api, resolver: resolverOf(this, { file: to }) }));
+  const proxmox = api && (await openProxmox(this, environment, { api, resolver: resolverOf(this, { file: to }) }));
   const input = await readCluster({
-    talos: surroundings.ports?.talos ?? createTalosConnector(surroundings),
-    kubernetes: surroundings.ports?.kubernetes ?? createSocketKubernetesConnector(surroundings),
+    talos: environment.ports?.talos ?? createTalosConnector(environment),
+    kubernetes: environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment),
     credentials: { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) },
     endpoints: flags.endpoints ?? [...endpoints, ...nodes],
     nodes: flags.nodes ?? [],

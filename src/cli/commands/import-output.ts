@@ -15,7 +15,7 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { createSchema } from '../onboarding/new-file.ts';
 import { namedFileOf, print, printJson, say } from '../output.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { ImportFlags } from './import.ts';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
@@ -37,7 +37,7 @@ export function importTools(
   home: string,
 ): ImportTools {
   const readSchematic = async (base: string, id: string): Promise<string | undefined> => {
-    const { clock, fetchImages } = openSurroundings(context, {});
+    const { clock, fetchImages } = openEnvironment(context, {});
     return (
       fetchImages &&
       createFactoryClient({ base, fetch: fetchImages, clock, timeoutMs: FACTORY_MS }).read(id, context.signal)

@@ -36,7 +36,7 @@ export interface SecretsTarget {
 /** Throws if the secrets file exists or cannot be encrypted. Call this before starting the import. */
 export async function refuseUnprotected(context: IchorContext, target: SecretsTarget): Promise<void> {
   await ruleFor(context, target);
-  if (existsSync(resolve(context.cwd, target.file))) throw existsAlready(target.file);
+  if (existsSync(resolve(context.cwd, target.file))) throw alreadyExistsError(target.file);
 }
 
 /** Writes no file when one of them exists already or cannot be encrypted. */
@@ -78,7 +78,7 @@ async function keep(
   file: string,
   { text, count }: { readonly text: string; readonly count: number },
 ): Promise<void> {
-  if (!(await createPrivateFile(resolve(context.cwd, file), text))) throw existsAlready(file);
+  if (!(await createPrivateFile(resolve(context.cwd, file), text))) throw alreadyExistsError(file);
   say(context, `Wrote ${counted(count, 'secret')} to ${file}, encrypted.`);
 }
 
@@ -88,7 +88,7 @@ async function encrypted(
   variables: readonly SecretVariable[],
 ): Promise<string> {
   const { file } = target;
-  if (existsSync(resolve(context.cwd, file))) throw existsAlready(file);
+  if (existsSync(resolve(context.cwd, file))) throw alreadyExistsError(file);
   const rule = await ruleFor(context, target);
   const values = stringify(Object.fromEntries(variables.map(({ name, value }) => [name, value])));
   const text = await encryptSops(values, rule, { file, now: wallClock.date(), random: context.random });
@@ -107,7 +107,7 @@ async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Pro
   });
 }
 
-function existsAlready(file: string): IchorError {
+function alreadyExistsError(file: string): IchorError {
   return new IchorError('refused', `${file} already exists`, {
     hint: 'Ichor never overwrites secrets. Move the file away, or import into another folder.',
   });

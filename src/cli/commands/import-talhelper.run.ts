@@ -145,7 +145,7 @@ async function bundleOf(context: IchorContext, { project, folder }: Opened): Pro
   const sources = createSystemSources({ folder, env: context.env, signal: context.signal });
   if (project.secrets !== undefined) {
     try {
-      const variables = [...project.variables.open, ...project.variables.secret];
+      const variables = [...project.variables.nonSecret, ...project.variables.secret];
       const loaded = await loadBundle({
         path: resolve(folder, project.secrets),
         env: { ...context.env, ...Object.fromEntries(variables.map(({ name, value }) => [name, value])) },

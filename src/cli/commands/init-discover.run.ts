@@ -20,21 +20,21 @@ import { DHCP_NOTE, renderProposals, renderSurveys } from '../onboarding/machine
 import { fileExists, refuseWrongValues, writeNewFile } from '../onboarding/new-file.ts';
 import { terminalPrompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { InitFlags } from './init.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
   const subnet = requireSubnet(context, flags);
   if (!flags.print) refuseExisting(context, { file, secrets });
-  const surroundings = openSurroundings(context, flags);
+  const environment = openEnvironment(context, flags);
   say(context, `Looking for machines in maintenance mode in ${subnet} …`);
-  const { machines, skipped } = await findMachines(context, surroundings, subnet);
+  const { machines, skipped } = await findMachines(context, environment, subnet);
   for (const { address, why } of skipped) say(context, `${address} was skipped: ${why}.`);
   if (machines.length > 0) say(context, `\n${renderSurveys(machines)}\n`);
   requireCount(machines.length, flags);
 
-  const isInUse = (ip: string): Promise<boolean> => isAddressInUse(surroundings, ip, context.signal);
+  const isInUse = (ip: string): Promise<boolean> => isAddressInUse(environment, ip, context.signal);
   const check = (one: ClusterProposal): Promise<void> => refuseWrongValues(context, file, proposalText(one));
   const proposed = proposeCluster(machines, flags);
   const proposal = await (flags.yes ? acceptProposal : reviewUntilValid)(context, proposed, { isInUse, check });

@@ -20,7 +20,7 @@ import { namedFileOf, print, printJson, say } from '../output.ts';
 import type { ClientConfigFlags, KubeconfigFlags } from './kubeconfig.ts';
 import { replacementCheck, type ClientTarget } from '../../app/credentials/client-replacement.ts';
 import { once } from '../../base/once.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 
 export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -84,8 +84,8 @@ function conflictHandling(
   flags: ClientConfigFlags,
   target: Pick<ClientTarget, 'api' | 'cluster'>,
 ) {
-  const surroundings = once(() => openSurroundings(context, {}));
-  const replacement = replacementCheck(context, { ...target, surroundings }, lifetimeOf(flags, context).now);
+  const environment = once(() => openEnvironment(context, {}));
+  const replacement = replacementCheck(context, { ...target, environment }, lifetimeOf(flags, context).now);
   return { onConflict: flags.replace ? 'replace' : 'refuse', replacement } as const;
 }
 

@@ -4,7 +4,7 @@ import { compare, isExact, updateOf } from '../../app/outdated/updates.ts';
 import { whyNotWritten, writeVersions } from '../../app/outdated/write-versions.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
-import type { Surroundings } from '../../app/environment/surroundings.ts';
+import type { Environment } from '../../app/environment/environment.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -13,17 +13,17 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { printJson, printProse } from '../output.ts';
 import { renderOutdated, type OutdatedRow } from '../terminal/outdated.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { OutdatedFlags } from './outdated.ts';
 
 export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...names: string[]): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   requireNames(cluster, names);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const { observation, unread } = flags.offline
     ? { unread: '--offline does not contact nodes' }
-    : await observe(this, { cluster, surroundings, at: flags.at });
-  const all = await withPublishedReleases(this, surroundings, componentsOf(cluster, observation), flags.offline);
+    : await observe(this, { cluster, environment, at: flags.at });
+  const all = await withPublishedReleases(this, environment, componentsOf(cluster, observation), flags.offline);
   const judged = all
     .filter(({ name }) => names.length === 0 || names.includes(name))
     .map((component) => {
@@ -48,7 +48,7 @@ export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...n
     };
   });
   if (flags.output === 'json') printJson(this, { components, written, unread });
-  else printProse(this, renderOutdated({ components, written, unread }, surroundings.clock.now()));
+  else printProse(this, renderOutdated({ components, written, unread }, environment.clock.now()));
   if (!flags.write && components.some(({ isOutdated }) => isOutdated)) throw new Exit(2);
 }
 
@@ -71,12 +71,12 @@ function ifNewer({ file, running, fallback, unwritable }: Component, version: st
 /** Tolerates an unreachable cluster or missing secrets, since the other columns are still useful, for example in CI. */
 async function observe(
   context: IchorContext,
-  way: { readonly cluster: Cluster; readonly surroundings: Surroundings; readonly at: OutdatedFlags['at'] },
+  target: { readonly cluster: Cluster; readonly environment: Environment; readonly at: OutdatedFlags['at'] },
 ): Promise<{ readonly observation?: Observation; readonly unread?: string }> {
   try {
     const lifecycle = await openLifecycle(context, {
-      ...way,
-      bundle: await openBundle(context, way.cluster),
+      ...target,
+      bundle: await openBundle(context, target.cluster),
       command: 'ichor outdated',
     });
     const { observation } = await lifecycle.plan({}, context.signal).finally(() => lifecycle.close());

@@ -76,9 +76,11 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const whole = planCluster(input);
   const names = new Set(selected.map(({ name }) => name));
   const chosen = flags.node === undefined ? whole : planForNodes(whole, names, input);
-  const part = withConsents(withPrecautions(chosen, input), input, given);
-  const isDisruptive = part.steps.some((step) => isDisruption(step, observation));
-  const plan = isDisruptive ? { ...part, findings: [...part.findings, DRAIN_UNCHECKED_NOTICE] } : part;
+  const partialPlan = withConsents(withPrecautions(chosen, input), input, given);
+  const isDisruptive = partialPlan.steps.some((step) => isDisruption(step, observation));
+  const plan = isDisruptive
+    ? { ...partialPlan, findings: [...partialPlan.findings, DRAIN_UNCHECKED_NOTICE] }
+    : partialPlan;
   const places = selected.flatMap(({ name }) => redactedPaths(redactedConfig(rendered.get(name)?.config ?? '')));
   const notCompared = [...new Set(places), ...addons.notCompared];
   printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });

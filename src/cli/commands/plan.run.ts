@@ -20,7 +20,7 @@ import { renderDisks } from '../terminal/disks.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import { renderFirstBoot } from '../terminal/first-boot.ts';
 import { renderPlanMarkdown } from '../terminal/plan-markdown.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { PlanFlags } from './plan.ts';
 
 export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<void> {
@@ -33,7 +33,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
   const cluster = await requireClusterAndWarn(context, flags.file);
   const selected = selectNodes(cluster, flags.node);
   const nodes = new Set(selected.map((node) => node.name));
-  const surroundings = openSurroundings(context, flags);
+  const environment = openEnvironment(context, flags);
   const isThrowaway = !hasBundle(context, cluster);
   if (isThrowaway && flags.out !== undefined) throw planWithoutSecrets(cluster);
   if (isThrowaway) warnOfTemporarySecrets(context, cluster);
@@ -42,7 +42,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
     cluster,
     bundle,
     isThrowaway,
-    surroundings,
+    environment,
     command: 'ichor plan',
     configs: 'checked',
     onFindings: (findings) => exitOnErrors(context, cluster, findings),

@@ -15,7 +15,7 @@ import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { print, printJson, say } from '../output.ts';
 import { renderTable } from '../terminal/table.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { PowerStatusFlags } from './power.ts';
 
 const UNOBSERVED: Observation = { v: 1, at: 0, nodes: [], kubernetes: unread('not asked for') };
@@ -23,15 +23,15 @@ const UNOBSERVED: Observation = { v: 1, at: 0, nodes: [], kubernetes: unread('no
 export async function runPowerStatus(this: IchorContext, flags: PowerStatusFlags, name?: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const specs = name === undefined ? cluster.nodes : selectNodes(cluster, [name]);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   // Only the boot server's orders need the cluster's secrets.
   const readsOrders = specs.some(({ power }) => power?.netboot === true) && hasBundle(this, cluster);
   const clusterId = readsOrders ? (await openBundle(this, cluster)).cluster.id : '';
   const powerOf = openPower(this, {
     cluster,
     clusterId,
-    surroundings,
-    machines: openMachines(this, cluster, surroundings),
+    environment,
+    machines: openMachines(this, cluster, environment),
   });
   const nodes = await Promise.all(
     specs.map(async (spec) => statusOf(cluster, spec, await powerOf(spec).control.read(this.signal))),

@@ -6,7 +6,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { serveView } from '../serve-view.ts';
-import { simulatedSurroundings } from '../world.ts';
+import { simulatedEnvironment } from '../world.ts';
 
 interface Rehearsal {
   readonly cluster: Cluster;
@@ -18,7 +18,7 @@ interface Rehearsal {
 
 /** The poll interval and timeout, in real time. */
 const INTERVAL_MS = 1_500;
-const PATIENCE_MS = 2 * 60_000;
+const VISIT_TIMEOUT_MS = 2 * 60_000;
 
 /**
  * Runs the rehearsal with the web view, which stays up until the command stops. On a terminal, waits for the page to be opened, since a
@@ -36,10 +36,10 @@ export async function inView(
     { insecureHttp: false },
     { host: '127.0.0.1', port: 0 },
     {
-      surroundings: simulatedSurroundings(worldFile, clock),
+      environment: simulatedEnvironment(worldFile, clock),
       source: localFiles(host, [cluster.file]),
       intervalMs: INTERVAL_MS * speed,
-      deadlineMs: PATIENCE_MS * speed,
+      deadlineMs: VISIT_TIMEOUT_MS * speed,
       bundle,
       onVisit: () => opened.abort(),
     },
@@ -48,7 +48,7 @@ export async function inView(
     context.process.stderr.write(`Web view: ${link}\n`);
     if (context.process.stderr.isTTY === true) {
       say(context, 'The bring-up starts when you open this link, or in two minutes.');
-      await sleep(wallClock, PATIENCE_MS, AbortSignal.any([context.signal, opened.signal])).catch(() => undefined);
+      await sleep(wallClock, VISIT_TIMEOUT_MS, AbortSignal.any([context.signal, opened.signal])).catch(() => undefined);
       context.signal.throwIfAborted();
     }
     const exit = await run();

@@ -29,7 +29,7 @@ import { Exit } from '../failure.ts';
 import { columnsOf, stdoutColours, jsonValue, printProse, say, stderrColours } from '../output.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { renderStatus } from '../terminal/status.ts';
-import { simulatedSurroundings } from '../world.ts';
+import { simulatedEnvironment } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
@@ -104,14 +104,14 @@ const CNI_TIMEOUT_MS = 5 * 60_000;
 
 async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage): Promise<number> {
   const { cluster, worldFile, clock, bundle } = stage;
-  const surroundings = simulatedSurroundings(worldFile, clock);
-  const { fetchImages } = surroundings;
+  const environment = simulatedEnvironment(worldFile, clock);
+  const { fetchImages } = environment;
   const view = createRunView(context, clock, flags);
   const lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
     isThrowaway: true,
-    surroundings,
+    environment,
     command: 'ichor rehearse',
     configs: 'checked',
     onFindings: (findings) => exitOnErrors(context, cluster, findings),

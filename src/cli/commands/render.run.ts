@@ -54,7 +54,7 @@ async function* configsOf(
   const render = createNodeRenderer(cluster, opened);
   const nodes = selectNodes(cluster, flags.node);
   const chosen = new Set(representatives(nodes));
-  const looked = new Map<string, RenderedNode>();
+  const renderedByName = new Map<string, RenderedNode>();
   for (const node of nodes) {
     const rendered = render(node);
     const { config, warnings, notices } = rendered;
@@ -62,7 +62,8 @@ async function* configsOf(
     for (const { path, message } of notices)
       say(context, `notice: ${[node.name, pathText(path)].filter((part) => part !== '').join(' ')}: ${message}`);
     // Validate every control plane, because the endpoint check needs all of them.
-    if (chosen.has(node) || node.role === 'controlplane' || mayBeUnfilled(config)) looked.set(node.name, rendered);
+    if (chosen.has(node) || node.role === 'controlplane' || mayBeUnfilled(config))
+      renderedByName.set(node.name, rendered);
     yield {
       node: node.name,
       path: join(flags.byRole ? node.role : '', `${node.name}.yaml`),
@@ -71,5 +72,5 @@ async function* configsOf(
   }
   // Imported late, because validation is a large module. If validation fails, the caller discards all configs.
   const { verifySome } = await import('../../app/project/verify.ts');
-  exitOnErrors(context, cluster, verifySome(cluster, looked, opened), EXPORT_ANYWAY_HINT);
+  exitOnErrors(context, cluster, verifySome(cluster, renderedByName, opened), EXPORT_ANYWAY_HINT);
 }

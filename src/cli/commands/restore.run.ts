@@ -22,16 +22,16 @@ import type { RestoreFlags } from './backup.ts';
 export async function runRestore(this: IchorContext, flags: RestoreFlags, location: string): Promise<void> {
   const present = await clusterIfThere(this, flags.file);
   const snapshot = await openBackup(this, location, present, flags.rehearse);
-  const look = await requireIntactDatabase(snapshot);
+  const inspection = await requireIntactDatabase(snapshot);
   if (flags.rehearse) {
-    const rehearsal = await rehearseRestore(this, { file: snapshot, look }, present);
-    const backup = summaryOf(location, look);
+    const rehearsal = await rehearseRestore(this, { file: snapshot, inspection }, present);
+    const backup = summaryOf(location, inspection);
     return flags.output === 'json'
       ? printJson(this, { backup, rehearsal })
       : print(this, renderRehearsal(backup, rehearsal));
   }
-  if (present !== undefined && !hasBundle(this, present)) await unpackBundle(this, present, look.archive);
-  const file = present === undefined ? await unpackFiles(this, snapshot, look.archive) : flags.file;
+  if (present !== undefined && !hasBundle(this, present)) await unpackBundle(this, present, inspection.archive);
+  const file = present === undefined ? await unpackFiles(this, snapshot, inspection.archive) : flags.file;
   const cluster = await requireCluster(this, file);
   await runOperation(this, flags, restore({ snapshot }), {
     cluster,

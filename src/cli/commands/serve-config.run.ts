@@ -11,7 +11,7 @@ import { listenAddress, serverOrigin } from '../listen.ts';
 import { print, printJsonLine, say } from '../output.ts';
 import { renderConfigServerEvent } from '../terminal/config-server.ts';
 import { openServerHost } from './serve-host.ts';
-import { configOrders, listenToTerminal } from './serve-orders.ts';
+import { configCommandHandler, listenToTerminal } from './serve-orders.ts';
 import type { ServeConfigFlags } from './serve.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
@@ -20,16 +20,16 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
   const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
   const armed = flags.arm === undefined ? [] : nodesToArm(selectNodes(cluster, flags.arm));
   const listen = listenAddress(flags.listen);
-  const called = advertisedHost(flags, listen.host);
+  const advertised = advertisedHost(flags, listen.host);
   const clock = wallClock;
   const running = await startConfigServer(host, {
     source,
     cluster,
     clock,
     listen,
-    hosts: [listen.host, called],
+    hosts: [listen.host, advertised],
     isInsecure: flags.insecureHttp,
-    tell: (event) => (flags.output === 'json' ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
+    emit: (event) => (flags.output === 'json' ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
   });
   const { server, port, authority } = running;
   try {
@@ -37,14 +37,14 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
       flags.url === undefined
         ? `${flags.insecureHttp ? 'http' : 'https'}://${hostAndPort(listen.host, port)}`
         : new URL(flags.url).origin;
-    introduce(this, flags, {
+    printStartupInfo(this, flags, {
       url,
       listen: hostAndPort(listen.host, port),
       authority,
       time: Math.round(clock.now()),
     });
     await armAtStart(host, running, { nodes: armed, ms: flags.for }, clock.now());
-    listenToTerminal(this, configOrders(server, source, flags.for));
+    listenToTerminal(this, configCommandHandler(server, source, flags.for));
     if (!this.signal.aborted) await once(this.signal, 'abort');
   } finally {
     running.close();
@@ -70,7 +70,7 @@ function advertisedHost({ url, insecureHttp }: ServeConfigFlags, listening: stri
   );
 }
 
-interface Introduction {
+interface StartupInfo {
   readonly url: string;
   readonly listen: string;
   readonly authority: string;
@@ -78,8 +78,8 @@ interface Introduction {
 }
 
 /** Prints the kernel arguments to stdout, for use in the boot configuration. */
-function introduce(context: IchorContext, flags: ServeConfigFlags, introduction: Introduction): void {
-  const { url, listen, authority, time } = introduction;
+function printStartupInfo(context: IchorContext, flags: ServeConfigFlags, startupInfo: StartupInfo): void {
+  const { url, listen, authority, time } = startupInfo;
   const kernelArguments = configArguments(url, flags.insecureHttp ? undefined : authority);
   if (flags.output === 'json') printJsonLine(context, { time, kind: 'listening', listen, url, kernelArguments });
   else print(context, kernelArguments.join(' '));

@@ -9,16 +9,16 @@ import type { IchorContext } from '../context.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
 import type { FileFlags } from '../flags.ts';
 import { say } from '../output.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 
 export function openServerHost(
   context: IchorContext,
   { file = defaultFile(context.cwd) }: FileFlags,
 ): { readonly host: ServerHost; readonly source: ClusterSource } {
-  const surroundings = openSurroundings(context, {});
+  const environment = openEnvironment(context, {});
   return {
     host: {
-      surroundings,
+      environment,
       random: context.random,
       signal: context.signal,
       inform: (text) => say(context, text),
@@ -32,7 +32,7 @@ export function openServerHost(
       issueCredentials: async (bundle) => (await issueCredentials(bundle, context)).talos,
       // Simulated machines get no real secret, and no short-lived key is created for them.
       openFeatures: async (cluster) =>
-        (surroundings.simulated === undefined
+        (environment.simulated === undefined
           ? await openFeatures(context, cluster, { fetchesEphemeral: true })
           : sampleFeatures(context, cluster)
         ).features,
@@ -47,7 +47,7 @@ export function openServerHost(
         const bundle = await openBundle(context, cluster);
         await withLifecycle(
           context,
-          { cluster, bundle, surroundings, command: 'ichor plan', configs: 'samples', isJournaled: false },
+          { cluster, bundle, environment, command: 'ichor plan', configs: 'samples', isJournaled: false },
           (lifecycle) => checkReinstall(lifecycle, cluster, nodes, context.signal),
         );
       },

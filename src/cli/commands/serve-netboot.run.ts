@@ -15,14 +15,14 @@ import { renderNetbootSummary, renderNetbootEvent } from '../terminal/netboot.ts
 import { requireNetworkNamespace } from '../world.ts';
 import { openServerHost } from './serve-host.ts';
 import { HTTP_PORT, printRecipe } from './serve-netboot-recipe.run.ts';
-import { bootOrders, listenToTerminal } from './serve-orders.ts';
+import { bootCommandHandler, listenToTerminal } from './serve-orders.ts';
 import type { ServeNetbootFlags } from './serve.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFlags): Promise<void> {
   if (flags.recipe !== undefined) return printRecipe(this, flags, flags.recipe);
   const { host, source } = openServerHost(this, flags);
-  if (host.surroundings.simulated !== undefined)
+  if (host.environment.simulated !== undefined)
     requireNetworkNamespace(
       'ICHOR_WORLD is set. Unset it to boot real machines, or run the server in the network namespace of `ichor sim --netboot`.',
     );
@@ -32,7 +32,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
   const netboot = await startNetboot(host, {
     source,
     cluster,
-    fetchImage: openImageFetcher(this, host.surroundings, flags.confirm),
+    fetchImage: openImageFetcher(this, host.environment, flags.confirm),
     arming: { nodes: flags.arm === undefined ? [] : nodesToArm(selectNodes(cluster, flags.arm)), ms: flags.for },
     own: chooseInterface(cluster, listen?.host),
     httpPort: listen?.port ?? HTTP_PORT,
@@ -46,9 +46,9 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
     onConfigEvent: (event) => (isJson ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
   });
   try {
-    if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.introduction });
-    for (const line of renderNetbootSummary(netboot.introduction)) say(this, line);
-    listenToTerminal(this, bootOrders(netboot, source, flags.for));
+    if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.summary });
+    for (const line of renderNetbootSummary(netboot.summary)) say(this, line);
+    listenToTerminal(this, bootCommandHandler(netboot, source, flags.for));
     if (!this.signal.aborted) await once(this.signal, 'abort');
   } finally {
     netboot.close();

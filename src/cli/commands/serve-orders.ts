@@ -9,20 +9,20 @@ import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { renderBoots } from '../terminal/boots.ts';
-import { parseConfigOrder } from '../terminal/config-orders.ts';
+import { parseConfigCommand } from '../terminal/config-orders.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
 /** Executes an input line, and returns the reply to print, if any. */
 type CommandHandler = (line: string) => Promise<string | undefined>;
 
 /** Reads commands until stopped. They run in order, so `boot` can cancel a `reinstall` that is still being checked. */
-export function listenToTerminal(context: IchorContext, obey: CommandHandler): void {
+export function listenToTerminal(context: IchorContext, handleCommand: CommandHandler): void {
   const lines = createInterface({ input: process.stdin });
   let previous: Promise<unknown> = Promise.resolve();
   lines.on('line', (line) => {
     if (line.trim() === '') return;
     previous = previous
-      .then(() => obey(line))
+      .then(() => handleCommand(line))
       .catch(
         (reason: unknown) =>
           `error: ${messageOf(reason)}${reason instanceof IchorError && reason.hint !== undefined ? `\n  hint: ${reason.hint}` : ''}`,
@@ -33,9 +33,9 @@ export function listenToTerminal(context: IchorContext, obey: CommandHandler): v
   else context.signal.addEventListener('abort', () => lines.close(), { once: true });
 }
 
-export function configOrders(server: ConfigServer, source: ClusterSource, armMs: number): CommandHandler {
+export function configCommandHandler(server: ConfigServer, source: ClusterSource, armMs: number): CommandHandler {
   return async (line) => {
-    const order = parseConfigOrder(line);
+    const order = parseConfigCommand(line);
     switch (order.kind) {
       case 'approve':
         return server.approve(order.code, order.verdict)
@@ -53,7 +53,7 @@ export function configOrders(server: ConfigServer, source: ClusterSource, armMs:
   };
 }
 
-export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs: number): CommandHandler {
+export function bootCommandHandler(netboot: RunningNetboot, source: ClusterSource, armMs: number): CommandHandler {
   const { orders, configServer } = netboot;
   return async (line) => {
     const [word = '', ...names] = line.trim().split(/[\s,]+/);
@@ -63,16 +63,16 @@ export function bootOrders(netboot: RunningNetboot, source: ClusterSource, armMs
       const nodes = selectNodes(netboot.cluster(), names);
       if (word === 'boot' || word === 'reinstall') {
         await orders[word](nodes);
-        return nodes.map(({ name }) => ORDERED[word](name)).join('\n');
+        return nodes.map(({ name }) => CONFIRMATIONS[word](name)).join('\n');
       }
       orders.refuseInstalled(nodes);
     }
-    if (configServer !== undefined) return configOrders(configServer, source, armMs)(line);
+    if (configServer !== undefined) return configCommandHandler(configServer, source, armMs)(line);
     return 'Type `machines` for a list, `boot NAME…` to have installed nodes boot from the network once more, or `reinstall NAME…`.';
   };
 }
 
-const ORDERED = {
+const CONFIRMATIONS = {
   boot: (name: string) => `${name}: will boot Talos from the network at its next start. Nothing on its disk changes.`,
   reinstall: (name: string) =>
     `${name}: its next network boot will wipe the system disk and reinstall Talos. Restart the machine, and choose network boot in its firmware. \`boot ${name}\` cancels the wipe.`,

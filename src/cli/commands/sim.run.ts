@@ -177,13 +177,13 @@ async function withExistingDiskData(
 
 /** Handles control commands from stdin, and reports each call that a fault affects. The simulation continues after EOF. */
 function listen(context: IchorContext, simulation: Simulation): void {
-  const tell = (value: object): void => context.process.stdout.write(`${JSON.stringify(value)}\n`);
-  simulation.faults.onHit((hit) => tell({ v: 1, hit }));
+  const emit = (value: object): void => context.process.stdout.write(`${JSON.stringify(value)}\n`);
+  simulation.faults.onHit((hit) => emit({ v: 1, hit }));
   const lines = createInterface({ input: process.stdin });
   // Answers have no ids, so each command waits for the one before.
   let answered = Promise.resolve();
   lines.on('line', (line) => {
-    if (line.trim() !== '') answered = answered.then(() => runControl(simulation, line, context.signal)).then(tell);
+    if (line.trim() !== '') answered = answered.then(() => runControl(simulation, line, context.signal)).then(emit);
   });
   context.signal.addEventListener('abort', () => lines.close(), { once: true });
 }

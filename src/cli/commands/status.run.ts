@@ -15,7 +15,7 @@ import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
 import { renderDisks } from '../terminal/disks.ts';
 import { renderStatus } from '../terminal/status.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { published } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
@@ -25,28 +25,28 @@ import { renderAddons } from '../terminal/addon-table.ts';
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const nodes = selectNodes(cluster, flags.node);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const bundle = await openBundle(this, cluster);
   const lifecycle = await openLifecycle(this, {
     cluster,
     bundle,
-    surroundings,
+    environment,
     command: 'ichor status',
     at: flags.at,
   });
   try {
-    const look = async (): Promise<number> =>
+    const poll = async (): Promise<number> =>
       show(this, flags, {
         cluster,
         lifecycle,
         nodes,
-        boots: await readBootTimelines(surroundings.store, cluster.name, (text) => this.say(text)),
+        boots: await readBootTimelines(environment.store, cluster.name, (text) => this.say(text)),
       });
-    let exit = await look();
+    let exit = await poll();
     try {
       while (flags.watch) {
         await lifecycle.rest(flags.interval * 1000, this.signal);
-        exit = await look();
+        exit = await poll();
       }
     } catch (reason) {
       // An interrupt is the normal way to end --watch, even during a poll.

@@ -24,7 +24,7 @@ import {
   runRealProgram,
 } from '../cluster/real-program.ts';
 import type { IchorContext } from '../context.ts';
-import { openSurroundings, type Surroundings } from '../world.ts';
+import { openEnvironment, type Environment } from '../world.ts';
 import type { ProgramFlags } from './talosctl.ts';
 
 export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...words: string[]): Promise<void> {
@@ -32,15 +32,15 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const cluster = await requireCluster(this, flags.file);
   const [spec] = selectNodes(cluster, [node]);
   refuseUnsafeTalosctlCommand(node, args);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const bundle = await openBundle(this, cluster);
   const known = flags.at?.find((at) => findNode(cluster, at.node) === spec)?.host ?? (spec && wantedIp(spec));
-  const address = known ?? (await findAddress(this, { cluster, bundle, surroundings }, node));
-  await refuseIfInTryMode(this, { bundle, surroundings, node, address });
-  for (const other of nodesNamedIn(args, cluster)) await refuseIfInTryMode(this, { bundle, surroundings, ...other });
+  const address = known ?? (await findAddress(this, { cluster, bundle, environment }, node));
+  await refuseIfInTryMode(this, { bundle, environment, node, address });
+  for (const other of nodesNamedIn(args, cluster)) await refuseIfInTryMode(this, { bundle, environment, ...other });
   // Reach a control plane directly, and a worker through the control planes, which forward calls.
   const endpoints = spec?.role === 'controlplane' ? [address] : controlPlaneIps(cluster);
-  for (const endpoint of endpoints) refuseSimulated(surroundings, 'talosctl', endpoint, TALOS_API_PORT);
+  for (const endpoint of endpoints) refuseSimulated(environment, 'talosctl', endpoint, TALOS_API_PORT);
   const context = await createTalosContext(bundle, {
     ...shortLivedCredentialOptions(this),
     endpoints,
@@ -55,10 +55,10 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
 
 export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...args: string[]): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const bundle = await openBundle(this, cluster);
-  const endpoint = await findServer(this, cluster, surroundings);
-  refuseSimulated(surroundings, 'kubectl', endpoint.host, endpoint.port);
+  const endpoint = await findServer(this, cluster, environment);
+  refuseSimulated(environment, 'kubectl', endpoint.host, endpoint.port);
   const entry = await createKubeconfig(bundle, {
     ...shortLivedCredentialOptions(this),
     clusterName: cluster.name,
@@ -69,7 +69,7 @@ export async function runKubectl(this: IchorContext, flags: ProgramFlags, ...arg
 
 interface NodeTarget {
   readonly bundle: SecretsBundle;
-  readonly surroundings: Surroundings;
+  readonly environment: Environment;
   readonly node: string;
   readonly address: string;
 }
@@ -80,7 +80,7 @@ interface NodeTarget {
  */
 async function refuseIfInTryMode(
   context: IchorContext,
-  { bundle, surroundings: { clock, dialer }, node, address }: NodeTarget,
+  { bundle, environment: { clock, dialer }, node, address }: NodeTarget,
 ): Promise<void> {
   const { talos } = await issueCredentials(bundle, context);
   const session = createTalosConnector({ clock, dialer }).secure({ node, host: address, port: TALOS_API_PORT }, talos);
@@ -97,13 +97,13 @@ async function refuseIfInTryMode(
 /** Searches for a node that has no address in the cluster file. */
 async function findAddress(
   context: IchorContext,
-  parts: { readonly cluster: Cluster; readonly bundle: SecretsBundle; readonly surroundings: Surroundings },
+  options: { readonly cluster: Cluster; readonly bundle: SecretsBundle; readonly environment: Environment },
   node: string,
 ): Promise<string> {
-  const { way } = await openAccess(context, parts);
+  const { way } = await openAccess(context, options);
   const reach = new NodeSessions(way);
   try {
-    return (await openNode(reach, parts.cluster, node, context.signal)).reached.address;
+    return (await openNode(reach, options.cluster, node, context.signal)).reached.address;
   } finally {
     reach.close();
   }
@@ -113,10 +113,10 @@ async function findAddress(
 async function findServer(
   { signal }: IchorContext,
   { endpoint, ...cluster }: Cluster,
-  surroundings: Surroundings,
+  environment: Environment,
 ): Promise<Cluster['endpoint']> {
-  const probe = createTcpProbe(surroundings.dialer, surroundings.clock);
-  const isThere = isReachableByExternalProgram(surroundings, endpoint.host, endpoint.port);
+  const probe = createTcpProbe(environment.dialer, environment.clock);
+  const isThere = isReachableByExternalProgram(environment, endpoint.host, endpoint.port);
   if (isThere && (await probe.look(endpoint.host, endpoint.port, signal)) === 'open') return endpoint;
   const hosts = controlPlaneIps({ ...cluster, endpoint });
   const states = await Promise.all(hosts.map((host) => probe.look(host, KUBERNETES_API_PORT, signal)));

@@ -4,12 +4,12 @@ import type { IchorContext } from '../context.ts';
 import { listenAddress } from '../listen.ts';
 import { print, say } from '../output.ts';
 import { serveView } from '../serve-view.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import type { UiFlags } from './ui.ts';
 
 export async function runUi(this: IchorContext, flags: UiFlags, ...paths: string[]): Promise<void> {
   const { link, watch, ended } = await serveView(this, flags, listenAddress(flags.listen), {
-    surroundings: openSurroundings(this, flags),
+    environment: openEnvironment(this, flags),
     source: localFiles(this, [flags.file ?? [], paths].flat()),
     intervalMs: flags.interval * 1000,
   });

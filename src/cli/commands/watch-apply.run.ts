@@ -25,7 +25,7 @@ export async function openWatch(
   // Hide webhook variables from files in Git, since a webhook's URL is often a secret.
   const hidden = (flags.webhook ?? []).map((word) => /(?:^|=)env:(.*)$/.exec(word)?.[1]);
   const env = Object.fromEntries(Object.entries(host.env).filter(([name]) => !hidden.includes(name)));
-  const { stateFolder } = options.surroundings;
+  const { stateFolder } = options.environment;
   const branch =
     flags.git === undefined
       ? undefined

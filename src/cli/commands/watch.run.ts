@@ -16,16 +16,16 @@ import { addViewToService } from '../serve-view.ts';
 import { safeJson } from '../terminal/safe-text.ts';
 import { VERSION } from '../version.ts';
 import { viewAccess } from '../view-access.ts';
-import { openSurroundings } from '../world.ts';
+import { openEnvironment } from '../world.ts';
 import { openWatch } from './watch-apply.run.ts';
 import type { WatchFlags } from './watch.ts';
 
 export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: string[]): Promise<void> {
   const address = listenAddress(flags.listen);
   const access = viewAccess(this, flags, address);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const write = (line: string): void => this.process.stdout.write(`${safeJson(line.trimEnd())}\n`);
-  const log = createLog(write, flags.logLevel, surroundings.clock);
+  const log = createLog(write, flags.logLevel, environment.clock);
   const host: Host = {
     ...this,
     say: (text) =>
@@ -33,13 +33,13 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   };
   const webhooks = openWebhooks(host, flags.webhook ?? []);
   const actors: Actor[] = [scheduledBackups()];
-  const replica = createReplica(surroundings.store, (why) =>
+  const replica = createReplica(environment.store, (why) =>
     why === undefined
       ? log.info({ event: 'store-back' }, 'The store is reachable again.')
       : log.error({ event: 'store-away' }, why),
   );
   const watch = await openWatch(host, flags, paths, {
-    surroundings,
+    environment,
     intervalMs: flags.interval * 1000,
     deadlineMs: flags.timeout * 1000,
     ownership: replica.ownership,
@@ -50,15 +50,15 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const metrics = createMetrics(watch, {
     version: VERSION,
     webhooks: webhooks.map(({ name }) => name),
-    isStoreAway: replica.isStoreAway,
+    isStoreDown: replica.isStoreDown,
   });
   mountMetrics(app, metrics);
-  const announceView = addViewToService(this, { app, access, watch, surroundings, log });
+  const announceView = addViewToService(this, { app, access, watch, environment, log });
   const server = await listen(app, address, access.tls);
   const endAlerts = raiseAlerts(watch, {
-    clock: surroundings.clock,
+    clock: environment.clock,
     wallTime: wallClock.now,
-    records: surroundings.store.records,
+    records: environment.store.records,
     webhooks,
     afterMs: flags.alertAfter * 1000,
     log,

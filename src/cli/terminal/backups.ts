@@ -66,13 +66,13 @@ export function renderPruned(backups: readonly PrunedBackup[], isDryRun: boolean
 }
 
 export function renderSummary(backup: Summary): string {
-  const unguarded = 'none (a raw copy of etcd’s file, so corrupt values cannot be detected)';
+  const noChecksumText = 'none (a raw copy of etcd’s file, so corrupt values cannot be detected)';
   return withFacts(`${backup.location} is intact`, {
     cluster: backup.cluster,
     taken: backup.takenAt === undefined ? 'unknown' : timeText(backup.takenAt),
     versions: versionsText(backup),
     database: `${decimalSize(backup.sizeBytes)}, revision ${backup.revision}`,
-    checksum: backup.hasChecksum ? undefined : unguarded,
+    checksum: backup.hasChecksum ? undefined : noChecksumText,
     alarms: backup.alarms.join(', '),
     nodes: backup.nodes.join(', '),
     Secrets: backup.secretsKeys

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseConfigOrder } from './config-orders.ts';
+import { parseConfigCommand } from './config-orders.ts';
 
 it.for([
   ['BCDF-GHJK', { kind: 'approve', code: 'BCDF-GHJK', verdict: 'config' }],
@@ -10,5 +10,5 @@ it.for([
   ['yes', { kind: 'unclear' }],
   ['ABCD-EFGH', { kind: 'unclear' }],
 ] as const)('reads "%s" as typed into the terminal', ([line, order]) => {
-  expect(parseConfigOrder(line)).toEqual(order);
+  expect(parseConfigCommand(line)).toEqual(order);
 });

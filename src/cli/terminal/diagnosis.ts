@@ -8,7 +8,7 @@ import type { Rule } from '../../health/rule.ts';
 import { notExamined } from '../../health/sources.ts';
 import type { Colours } from '../output.ts';
 
-const MOST_NAMES = 6;
+const MAX_NAMES = 6;
 
 export function renderDiagnosis(
   { cluster, nodes, unread, sources }: Evidence,
@@ -59,5 +59,5 @@ function countedIfAny(count: number, noun: string): readonly string[] {
 }
 
 function shortened(all: readonly string[]): readonly string[] {
-  return all.length <= MOST_NAMES ? all : [...all.slice(0, MOST_NAMES - 1), `and ${all.length - MOST_NAMES + 1} more`];
+  return all.length <= MAX_NAMES ? all : [...all.slice(0, MAX_NAMES - 1), `and ${all.length - MAX_NAMES + 1} more`];
 }

@@ -10,7 +10,7 @@ import type { Colours } from '../output.ts';
 
 const WIDTH = 60;
 
-interface DiskScene {
+interface DiskViewInput {
   readonly observation: Observation;
   readonly plan: Plan;
   /** Only disks with a finding. */
@@ -20,7 +20,7 @@ interface DiskScene {
 /** Returns undefined if there are no volumes, or no disks were read. */
 export function renderDisks(
   nodes: readonly NodeSpec[],
-  { observation, plan, isBrief }: DiskScene,
+  { observation, plan, isBrief }: DiskViewInput,
   colours: Colours,
 ): string | undefined {
   const blocks = nodes.flatMap((node) => {

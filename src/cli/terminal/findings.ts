@@ -36,8 +36,8 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
     .map((finding, index) => {
       if (finding.severity === 'error') return renderFinding(finding, colours);
       const { frame: _, hint, ...short } = finding;
-      const isSaidLater = findings[index + 1]?.hint === hint && findings[index + 1]?.severity !== 'error';
-      return renderFinding(hint === undefined || isSaidLater ? short : { ...short, hint }, colours);
+      const nextHasSameHint = findings[index + 1]?.hint === hint && findings[index + 1]?.severity !== 'error';
+      return renderFinding(hint === undefined || nextHasSameHint ? short : { ...short, hint }, colours);
     })
     .join('');
 }

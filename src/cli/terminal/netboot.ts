@@ -85,18 +85,18 @@ function shortName(file: string): string {
 }
 
 /** The startup summary: the server's addresses, the machines it serves, and any problems. */
-export function renderNetbootSummary(introduction: NetbootSummary): readonly string[] {
-  const { address, http, nodes, left, unknown, binaries } = introduction;
+export function renderNetbootSummary(summary: NetbootSummary): readonly string[] {
+  const { address, http, nodes, left, unknown, binaries } = summary;
   const others =
     unknown === 'hold'
       ? 'Other machines that boot from the network wait up to ten minutes and are listed (--unknown ignore leaves them alone).'
       : 'Other machines are ignored.';
   return [
-    `Boot server on ${introduction.interface}, ${address} (DHCP${introduction.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C stops it.`,
+    `Boot server on ${summary.interface}, ${address} (DHCP${summary.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C stops it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
     ...left.map((name) => `warning: ${name} has no mac, uuid or serial: its machine cannot be identified`),
-    ...describeDhcpSetup(introduction),
-    ...introduction.remote.map(
+    ...describeDhcpSetup(summary),
+    ...summary.remote.map(
       (one) =>
         `${describeRemote(one)}, another network: machines there reach this server only through a DHCP relay, or if their router sets ${address} as next-server.`,
     ),
@@ -114,27 +114,30 @@ const FIRMWARE_NAMES: Readonly<Record<string, string>> = {
   'uefi-arm64': 'UEFI on ARM64',
 };
 
-const NOT_ASKED = 'Ichor could not check for a DHCP server: another program has UDP port 68, or Ichor may not open it.';
+const DHCP_UNCHECKED_NOTICE =
+  'Ichor could not check for a DHCP server: another program has UDP port 68, or Ichor may not open it.';
 
-function describeDhcpSetup(introduction: NetbootSummary): readonly string[] {
-  const { others, hearsBroadcasts, address, http, range, nodes, remote } = introduction;
+function describeDhcpSetup(summary: NetbootSummary): readonly string[] {
+  const { others, hearsBroadcasts, address, http, range, nodes, remote } = summary;
   if (range !== undefined)
     return [
       `Ichor leases the addresses on this network: nodes get their own, and other machines get one from ${range}.`,
-      ...(others === undefined ? [NOT_ASKED] : []),
+      ...(others === undefined ? [DHCP_UNCHECKED_NOTICE] : []),
     ];
   if (!hearsBroadcasts)
     return [
       `warning: another program has exclusive use of UDP port 67. Machines reach this server only if that DHCP server answers with option 60 "PXEClient" and no boot file. They are answered at ${address}, port 4011.`,
     ];
-  if (others === undefined) return [NOT_ASKED];
-  const giving = others.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);
+  if (others === undefined) return [DHCP_UNCHECKED_NOTICE];
+  const dhcpServers = others.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);
   const isAllRemote = nodes.length > 0 && nodes.every((node) => remote.some((one) => one.nodes.includes(node)));
   const none = isAllRemote
     ? 'No DHCP server has answered on this network; the nodes get their addresses in their own networks.'
     : 'warning: no DHCP server has answered on this network. Machines need one to boot: switch on the router’s, or add --addresses.';
   return [
-    giving.length === 0 ? none : `Addresses come from the DHCP server ${giving.join(' and ')}, which stays as it is.`,
+    dhcpServers.length === 0
+      ? none
+      : `Addresses come from the DHCP server ${dhcpServers.join(' and ')}, which stays as it is.`,
     ...others.flatMap((one) => {
       const problem = problemOfOffer(one, address, http);
       return problem === undefined ? [] : [`warning: ${problem.message}. ${problem.hint}`];

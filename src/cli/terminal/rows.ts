@@ -9,18 +9,18 @@ export interface Row {
 }
 
 const GAP = 2;
-const LEAST_TEXT = 24;
+const MIN_TEXT_WIDTH = 24;
 /** The width used to align notes if the output is not a terminal. */
-const USUAL_COLUMNS = 80;
+const DEFAULT_COLUMNS = 80;
 
 /** Without `columns` no line is broken. */
 export function renderRows(rows: readonly Row[], columns: number | undefined): readonly string[] {
-  const width = columns ?? USUAL_COLUMNS;
+  const width = columns ?? DEFAULT_COLUMNS;
   const widest = (texts: readonly string[]): number => Math.max(0, ...texts.map(textWidth));
   const indent = widest(rows.map(({ label }) => label).filter((label) => textWidth(label) <= width * 0.4)) + GAP;
   const noteWidth = widest(rows.map(({ note = '' }) => note));
   const noted = rows.flatMap(({ text, note }) => (note === undefined ? [] : text));
-  const noteAt = Math.min(indent + widest(noted) + GAP, Math.max(indent + LEAST_TEXT, width - noteWidth));
+  const noteAt = Math.min(indent + widest(noted) + GAP, Math.max(indent + MIN_TEXT_WIDTH, width - noteWidth));
   return rows.flatMap(({ label, text, note }) => {
     const room =
       columns === undefined ? Infinity : (note === undefined ? columns : Math.min(columns, noteAt - GAP)) - indent;

@@ -30,28 +30,28 @@ export function createRunView(context: IchorContext, clock: Clock, { output, ver
   let progress = EMPTY_PROGRESS;
   let isOpen = true;
   let held: RunEvent[] | undefined;
-  const face = createRunRenderer(context, { clock, now: () => progress }, { output, verbose });
+  const renderer = createRunRenderer(context, { clock, now: () => progress }, { output, verbose });
   const show = (event: RunEvent): void => {
     if (!isOpen) return;
     if (output !== 'json') progress = advance(progress, event);
-    face.sink(event);
+    renderer.sink(event);
   };
   return {
     sink: (event) => (held === undefined ? show(event) : void held.push(event)),
-    say: (text) => (isOpen && face.say !== undefined ? face.say(text) : say(context, text)),
+    say: (text) => (isOpen && renderer.say !== undefined ? renderer.say(text) : say(context, text)),
     progress: () => progress,
     hold() {
       held = [];
-      face.pause?.(true);
+      renderer.pause?.(true);
       return () => {
         const events = held ?? [];
         held = undefined;
-        face.pause?.(false);
+        renderer.pause?.(false);
         for (const event of events) show(event);
       };
     },
     close() {
-      if (isOpen) face.close();
+      if (isOpen) renderer.close();
       isOpen = false;
     },
   };

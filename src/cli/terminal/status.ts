@@ -20,7 +20,7 @@ export interface StatusView extends HealthViewInput {
 
 const HEADER = ['NODE', 'ROLE', 'STATE', 'TALOS', 'KUBERNETES', 'ETCD', 'ADDRESS', 'DISK'];
 /** The number of columns that even a narrow terminal shows. */
-const LEAST_COLUMNS = 6;
+const MIN_COLUMNS = 6;
 
 export function renderStatus(view: StatusView): string {
   const { observation, colours, selected, columns } = view;
@@ -63,7 +63,7 @@ function renderNodes(view: StatusView, nodes: readonly NodeObservation[]): strin
       rows.map((row) => row.slice(0, count)),
     );
   const fits = (table: string): boolean => table.split('\n').every((line) => textWidth(line) <= columns);
-  return [HEADER.length, HEADER.length - 1].map(tableOf).find(fits) ?? tableOf(LEAST_COLUMNS);
+  return [HEADER.length, HEADER.length - 1].map(tableOf).find(fits) ?? tableOf(MIN_COLUMNS);
 }
 
 function renderCauses(view: StatusView): string {

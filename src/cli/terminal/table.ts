@@ -17,13 +17,13 @@ export function renderTable(header: readonly string[], rows: readonly (readonly 
 
 /** Longer cells are wrapped: one of them would push the last columns of every row off the screen. */
 const LONGEST_CELL = 100;
-const LEAST_WRAPPED = 60;
+const MIN_WRAPPED_WIDTH = 60;
 
 /** Like `renderTable`, but wraps long cells within their column. The terminal wraps the last column. */
 export function renderProseTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const widths = header.map((_, column) =>
     Math.max(
-      LEAST_WRAPPED,
+      MIN_WRAPPED_WIDTH,
       ...rows.map((row) => textWidth(row[column] ?? '')).filter((width) => width <= LONGEST_CELL),
     ),
   );

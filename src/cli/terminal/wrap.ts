@@ -5,10 +5,10 @@
 import { textWidth } from './safe-text.ts';
 
 /** Text is not wrapped on narrower terminals. */
-const LEAST_COLUMNS = 40;
+const MIN_COLUMNS = 40;
 
 export function wrapText(text: string, columns: number | undefined): string {
-  if (columns === undefined || columns < LEAST_COLUMNS) return text;
+  if (columns === undefined || columns < MIN_COLUMNS) return text;
   return text
     .split('\n')
     .map((line) => (textWidth(line) <= columns ? line : wrapLine(line, columns)))

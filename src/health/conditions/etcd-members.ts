@@ -46,10 +46,10 @@ async function check(input: HealthInput): Promise<Verdict> {
     (member) =>
       `${member.hostname || '(not started)'} ${formatEtcdMemberId(member.id)}${member.isLearner ? ' learner' : ''}`,
   );
-  const stranger = lists.findIndex((list) => !list.some(({ id }) => first.some((member) => member.id === id)));
-  if (stranger > 0)
+  const separateIndex = lists.findIndex((list) => !list.some(({ id }) => first.some((member) => member.id === id)));
+  if (separateIndex > 0)
     return failed(
-      `${answers[0]?.node.spec.name} and ${answers[stranger]?.node.spec.name} belong to separate etcd clusters; \`ichor plan\` says which one to keep`,
+      `${answers[0]?.node.spec.name} and ${answers[separateIndex]?.node.spec.name} belong to separate etcd clusters; \`ichor plan\` says which one to keep`,
       evidence,
     );
   if (lists.some((list) => keyOf(list) !== keyOf(first)))
@@ -75,12 +75,12 @@ function judge(input: HealthInput, members: readonly EtcdMember[], evidence: rea
   if (learner) return failed(`${learner.hostname || 'a member that has not started'} is a learner`, evidence);
   const addresses = new Set(planes.flatMap((node) => (node.kind === 'open' ? [node.address] : [])));
   const names = new Set(planes.map((node) => node.spec.name));
-  const stranger = members.find(
+  const unlisted = members.find(
     (member) => !names.has(member.hostname) && !member.peerUrls.some((url) => addresses.has(hostOfUrl(url))),
   );
-  if (stranger)
+  if (unlisted)
     return failed(
-      `member ${stranger.hostname || stranger.peerUrls.join(', ')} is not a control plane in the cluster file`,
+      `member ${unlisted.hostname || unlisted.peerUrls.join(', ')} is not a control plane in the cluster file`,
       evidence,
     );
   const silent = unreachableNames(planes);

@@ -20,10 +20,10 @@ export const nodesRegistered: HealthCheck = {
       const silent = unreachableNames(input.nodes);
       const late = missing.filter((name) => !silent.includes(name));
       if (late.length > 0) return failed(`not registered: ${late.join(', ')}`);
-      const strangers = nodes
+      const unlisted = nodes
         .filter((node) => !input.cluster.nodes.some(isOf(node.name, node.internalIps)))
         .map((node) => node.name);
-      if (strangers.length > 0) return failedPermanently(`not in the file: ${strangers.join(', ')}`, strangers);
+      if (unlisted.length > 0) return failedPermanently(`not in the file: ${unlisted.join(', ')}`, unlisted);
       if (missing.length > 0) return undecided(silent, input.nodes.length, []);
       return succeeded(
         counted(nodes.length, 'node'),

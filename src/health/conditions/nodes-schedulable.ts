@@ -13,7 +13,8 @@ export const nodesSchedulable: HealthCheck = {
       const nodes = await session.nodes({ signal: input.signal });
       const cordoned = nodes.filter((node) => node.unschedulable).map((node) => node.name);
       if (cordoned.length === 0) return succeeded(counted(nodes.length, 'node'));
-      const isMeant = input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByUser(node));
-      return (isMeant ? waiting : failed)(`cordoned: ${cordoned.join(', ')}`, cordoned);
+      const isIntended =
+        input.isThorough !== true && nodes.every((node) => !node.unschedulable || isCordonedByUser(node));
+      return (isIntended ? waiting : failed)(`cordoned: ${cordoned.join(', ')}`, cordoned);
     }),
 };

@@ -14,15 +14,15 @@ import { imageContent } from './image-content.ts';
 import { capabilityCheck, type ClusterFacts, type ExpectedCapability } from './promises.ts';
 
 /** The checks share cached node reads, so build them anew for each health evaluation. */
-export function partChecks(input: HealthInput): readonly HealthCheck[] {
+export function capabilityChecks(input: HealthInput): readonly HealthCheck[] {
   const nodes = createNodeReaders(input.signal);
   const cluster = clusterFacts(input);
   return [
     imageContent(nodes),
     extensionServices(nodes),
     firmware(nodes),
-    ...[...expectedHardware(input.cluster), ...expectedFeatures(input.cluster)].map((promised) =>
-      capabilityCheck(promised, nodes, cluster),
+    ...[...expectedHardware(input.cluster), ...expectedFeatures(input.cluster)].map((expected) =>
+      capabilityCheck(expected, nodes, cluster),
     ),
   ];
 }
@@ -33,9 +33,9 @@ function expectedHardware({ nodes }: Cluster): readonly ExpectedCapability[] {
     const lookup = findHardware(name);
     if (lookup.kind === 'unknown') return [];
     const own = nodes.filter(({ hardware }) => hardware.includes(name));
-    const promised = own.map((spec) => ({ spec, probes: probesOfHardware(lookup.profile, spec.talos) }));
-    return promised.some(({ probes }) => probes.length > 0)
-      ? [{ kind: 'hardware', name, nodes: promised } as const]
+    const expected = own.map((spec) => ({ spec, probes: probesOfHardware(lookup.profile, spec.talos) }));
+    return expected.some(({ probes }) => probes.length > 0)
+      ? [{ kind: 'hardware', name, nodes: expected } as const]
       : [];
   });
 }

@@ -39,31 +39,35 @@ interface Answered {
   readonly answer: ProbeAnswer;
 }
 
-export function capabilityCheck(promised: ExpectedCapability, nodes: NodeReaders, cluster: ClusterFacts): HealthCheck {
+export function capabilityCheck(
+  capability: ExpectedCapability,
+  nodes: NodeReaders,
+  cluster: ClusterFacts,
+): HealthCheck {
   return {
-    name: `${promised.kind}-${promised.name}`,
-    title: `${promised.kind} ${promised.name}`,
+    name: `${capability.kind}-${capability.name}`,
+    title: `${capability.kind} ${capability.name}`,
     stage: 'parts',
     async check(input) {
       // A separate condition reports an unreachable Kubernetes API.
       const isAskable = (probe: Probe): boolean => input.kubernetes.kind === 'open' || !needsKubernetes(probe);
-      const asked = promised.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
+      const asked = capability.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
       const perNode = await Promise.all(asked.map((node) => runNodeProbes(node, input, { nodes, cluster })));
       const shared = asked[0]?.probes.filter(isClusterProbe) ?? [];
       const ofCluster = await Promise.all(
         shared.map(async (probe): Promise<Answered> => ({ place: 'cluster', answer: await askCluster(probe, input) })),
       );
       const silent = input.nodes.filter(
-        ({ kind, spec }) => kind === 'closed' && promised.nodes.some((node) => node.spec.name === spec.name),
+        ({ kind, spec }) => kind === 'closed' && capability.nodes.some((node) => node.spec.name === spec.name),
       );
       const answers = [...perNode.flat(), ...ofCluster];
-      const verdict = verdictOf(answers, promised.nodes.length, [
+      const verdict = verdictOf(answers, capability.nodes.length, [
         ...silent.map(({ spec }) => spec.name),
-        ...(promised.nodes.some(({ probes }) => !probes.every(isAskable)) ? [KUBERNETES] : []),
+        ...(capability.nodes.some(({ probes }) => !probes.every(isAskable)) ? [KUBERNETES] : []),
       ]);
       const isAbsent = ofCluster.length > 0 && ofCluster.every(({ answer }) => answer.kind === 'waits');
-      return verdict.state === 'waiting' && isAbsent && promised.installation !== undefined
-        ? { ...verdict, message: `not installed in the cluster: ${promised.installation}` }
+      return verdict.state === 'waiting' && isAbsent && capability.installation !== undefined
+        ? { ...verdict, message: `not installed in the cluster: ${capability.installation}` }
         : verdict;
     },
   };
@@ -119,16 +123,16 @@ function isWanted(probe: Probe, { image, patches }: NodeSpec): boolean {
 function verdictOf(answers: readonly Answered[], nodeCount: number, silent: readonly string[]): Verdict {
   const of = (kind: ProbeAnswer['kind']): readonly string[] =>
     answers.filter(({ answer }) => answer.kind === kind).map(({ place, answer }) => `${place}: ${answer.text}`);
-  const [failures, waitings, unseens] = [of('fails'), of('waits'), [...new Set(of('unseen'))]];
-  const evidence = [...failures, ...waitings, ...of('holds'), ...unseens];
+  const [failures, pending, unverifiable] = [of('fails'), of('waits'), [...new Set(of('unseen'))]];
+  const evidence = [...failures, ...pending, ...of('holds'), ...unverifiable];
   const [first] = failures;
   if (first !== undefined) return failed(withMore(first, failures.length), evidence);
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);
-  const [later] = waitings;
-  if (later !== undefined) return waiting(withMore(later, waitings.length), evidence);
+  const [later] = pending;
+  if (later !== undefined) return waiting(withMore(later, pending.length), evidence);
   const whole = `${nodeCount} of ${nodeCount} nodes`;
   // Facts that cannot be seen are reported, and do not count as proved.
   if (of('holds').length === 0)
     return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
-  return succeeded(unseens.length === 0 ? whole : `${whole}; Ichor cannot see all of it`, evidence);
+  return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot see all of it`, evidence);
 }

@@ -42,10 +42,14 @@ interface GatherContext extends GatherOptions {
 }
 
 /** The result has no secrets, so it can be written to a report. */
-export async function gatherEvidence(basics: Evidence, parts: GatherOptions, signal: AbortSignal): Promise<Evidence> {
-  const [secrets, unread] = [[...parts.secrets], [...basics.unread]];
+export async function gatherEvidence(
+  basics: Evidence,
+  gatherOptions: GatherOptions,
+  signal: AbortSignal,
+): Promise<Evidence> {
+  const [secrets, unread] = [[...gatherOptions.secrets], [...basics.unread]];
   const gathering: GatherContext = {
-    ...parts,
+    ...gatherOptions,
     basics,
     signal,
     onSecrets: (values) => secrets.push(...values),
@@ -62,7 +66,7 @@ export async function gatherEvidence(basics: Evidence, parts: GatherOptions, sig
   ]);
   const probe = await gatherProbe(gathering);
   const sources = probe === undefined ? DOCTOR_SOURCES : [...DOCTOR_SOURCES, 'probe' as const];
-  const findings = [...basics.findings, ...parts.findings];
+  const findings = [...basics.findings, ...gatherOptions.findings];
   return withoutSecrets(
     { ...basics, sources, nodes, ...optional('kubernetes', kubernetes), ...optional('probe', probe), findings, unread },
     secrets,

@@ -25,10 +25,10 @@ export async function readEach<Source extends NodeReading>(
   readers: Readers<Source>,
   source: Source,
 ): Promise<Partial<NodeReadings>> {
-  const parts = Object.entries(readers).map(([what, read]) =>
+  const readings = Object.entries(readers).map(([what, read]) =>
     read(source).catch((reason: unknown) => source.onUnread(what, reason)),
   );
-  return Object.assign({}, ...(await Promise.all(parts)));
+  return Object.assign({}, ...(await Promise.all(readings)));
 }
 
 const READERS: Readers<NodeReading> = {

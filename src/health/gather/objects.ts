@@ -21,8 +21,8 @@ const READERS: Readonly<Record<string, (source: KubernetesSource) => Promise<Par
 };
 
 export async function readObjects(source: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const parts = Object.entries(READERS).map(([what, read]) =>
+  const readings = Object.entries(READERS).map(([what, read]) =>
     read(source).catch((reason: unknown) => source.onUnread(what, reason)),
   );
-  return Object.assign({}, ...(await Promise.all(parts)));
+  return Object.assign({}, ...(await Promise.all(readings)));
 }

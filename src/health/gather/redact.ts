@@ -12,7 +12,7 @@ const SECRET_PATTERNS: readonly (readonly [RegExp, string])[] = [
 export function withoutSecrets(evidence: Evidence, secrets: readonly string[]): Evidence {
   const { redact } = createRedactor(secrets);
   const clean = (text: string): string =>
-    SECRET_PATTERNS.reduce((left, [looks, by]) => left.replaceAll(looks, by), redact(text));
+    SECRET_PATTERNS.reduce((left, [pattern, replacement]) => left.replaceAll(pattern, replacement), redact(text));
   return JSON.parse(
     JSON.stringify(evidence, (_key, value: unknown) => (typeof value === 'string' ? clean(value) : value)),
   );

@@ -67,9 +67,9 @@ function pendingOf(request: LiveObject): KubernetesEvidence['pendingCertificates
 }
 
 /** The Service that a webhook's `clientConfig` or an APIService's `spec` names. */
-export function serviceIn(part: unknown): string | undefined {
-  const name = textAt(part, 'service', 'name');
-  return name && `${textAt(part, 'service', 'namespace')}/${name}`;
+export function serviceIn(holder: unknown): string | undefined {
+  const name = textAt(holder, 'service', 'name');
+  return name && `${textAt(holder, 'service', 'namespace')}/${name}`;
 }
 
 function unavailableOf(api: LiveObject): UnavailableApi | undefined {

@@ -56,8 +56,8 @@ export async function askClusterProbe(
 function judgeLonghorn(nodes: readonly LonghornNode[]): ProbeAnswer {
   if (nodes.length === 0) return waits('Longhorn has no nodes yet');
   for (const { name, conditions, disks } of nodes) {
-    const ill = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
-    if (ill !== undefined) return waits(`Longhorn does not use ${name}: ${ill.message || ill.reason}`);
+    const notReady = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
+    if (notReady !== undefined) return waits(`Longhorn does not use ${name}: ${notReady.message || notReady.reason}`);
     const full = disks.find((disk) => !isTrue(disk.conditions, 'Schedulable'));
     if (full !== undefined) return waits(`Longhorn does not schedule volumes on ${full.path} of ${name}`);
   }

@@ -24,7 +24,7 @@ import {
   type Change,
 } from '../../../test/support/doctor-evidence.ts';
 import { diagnose } from '../diagnose.ts';
-import { matcherOf, PARTS } from '../rule.ts';
+import { matcherOf, COMPONENTS } from '../rule.ts';
 import { RULES } from './all.ts';
 import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cases.ts';
 
@@ -373,6 +373,8 @@ test('every file is a rule of its name, and is listed', () => {
 
 test('no rule follows a later part, so consequences cannot form a circle', () => {
   expect(
-    RULES.filter(({ part, follows = [] }) => follows.some((one) => PARTS.indexOf(one) > PARTS.indexOf(part))),
+    RULES.filter(({ component, follows = [] }) =>
+      follows.some((one) => COMPONENTS.indexOf(one) > COMPONENTS.indexOf(component)),
+    ),
   ).toEqual([]);
 });

@@ -47,11 +47,11 @@ export interface BundleDependencies {
   readonly insecure?: readonly string[];
 }
 
-export async function exportBundle(world: BundleDependencies, request: BundleRequest): Promise<Bundle> {
+export async function exportBundle(deps: BundleDependencies, request: BundleRequest): Promise<Bundle> {
   await mkdir(join(request.folder, 'blobs'), { recursive: true });
-  const schematics = await collectSchematics(world, request);
-  const assets = await collectAssets(world, request);
-  const images = await collectImages(world, request);
+  const schematics = await collectSchematics(deps, request);
+  const assets = await collectAssets(deps, request);
+  const images = await collectImages(deps, request);
   const bundle: Bundle = { v: 1, assets: [...assets], schematics: [...schematics], images: [...images] };
   await writeBundle(request.folder, bundle);
   return bundle;
@@ -110,7 +110,7 @@ async function collectAssets(
 }
 
 async function collectImages(
-  world: BundleDependencies,
+  deps: BundleDependencies,
   { folder, plans, images = [], signal, onStep }: BundleRequest,
 ): Promise<readonly BundledImage[]> {
   const architectures = [...new Set(plans.map(({ arch }) => arch))];
@@ -118,7 +118,7 @@ async function collectImages(
   const found: BundledImage[] = [];
   for (const reference of references) {
     onStep?.(`image ${reference}`);
-    found.push(await pullImage(reference, { ...world, folder, architectures, signal }));
+    found.push(await pullImage(reference, { ...deps, folder, architectures, signal }));
   }
   return found;
 }

@@ -215,21 +215,21 @@ async function removeStalePartials({ folder, clock }: AssetCacheOptions): Promis
 
 async function evict(options: AssetCacheOptions, keep: string): Promise<void> {
   const limit = options.limitBytes ?? DEFAULT_LIMIT_BYTES;
-  const staying = new Map<string, number>();
-  const leaving: CachedAsset[] = [];
+  const retained = new Map<string, number>();
+  const evicted: CachedAsset[] = [];
   let total = 0;
   for (const asset of await list(options)) {
-    const added = staying.has(asset.sha256) ? 0 : asset.sizeBytes;
+    const added = retained.has(asset.sha256) ? 0 : asset.sizeBytes;
     if (total + added > limit && asset.url !== keep) {
-      leaving.push(asset);
+      evicted.push(asset);
       continue;
     }
     total += added;
-    staying.set(asset.sha256, asset.sizeBytes);
+    retained.set(asset.sha256, asset.sizeBytes);
   }
-  for (const { url, sha256, path } of leaving) {
+  for (const { url, sha256, path } of evicted) {
     await rm(entryPath(options, url), { force: true });
-    if (!staying.has(sha256)) await rm(path, { force: true });
+    if (!retained.has(sha256)) await rm(path, { force: true });
   }
 }
 

@@ -34,16 +34,16 @@ interface Partial {
 /** Returns the size in bytes. The size is checked against Content-Length, if the server sent one. */
 export async function download(url: string, path: string, options: DownloadOptions): Promise<number> {
   const partial = { path, validatorPath: `${path}.validator` };
-  const most = options.attempts ?? 5;
-  for (let fruitless = 0; ;) {
+  const maxAttempts = options.attempts ?? 5;
+  for (let attemptsWithoutProgress = 0; ;) {
     const before = await sizeOf(path);
     try {
       return await attempt(url, partial, options);
     } catch (reason) {
       const error = transportError(reason, url, options.signal);
-      fruitless = (await sizeOf(path)) > before ? 1 : fruitless + 1;
-      if (!shouldRetry(error) || fruitless >= most) throw error;
-      await sleep(options.clock, Math.min(1000 * 2 ** (fruitless - 1), 30_000), options.signal);
+      attemptsWithoutProgress = (await sizeOf(path)) > before ? 1 : attemptsWithoutProgress + 1;
+      if (!shouldRetry(error) || attemptsWithoutProgress >= maxAttempts) throw error;
+      await sleep(options.clock, Math.min(1000 * 2 ** (attemptsWithoutProgress - 1), 30_000), options.signal);
     }
   }
 }
@@ -63,13 +63,14 @@ function shouldRetry(error: IchorError): boolean {
 }
 
 async function attempt(url: string, partial: Partial, options: DownloadOptions): Promise<number> {
-  const begun = await resumePoint(partial);
-  const headers = begun === undefined ? {} : { range: `bytes=${begun.size}-`, 'if-range': begun.validator };
+  const resumeOffset = await resumePoint(partial);
+  const headers =
+    resumeOffset === undefined ? {} : { range: `bytes=${resumeOffset.size}-`, 'if-range': resumeOffset.validator };
   const watch = createResettableDeadline(options);
   try {
     watch.expect(options.firstByteTimeoutMs ?? 30 * 60_000);
     const response = await request(options.fetch, url, { headers, signal: watch.signal });
-    return await receive(response, { url, partial, begun: begun?.size ?? 0, watch }, options);
+    return await receive(response, { url, partial, resumeOffset: resumeOffset?.size ?? 0, watch }, options);
   } catch (reason) {
     throw transportError(reason, url, watch.signal);
   } finally {
@@ -80,19 +81,19 @@ async function attempt(url: string, partial: Partial, options: DownloadOptions):
 interface ReceiveContext {
   readonly url: string;
   readonly partial: Partial;
-  readonly begun: number;
+  readonly resumeOffset: number;
   readonly watch: ResettableDeadline;
 }
 
-async function receive(response: Response, reception: ReceiveContext, options: DownloadOptions): Promise<number> {
-  const { url, partial, begun, watch } = reception;
-  const isContinued = response.status === 206 && rangeStart(response) === begun;
+async function receive(response: Response, receiveContext: ReceiveContext, options: DownloadOptions): Promise<number> {
+  const { url, partial, resumeOffset, watch } = receiveContext;
+  const isContinued = response.status === 206 && rangeStart(response) === resumeOffset;
   if (response.status === 416 || (response.status === 206 && !isContinued)) {
     await discardPartial(partial.path);
     throw new IchorError('unreachable', `${url}: the file changed on the server since the download began`);
   }
   if (response.status !== 200 && !isContinued) throw await answerError(response, url);
-  const start = isContinued ? begun : 0;
+  const start = isContinued ? resumeOffset : 0;
   if (!isContinued) await truncate(partial.path, 0).catch(() => undefined);
   await rememberValidator(response, partial);
   const total = totalOf(response, start);

@@ -30,7 +30,7 @@ export function createMeter(
   ];
   let received = sizes.startBytes;
   let reportedAt = Number.NEGATIVE_INFINITY;
-  const tell = (isDone: boolean): void => {
+  const emitProgress = (isDone: boolean): void => {
     const now = monotonic(clock);
     samples.push({ at: now, bytes: received });
     while (samples.length > 2 && (samples[1]?.at ?? now) < now - WINDOW_MS) samples.shift();
@@ -40,9 +40,9 @@ export function createMeter(
   return {
     add(bytes) {
       received += bytes;
-      if (monotonic(clock) - reportedAt >= INTERVAL_MS) tell(false);
+      if (monotonic(clock) - reportedAt >= INTERVAL_MS) emitProgress(false);
     },
-    end: () => tell(true),
+    end: () => emitProgress(true),
   };
 }
 

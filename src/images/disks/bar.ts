@@ -15,44 +15,44 @@ const FREE = '·';
 
 /** The small system partitions share the first segment. The bar ends in `!` if the disk is too small. */
 export function renderDiskBar(budget: DiskBudget, width: number): DiskBar {
-  const parts = grouped(budget);
-  const cells = Math.max(width, parts.length + 2);
+  const segments = grouped(budget);
+  const cells = Math.max(width, segments.length + 2);
   const total = Number(budget.diskSizeBytes + budget.overByBytes);
   let bar = '';
   let before = 0n;
-  for (const part of parts) {
-    before += part.sizeBytes;
-    const end = Math.max(bar.length + (part.sizeBytes > 0n ? 1 : 0), Math.round((Number(before) / total) * cells));
-    bar += part.sign.repeat(Math.max(0, Math.min(end, cells) - bar.length));
+  for (const segment of segments) {
+    before += segment.sizeBytes;
+    const end = Math.max(bar.length + (segment.sizeBytes > 0n ? 1 : 0), Math.round((Number(before) / total) * cells));
+    bar += segment.glyph.repeat(Math.max(0, Math.min(end, cells) - bar.length));
   }
-  const isOver = budget.overByBytes > 0n;
-  const rest = isOver ? '!' : FREE;
-  bar = isOver && bar.length >= cells ? bar.slice(0, cells - 1) : bar;
+  const isOverBudget = budget.overByBytes > 0n;
+  const rest = isOverBudget ? '!' : FREE;
+  bar = isOverBudget && bar.length >= cells ? bar.slice(0, cells - 1) : bar;
   return {
     bar: `${bar}${rest.repeat(Math.max(0, cells - bar.length))}`.slice(0, cells),
-    legend: legendOf(budget, parts),
+    legend: legendOf(budget, segments),
   };
 }
 
-interface Part {
-  readonly sign: string;
+interface Segment {
+  readonly glyph: string;
   readonly label: string;
   readonly sizeBytes: bigint;
 }
 
-function grouped(budget: DiskBudget): readonly Part[] {
+function grouped(budget: DiskBudget): readonly Segment[] {
   const system = budget.partitions.filter(({ kind }) => kind === 'system');
   const rest = budget.partitions.filter(({ kind }) => kind !== 'system');
   const sum = system.reduce((total, { sizeBytes }) => total + sizeBytes, 0n);
   let volume = 0;
-  const others = rest.map((partition): Part => {
-    const sign = partition.kind === 'ephemeral' ? EPHEMERAL : (VOLUMES[volume++ % VOLUMES.length] ?? '█');
-    return { sign, label: partition.label, sizeBytes: needed(partition) };
+  const others = rest.map((partition): Segment => {
+    const glyph = partition.kind === 'ephemeral' ? EPHEMERAL : (VOLUMES[volume++ % VOLUMES.length] ?? '█');
+    return { glyph, label: partition.label, sizeBytes: needed(partition) };
   });
   return [
     ...(system.length === 0
       ? []
-      : [{ sign: SYSTEM, label: system.map(({ label }) => label).join('+'), sizeBytes: sum }]),
+      : [{ glyph: SYSTEM, label: system.map(({ label }) => label).join('+'), sizeBytes: sum }]),
     ...others,
   ];
 }
@@ -62,10 +62,13 @@ function needed({ sizeBytes, neededBytes }: BudgetPartition): bigint {
   return neededBytes > sizeBytes ? neededBytes : sizeBytes;
 }
 
-function legendOf(budget: DiskBudget, parts: readonly Part[]): readonly string[] {
+function legendOf(budget: DiskBudget, segments: readonly Segment[]): readonly string[] {
   const last =
     budget.overByBytes > 0n
       ? `! short by ${decimalAndBinarySize(budget.overByBytes)}`
       : `${FREE} free ${decimalAndBinarySize(budget.freeBytes)}`;
-  return [...parts.map(({ sign, label, sizeBytes }) => `${sign} ${label} ${decimalAndBinarySize(sizeBytes)}`), last];
+  return [
+    ...segments.map(({ glyph, label, sizeBytes }) => `${glyph} ${label} ${decimalAndBinarySize(sizeBytes)}`),
+    last,
+  ];
 }

@@ -34,8 +34,8 @@ interface EvaluationContext {
 }
 
 /** The size of the cache of parsed expressions. A plan evaluates each node's selector several times against every disk of that node. */
-const EXPRESSIONS_KEPT = 1_024;
-const known = createMemo<Parsed>(EXPRESSIONS_KEPT);
+const MAX_CACHED_EXPRESSIONS = 1_024;
+const known = createMemo<Parsed>(MAX_CACHED_EXPRESSIONS);
 
 function parsedExpression(expression: string): Parsed {
   try {
@@ -49,19 +49,19 @@ function parsedExpression(expression: string): Parsed {
  * Evaluates both sides of logical operators here. CEL's `||` and `&&` can ignore an error on one side, but Talos type-checks first and would
  * reject the expression.
  */
-function evaluateStrictly(expr: Expr, judging: EvaluationContext): boolean {
+function evaluateStrictly(expr: Expr, context: EvaluationContext): boolean {
   const call = expr.exprKind.case === 'callExpr' ? expr.exprKind.value : undefined;
   const [left, right] = call?.args ?? [];
   if (call?.function === '_&&_' && left !== undefined && right !== undefined) {
-    const sides = [evaluateStrictly(left, judging), evaluateStrictly(right, judging)];
+    const sides = [evaluateStrictly(left, context), evaluateStrictly(right, context)];
     return sides.every(Boolean);
   }
   if (call?.function === '_||_' && left !== undefined && right !== undefined) {
-    const sides = [evaluateStrictly(left, judging), evaluateStrictly(right, judging)];
+    const sides = [evaluateStrictly(left, context), evaluateStrictly(right, context)];
     return sides.some(Boolean);
   }
-  if (call?.function === '!_' && left !== undefined) return !evaluateStrictly(left, judging);
-  return evaluate(expr, judging);
+  if (call?.function === '!_' && left !== undefined) return !evaluateStrictly(left, context);
+  return evaluate(expr, context);
 }
 
 const GLOB = celFunc('glob', [CelScalar.STRING, CelScalar.STRING], CelScalar.BOOL, (pattern, value) =>

@@ -22,15 +22,15 @@ export interface DiskSelectorContext {
 }
 
 /** `selector`: the fields of `machine.install.diskSelector`, or a CEL expression (as text or under `match`). */
-export function resolveDiskSelector(selector: DiskSelector | string, surroundings: DiskSelectorContext): ResolvedDisk {
-  const { disks } = surroundings;
+export function resolveDiskSelector(selector: DiskSelector | string, context: DiskSelectorContext): ResolvedDisk {
+  const { disks } = context;
   try {
     const expression = typeof selector === 'string' ? selector : selector.match;
     const usable = disks.filter((disk) => !disk.readonly && !disk.cdrom);
     const taken = usable.filter((disk) => {
       if (
         expression !== undefined &&
-        !evaluateDiskExpression(expression, { disk, isSystemDisk: isSystemDisk(disk, surroundings.systemDisk) })
+        !evaluateDiskExpression(expression, { disk, isSystemDisk: isSystemDisk(disk, context.systemDisk) })
       )
         return false;
       return typeof selector === 'string' || matchesFields(selector, disk);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { planVolumeChanges, remakeProcedure } from './volume-changes.ts';
+import { planVolumeChanges, recreateProcedure } from './volume-changes.ts';
 import type { PresentVolume, WantedVolume } from './volume-changes.ts';
 
 const WORKER = { role: 'worker', talos: 'v1.13.9' } as const;
@@ -86,7 +86,7 @@ test.each([
 test.each(['v1.11.6', 'v1.13.9'])(
   'the only control plane of %s keeps its etcd in a snapshot and never leaves it',
   (talos) => {
-    const steps = remakeProcedure('EPHEMERAL', { role: 'controlplane', talos, isAlone: true });
+    const steps = recreateProcedure('EPHEMERAL', { role: 'controlplane', talos, isAlone: true });
 
     expect(steps[0]).toContain('etcd snapshot');
     expect(steps.join(' ')).not.toMatch(/etcd leave|--graceful /);

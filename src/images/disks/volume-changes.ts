@@ -84,14 +84,14 @@ function creation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeChang
 }
 
 function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
-  const reasons = reasonsToRemake(now, want);
+  const reasons = reasonsToRecreate(now, want);
   if (reasons.length > 0)
     return {
       kind: 'destroys',
       id: now.id,
       text: `destroys ${now.id}: ${reasons.join('; ')}`,
       reasons,
-      procedure: remakeProcedure(now.id, node),
+      procedure: recreateProcedure(now.id, node),
     };
   const target = want.maxSizeBytes;
   if (!want.grow || now.sizeBytes === undefined || (target !== undefined && target <= now.sizeBytes)) return undefined;
@@ -114,7 +114,7 @@ function isClearlyAbove(sizeBytes: bigint, limit: bigint): boolean {
   return sizeBytes > limit + limit / 1000n;
 }
 
-function reasonsToRemake(now: PresentVolume, want: WantedVolume): readonly string[] {
+function reasonsToRecreate(now: PresentVolume, want: WantedVolume): readonly string[] {
   return [
     whyWrongSize(now, want),
     isKnownToDiffer(now.isEncrypted, want.isEncrypted) &&
@@ -139,7 +139,7 @@ function whyWrongSize({ sizeBytes, freeBehindBytes }: PresentVolume, want: Wante
 }
 
 /** Manual steps to recreate a volume, with the placeholders `NODE` and `PARTITION`. Ichor takes the same steps when it does the work. */
-export function remakeProcedure(id: string, node: VolumeOwner): readonly string[] {
+export function recreateProcedure(id: string, node: VolumeOwner): readonly string[] {
   if (id !== 'EPHEMERAL')
     return [
       `move the workloads that use ${id} off the node`,
@@ -157,16 +157,16 @@ export function remakeProcedure(id: string, node: VolumeOwner): readonly string[
 
 /** Manual steps to wipe a volume without resizing it. For EPHEMERAL, a reset by label is enough on every version. */
 export function wipeProcedure(id: string, node: VolumeOwner): readonly string[] {
-  if (id !== 'EPHEMERAL') return remakeProcedure(id, node);
+  if (id !== 'EPHEMERAL') return recreateProcedure(id, node);
   // Always use the 1.12 procedure: whether a reset drops the partition only matters for resizing.
-  return remakeProcedure(id, { ...node, talos: 'v1.12.0' }).filter((line) => !line.includes('edit machineconfig'));
+  return recreateProcedure(id, { ...node, talos: 'v1.12.0' }).filter((line) => !line.includes('edit machineconfig'));
 }
 
 function stepsBeforeReset({ role, talos }: VolumeOwner): readonly string[] {
-  const seeToQuorum = role === 'controlplane' ? ['check that etcd keeps its quorum when this node leaves'] : [];
+  const quorumCheck = role === 'controlplane' ? ['check that etcd keeps its quorum when this node leaves'] : [];
   // A graceful reset drains the node and leaves etcd by itself.
-  if (resetDropsPartitions(talos)) return seeToQuorum;
-  return ['drain the node', ...seeToQuorum, ...(role === 'controlplane' ? ['talosctl -n NODE etcd leave'] : [])];
+  if (resetDropsPartitions(talos)) return quorumCheck;
+  return ['drain the node', ...quorumCheck, ...(role === 'controlplane' ? ['talosctl -n NODE etcd leave'] : [])];
 }
 
 function resetEphemeral({ isAlone = false }: VolumeOwner): readonly string[] {

@@ -46,7 +46,7 @@ interface Group extends Omit<RequiredImage, 'node'> {
 const PARALLEL = 4;
 
 export async function provideImages(
-  parts: ProvideDependencies,
+  deps: ProvideDependencies,
   wanted: readonly RequiredImage[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -59,13 +59,13 @@ export async function provideImages(
   } of wanted) {
     const key = JSON.stringify([factory, talos, digests]);
     if (digests !== undefined && !verified.has(key))
-      await verifyPins(parts.open(factory), { node, talos, digests }, signal);
+      await verifyPins(deps.open(factory), { node, talos, digests }, signal);
     verified.add(key);
   }
   const groups = groupsOf(wanted);
   for (const factory of new Set(groups.map((group) => group.factory)))
     await provideFrom(
-      parts,
+      deps,
       groups.filter((group) => group.factory === factory),
       signal,
     );
@@ -87,33 +87,35 @@ export function publicationsOf(
 /** Groups the nodes by image. Skips custom installers, which the factory does not build. */
 function groupsOf(wanted: readonly RequiredImage[]): readonly Group[] {
   const groups = new Map<string, Group>();
-  for (const { node, ...wish } of wanted) {
-    const { urls, schematicId, talos } = wish.image;
+  for (const { node, ...requiredImage } of wanted) {
+    const { urls, schematicId, talos } = requiredImage.image;
     const installer = parseInstallerImage(urls.installer);
     const isNamed =
-      installer.kind !== 'factory' || installer.schematicId !== schematicId || installer.host !== hostOf(wish.factory);
-    if (wish.installs && isNamed) continue;
-    const key = [wish.factory, schematicId, wish.installs ? urls.installer : talos].join(' ');
-    groups.set(key, { ...wish, nodes: [...(groups.get(key)?.nodes ?? []), node] });
+      installer.kind !== 'factory' ||
+      installer.schematicId !== schematicId ||
+      installer.host !== hostOf(requiredImage.factory);
+    if (requiredImage.installs && isNamed) continue;
+    const key = [requiredImage.factory, schematicId, requiredImage.installs ? urls.installer : talos].join(' ');
+    groups.set(key, { ...requiredImage, nodes: [...(groups.get(key)?.nodes ?? []), node] });
   }
   return [...groups.values()];
 }
 
-async function provideFrom(parts: ProvideDependencies, groups: readonly Group[], signal: AbortSignal): Promise<void> {
+async function provideFrom(deps: ProvideDependencies, groups: readonly Group[], signal: AbortSignal): Promise<void> {
   const [first] = groups;
   if (first === undefined) return;
   const host = hostOf(first.factory);
-  const factory = parts.open(first.factory);
+  const factory = deps.open(first.factory);
   try {
-    await submitNew(parts, factory, { groups, host }, signal);
+    await submitNew(deps, factory, { groups, host }, signal);
   } catch (reason) {
     if (!(reason instanceof IchorError) || !['unreachable', 'deadline'].includes(reason.code)) throw reason;
-    handleUnreachableFactory(parts, groups, reason);
+    handleUnreachableFactory(deps, groups, reason);
     return;
   }
   const installers = groups.filter(({ installs }) => installs);
   for (let start = 0; start < installers.length; start += PARALLEL)
-    await Promise.all(installers.slice(start, start + PARALLEL).map((group) => build(parts, factory, group, signal)));
+    await Promise.all(installers.slice(start, start + PARALLEL).map((group) => build(deps, factory, group, signal)));
 }
 
 async function submitNew(

@@ -38,15 +38,15 @@ export interface MediaDependencies {
 
 const CHUNK_BYTES = 4 * 2 ** 20;
 
-export async function writeMedia(world: MediaDependencies, request: WriteMediaRequest): Promise<WrittenMedia> {
+export async function writeMedia(deps: MediaDependencies, request: WriteMediaRequest): Promise<WrittenMedia> {
   const { imagePath, device } = request;
   const { size } = await stat(imagePath);
   await checkImage(imagePath);
   checkConfirmation(request);
-  await checkDevice(world, request, size);
-  const written = await copy(world, request, size);
-  const wasReadFromDevice = await dropBuffers(world.run, device.path);
-  const read = await hashDevice(world, request, size);
+  await checkDevice(deps, request, size);
+  const written = await copy(deps, request, size);
+  const wasReadFromDevice = await dropBuffers(deps.run, device.path);
+  const read = await hashDevice(deps, request, size);
   if (read !== written) {
     throw new IchorError('failed', `${device.path} returned data that differs from what was written`, {
       hint: 'The USB drive is faulty, or smaller than it reports: use another one.',

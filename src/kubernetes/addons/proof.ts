@@ -133,8 +133,13 @@ function testObjectState(object: LiveObject): TestObjectState {
   if (phase === 'Succeeded') return { kind: 'done' };
   const containers = objects(status['containerStatuses']).map((container) => map(container, 'state'));
   if (phase === 'Failed') {
-    const said = containers.map((state) => text(map(state, 'terminated'), 'message')?.trim()).find(Boolean);
-    return { kind: 'failed', why: said ?? text(status, 'message') ?? `${name} has failed without a message` };
+    const terminationMessage = containers
+      .map((state) => text(map(state, 'terminated'), 'message')?.trim())
+      .find(Boolean);
+    return {
+      kind: 'failed',
+      why: terminationMessage ?? text(status, 'message') ?? `${name} has failed without a message`,
+    };
   }
   const isReady = objects(status['conditions']).some(({ type, status: is }) => type === 'Ready' && is === 'True');
   if (isReady && text(map(object, 'spec'), 'restartPolicy') === 'Always') return { kind: 'done' };

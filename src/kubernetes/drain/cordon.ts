@@ -20,8 +20,8 @@ export async function cordonNode(
 ): Promise<void> {
   const node = await objects.get(nodeAddress(name), options);
   if (node === undefined || isCordoned(node)) return;
-  const part = { metadata: { annotations: { [CORDONED_BY]: holder } }, spec: { unschedulable: true } };
-  await objects.merge(nodeAddress(name), part, options);
+  const patch = { metadata: { annotations: { [CORDONED_BY]: holder } }, spec: { unschedulable: true } };
+  await objects.merge(nodeAddress(name), patch, options);
 }
 
 /**
@@ -35,10 +35,10 @@ export async function uncordonNode(
 ): Promise<void> {
   const node = await objects.get(nodeAddress(name), options);
   if (node?.metadata.annotations?.[CORDONED_BY] === undefined) return;
-  const part = isOff
+  const patch = isOff
     ? { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: 'true' } } }
     : { metadata: { annotations: { [CORDONED_BY]: null } }, spec: { unschedulable: null } };
-  await objects.merge(nodeAddress(name), part, options);
+  await objects.merge(nodeAddress(name), patch, options);
 }
 
 /** True if the user set the cordon, so neither Ichor nor Talos will remove it. */

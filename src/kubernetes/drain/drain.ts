@@ -34,15 +34,15 @@ interface Attempt {
 }
 
 /** Resolves with the number of evicted pods. Fails with the reason if a pod cannot be evicted. */
-export async function drainNode(node: string, parts: DrainContext): Promise<number> {
-  const { clock, signal } = parts;
+export async function drainNode(node: string, context: DrainContext): Promise<number> {
+  const { clock, signal } = context;
   const attempts = new Map<string, Attempt>();
   const seen = new Set<string>();
   let left = '';
-  let told = '';
+  let lastReported = '';
   let movedAt = monotonic(clock);
   for (;;) {
-    const pods = await podsOn(node, parts);
+    const pods = await podsOn(node, context);
     const now = monotonic(clock);
     if (pods.kind === 'read') {
       if (pods.leaving.length === 0) return seen.size;
@@ -50,11 +50,11 @@ export async function drainNode(node: string, parts: DrainContext): Promise<numb
       const state = pods.leaving.map(({ uid, endsBy }) => `${uid} ${endsBy ?? ''}`).join();
       if (state !== left) movedAt = now;
       left = state;
-      await Promise.all(pods.leaving.map((pod) => evict(pod, attempts, parts)));
+      await Promise.all(pods.leaving.map((pod) => evict(pod, attempts, context)));
       throwIfStuck(node, pods.leaving, attempts, now);
       const text = progressText(node, pods.leaving, attempts);
-      if (text !== told) parts.report(text);
-      told = text;
+      if (text !== lastReported) context.report(text);
+      lastReported = text;
     }
     if (now - movedAt >= DRAIN_STALL_TIMEOUT_MS + graceOf(pods))
       throw stuckError(node, obstaclesOf(pods, attempts), blockedEvictionHint(pods));

@@ -54,15 +54,15 @@ export function previewDrain(
   { without = new Set(), isForGood = false }: DrainPreviewOptions = {},
 ): readonly DrainRemark[] {
   const leaving = load.pods.filter((pod) => pod.node === node && needsEviction(pod));
-  const homeless = unschedulableElsewhere(node, leaving, load);
+  const unplaceable = unschedulableElsewhere(node, leaving, load);
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
   return [
     ...overlaps(leaving, budgets),
-    ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { node, homeless, load }) ?? []),
+    ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { node, unplaceable, load }) ?? []),
     ...suspendedOperatorBudgetRemarks(leaving, load.budgets, without),
     ...finalizerRemarks(leaving),
-    ...placementRemarks(leaving, homeless, load, isForGood),
-    ...(isForGood ? [] : barrierRemarks(node, homeless, load)),
+    ...placementRemarks(leaving, unplaceable, load, isForGood),
+    ...(isForGood ? [] : barrierRemarks(node, unplaceable, load)),
     ...replicaRemarks(node, leaving, load.pods),
     ...unmanagedRemarks(node, load.pods),
     ...dataRemarks(leaving),
@@ -85,39 +85,39 @@ function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): re
 
 interface DrainScope {
   readonly node: string;
-  readonly homeless: readonly PlacedPod[];
+  readonly unplaceable: readonly PlacedPod[];
   readonly load: ClusterLoad;
 }
 
-function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], around: DrainScope): DrainRemark | undefined {
-  const { homeless, load } = around;
-  const asked = leaving.filter((pod) => budgetSelectsPod(budget, pod) && budgetApplies(budget, pod));
-  if (asked.length === 0) return undefined;
+function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: DrainScope): DrainRemark | undefined {
+  const { unplaceable, load } = scope;
+  const covered = leaving.filter((pod) => budgetSelectsPod(budget, pod) && budgetApplies(budget, pod));
+  if (covered.length === 0) return undefined;
   const name = budgetName(budget);
   const operator = operatorOf(budget.selector?.labels);
   if (operator !== undefined)
-    return asked.length <= budget.allowed ? undefined : operatorRemark(name, operator, asked, around);
-  const say = (message: string, hint: string): DrainRemark => ({ kind: 'budget', blocks: true, message, hint });
+    return covered.length <= budget.allowed ? undefined : operatorRemark(name, operator, covered, scope);
+  const blocking = (message: string, hint: string): DrainRemark => ({ kind: 'budget', blocks: true, message, hint });
   const suspend = `\`--confirm suspend:budget/${name}\` suspends the budget while the node is down`;
   if (budget.unknown !== undefined)
-    return say(`the budget ${name} allows no eviction: ${budget.unknown}`, `Fix the budget. ${suspend}.`);
+    return blocking(`the budget ${name} allows no eviction: ${budget.unknown}`, `Fix the budget. ${suspend}.`);
   if (budget.allowed === 0 && budget.desired >= budget.expected)
-    return say(
-      `the budget ${name} never allows evicting ${namesOf(asked)}: it needs all ${budget.expected} pods`,
+    return blocking(
+      `the budget ${name} never allows evicting ${namesOf(covered)}: it needs all ${budget.expected} pods`,
       `Add a replica or change the budget. ${suspend}.`,
     );
   if (budget.allowed === 0) {
-    const ill = load.pods.filter((pod) => budgetSelectsPod(budget, pod) && !pod.isReady);
-    return say(
-      `the budget ${name} allows no eviction now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${ill.length === 0 ? '' : `; not ready: ${namesOf(ill)}`}`,
+    const unready = load.pods.filter((pod) => budgetSelectsPod(budget, pod) && !pod.isReady);
+    return blocking(
+      `the budget ${name} allows no eviction now: ${budget.healthy} of ${budget.expected} are healthy, and it needs ${budget.desired}${unready.length === 0 ? '' : `; not ready: ${namesOf(unready)}`}`,
       `The drain waits up to ten minutes for the pods to become ready. ${suspend}.`,
     );
   }
-  const stranded = asked.filter((pod) => homeless.includes(pod));
-  return asked.length <= budget.allowed || stranded.length === 0
+  const stranded = covered.filter((pod) => unplaceable.includes(pod));
+  return covered.length <= budget.allowed || stranded.length === 0
     ? undefined
-    : say(
-        `the budget ${name} allows evicting only ${budget.allowed} of ${namesOf(asked)}, and no other node can run a replacement`,
+    : blocking(
+        `the budget ${name} allows evicting only ${budget.allowed} of ${namesOf(covered)}, and no other node can run a replacement`,
         `Make room on another node. ${suspend}.`,
       );
 }
@@ -161,10 +161,14 @@ function suspendedOperatorBudgetRemarks(
 }
 
 /** An evicted pod cannot return if its node was cordoned or tainted after the pod was scheduled. */
-function barrierRemarks(name: string, homeless: readonly PlacedPod[], { nodes }: ClusterLoad): readonly DrainRemark[] {
+function barrierRemarks(
+  name: string,
+  unplaceable: readonly PlacedPod[],
+  { nodes }: ClusterLoad,
+): readonly DrainRemark[] {
   const { isCordoned = false, taints = [] } = nodes.find((node) => node.name === name) ?? {};
   const barriers = barriersOf({ unschedulable: isCordoned, taints });
-  const barred = homeless.filter((pod) => barrierFor(pod, barriers) !== undefined);
+  const barred = unplaceable.filter((pod) => barrierFor(pod, barriers) !== undefined);
   const barrier = barred[0] && barrierFor(barred[0], barriers);
   return barrier === undefined
     ? []
@@ -226,14 +230,14 @@ function mayRunOn(pod: PlacedPod, node: OpenNode, localClaims: ReadonlyMap<strin
 
 function placementRemarks(
   leaving: readonly PlacedPod[],
-  homeless: readonly PlacedPod[],
+  unplaceable: readonly PlacedPod[],
   { localClaims }: ClusterLoad,
   isForGood: boolean,
 ): readonly DrainRemark[] {
   const isPinned = (pod: PlacedPod): boolean =>
     pod.claims.some((claim) => localClaims.has(`${pod.namespace}/${claim}`));
   const pinned = leaving.filter(isPinned);
-  const others = homeless.filter((pod) => !isPinned(pod));
+  const others = unplaceable.filter((pod) => !isPinned(pod));
   const waits = `${plural(pinned.length, 'waits', 'wait')} until the node is back`;
   return [
     ...(pinned.length === 0

@@ -46,8 +46,8 @@ export function planAddons(draft: Draft): readonly Finding[] {
 function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const isCni = recipe.name === 'cni';
-  const isComing = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
-  if (observation.kubernetes.kind === 'unread' && !isComing) return [];
+  const isClusterStarting = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
+  if (observation.kubernetes.kind === 'unread' && !isClusterStarting) return [];
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
   if (needsNetwork && lacksNetwork(draft)) return [waitsForNetwork(recipe)];
   const state = addonState(recipe.name, observation);
@@ -151,9 +151,9 @@ function installStep(
 ): InstallStep | undefined {
   const { observation } = draft.input;
   const isCni = recipe.name === 'cni';
-  const isThere = isApplied(wanted, state);
+  const isAlreadyApplied = isApplied(wanted, state);
   const isUnseen = observation.platform?.kind === 'unread' && mayClusterExist(draft);
-  const joining = isCni && isThere ? joiningNodes(draft) : [];
+  const joining = isCni && isAlreadyApplied ? joiningNodes(draft) : [];
   const step = installAddon.make(draft, {
     item: recipe.name,
     args: {
@@ -161,14 +161,14 @@ function installStep(
       next: recipe.next ?? '',
       ...(isUnseen && { isUnseen }),
       ...optional('needsNoNetwork', recipe.needsNoNetwork),
-      ...(isThere && { isApplied: true }),
+      ...(isAlreadyApplied && { isApplied: true }),
     },
-    because: isThere
+    because: isAlreadyApplied
       ? waitText(state.installed, joining)
       : isUnseen
         ? `the add-ons of the cluster could not be read${isCni ? originText(observation) : ''}`
         : installText(recipe, state, observation),
-    impact: isThere ? 'none' : 'live',
+    impact: isAlreadyApplied ? 'none' : 'live',
     preconditions: ['no other network runs in the cluster', 'its objects have no other owner'],
     waitsFor: planned(draft, [
       'kubernetes-api',

@@ -4,14 +4,14 @@ import { EFFECT_FACTS, notInEffectOn } from '../config/index.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Run } from '../core/runner/operation.ts';
 
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const PAUSE_MS = 2_000;
 
 /** The run's last plan, without the settings that have taken effect since it was made. */
 export async function awaitEffects({ parts, plan, progress, signal }: Run): Promise<Plan> {
   let late = plan.differences.filter(({ isNotInEffect }) => isNotInEffect);
   if (late.length === 0 || progress.outcomes.length === 0) return plan;
-  const deadline = monotonic(parts.clock) + PATIENCE_MS;
+  const deadline = monotonic(parts.clock) + TIMEOUT_MS;
   while (late.length > 0 && monotonic(parts.clock) < deadline) {
     await sleep(parts.clock, PAUSE_MS, signal);
     const before = late;

@@ -9,7 +9,7 @@ import { SmallWorld, type CallTrouble } from '../../../test/support/small-world.
 import type { WantedImage } from '../../images/drift.ts';
 import { createEmitter } from '../core/engine/event-emitter.ts';
 import type { RunEvent } from '../core/engine/event.ts';
-import type { RunParts, RunResult } from '../core/runner/operation.ts';
+import type { RunDeps, RunResult } from '../core/runner/operation.ts';
 import { converge } from './converge-operation.ts';
 import { runOperation } from '../core/runner/runner.ts';
 
@@ -31,7 +31,7 @@ function run(
   signal: AbortSignal = new AbortController().signal,
   confirmed: readonly string[] = [],
 ): Promise<RunResult> {
-  const parts: RunParts = {
+  const parts: RunDeps = {
     cluster: on.cluster,
     rendered: new Map(on.cluster.nodes.map((node) => [node.name, { config: node.name }])),
     images: on.images,

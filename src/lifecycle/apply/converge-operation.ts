@@ -7,7 +7,7 @@ import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { findUnusedBackup } from '../bring-up/index.ts';
 import { notInEffectText } from '../config/index.ts';
-import type { Patience } from '../core/engine/assess.ts';
+import type { AssessTimeouts } from '../core/engine/assess.ts';
 import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
 import { runStepsWatched } from '../core/engine/stalled-nodes.ts';
 import { holdSteps, stepWindowState } from '../core/plan/held-steps.ts';
@@ -15,7 +15,7 @@ import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../core/pla
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { begunNodes, UNATTENDED_COMMAND } from '../core/plan/unattended.ts';
 import { planForNodes } from '../core/plan/waiting-nodes.ts';
-import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.ts';
 import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
@@ -24,9 +24,9 @@ import { awaitEffects } from './await-effects.ts';
 import { planCluster } from './planner.ts';
 
 /** How long to wait after the last step for components that start on their own, such as CoreDNS. */
-const HEALTH_PATIENCE_MS = 10 * 60_000;
+const HEALTH_TIMEOUT_MS = 10 * 60_000;
 /** How long to wait for the static pods of a rebuilt node. A longer failure has another cause. */
-const REBUILT_PATIENCE_MS = 3 * 60_000;
+const REBUILT_TIMEOUT_MS = 3 * 60_000;
 
 export interface ConvergeWork {
   /** The nodes to change. All nodes are still observed. */
@@ -81,62 +81,62 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
 }
 
 /** `apply` also finishes an interrupted rebuild. Otherwise the next `ichor rebuild` would only resume the old one. */
-async function endRebuild({ parts, input, signal }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
+async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
   const isWhole = nodes === undefined || rebuilds === 'cluster';
   const marked = input.observation.nodes
     .filter((seen) => (isWhole ? markOf(seen) !== undefined : markOf(seen) === 'node' && nodes.has(seen.node)))
     .map(({ node }) => node);
   // The plan may have been empty, and the rebuild may still be running on another computer.
-  if (marked.length > 0) await parts.lease?.acquire(input.observation, signal);
+  if (marked.length > 0) await deps.lease?.acquire(input.observation, signal);
   if (marked.length > 0 && rebuilds !== undefined)
-    await noteEnding(parts.notes, rebuilds === 'node' ? marked[0] : undefined);
-  await removeMarks(parts.tools, marked);
-  await noteEnded(parts.notes);
+    await noteEnding(deps.notes, rebuilds === 'node' ? marked[0] : undefined);
+  await removeMarks(deps.tools, marked);
+  await noteEnded(deps.notes);
 }
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
-  const { parts, input, steps, request, progress, signal } = run;
+  const { parts: deps, input, steps, request, progress, signal } = run;
   // Record which settings come from the file before sending any, in case the run is killed.
-  await parts.recordApplied?.('begun', input.observation, signal);
+  await deps.recordApplied?.('begun', input.observation, signal);
   // Check the window again for each step: it may close while the run prepares or waits.
   const isInTime: Engine['isInTime'] = (step, observation) =>
-    stepWindowState(step, { ...input, begun, observation, now: parts.clock.now() }).kind === 'open';
+    stepWindowState(step, { ...input, begun, observation, now: deps.clock.now() }).kind === 'open';
   const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, steps, request.askToWait, signal);
   if (signal.aborted) return outcomes;
   if (refusal !== undefined) throw refusal;
   if (outcomes.some(({ kind }) => kind === 'failed')) {
-    if (input.observation.kubernetes.kind === 'unread') await recordLate(parts, signal);
-    progress.conditions = await parts.verify(0, signal);
+    if (input.observation.kubernetes.kind === 'unread') await recordLate(deps, signal);
+    progress.conditions = await deps.verify(0, signal);
   }
   return outcomes;
 }
 
 /** Records the applied settings after a failed round. The record is stored in Kubernetes, which may have come up only during that round. */
-async function recordLate(parts: RunParts, signal: AbortSignal): Promise<void> {
-  const nodes = parts.cluster.nodes.map(({ name }) => name);
-  const seen = await parts.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
-  await parts.recordApplied?.('begun', seen, signal);
+async function recordLate(deps: RunDeps, signal: AbortSignal): Promise<void> {
+  const nodes = deps.cluster.nodes.map(({ name }) => name);
+  const seen = await deps.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
+  await deps.recordApplied?.('begun', seen, signal);
 }
 
 async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
   const {
-    parts,
+    parts: deps,
     plan,
     progress,
     signal,
     input: { observation },
   } = run;
-  await parts.recordApplied?.('done', observation, signal);
+  await deps.recordApplied?.('done', observation, signal);
   await recordInstallers(run);
   // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
   const [barring] = barringFindings(plan);
   // When a part of the cluster was left out, its health is reported but not waited for.
   const isWhole = barring === undefined && nodes === undefined && !holdsSecondNode && wasHealthy;
-  const partMs = rebuilds !== undefined && barring === undefined ? REBUILT_PATIENCE_MS : 0;
-  const { conditions, causes } = await parts.assess(
+  const partialRunTimeoutMs = rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
+  const { conditions, causes } = await deps.assess(
     { observation, plan },
-    healthWaitPolicy(run, isWhole ? HEALTH_PATIENCE_MS : partMs),
+    healthWaitPolicy(run, isWhole ? HEALTH_TIMEOUT_MS : partialRunTimeoutMs),
     signal,
   );
   // Omit `run-unfinished`, because the rebuild marks that cause it are removed right after this.
@@ -156,11 +156,11 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan);
   if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
-  if (nodes !== undefined) return { exit: 0, message: partialRunText(parts.cluster, nodes, first) };
+  if (nodes !== undefined) return { exit: 0, message: partialRunText(deps.cluster, nodes, first) };
   const remark =
     causes.find(({ fails }) => fails !== undefined)?.summary ??
     conditions.find(({ state }) => state === 'waiting')?.message;
-  return { exit: 0, message: [`${parts.cluster.name} is up`, remark ?? []].flat().join('; ') };
+  return { exit: 0, message: [`${deps.cluster.name} is up`, remark ?? []].flat().join('; ') };
 }
 
 /**
@@ -172,7 +172,7 @@ const SETTLE_MS = 90_000;
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
 /** A run never waits for an advisory rule. Even a run that does not wait for cluster health waits for its nodes' pods to start. */
-function healthWaitPolicy({ progress }: Run, checksMs: number): Patience {
+function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
   return {

@@ -90,7 +90,7 @@ function configDifferences(
   const running = left.filter((difference) => !isInert(difference));
   const found = running.filter(({ wasFound }) => wasFound === true);
   const others = running.filter(({ wasFound }) => wasFound !== true);
-  const unrest = draft.barred.has(observed.node)
+  const whyBlocked = draft.barred.has(observed.node)
     ? 'this node is not changed while the plan reports an error about it'
     : whyNothingChanges(draft, observed.node);
   const held = whyChangeMustWait(draft.input.cluster, draft.input.observation, observed.node);
@@ -98,7 +98,7 @@ function configDifferences(
   const unready = isChanging
     ? `an earlier run has begun to change the network of ${observed.node}: this change waits until the network change is done`
     : 'it waits until the node runs';
-  const needsWord =
+  const needsConsent =
     node !== undefined &&
     isOnlyControlPlane(draft.input.cluster, node) &&
     draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
@@ -106,7 +106,7 @@ function configDifferences(
   for (const difference of others) {
     const why = isOfTaints(difference)
       ? ONLY_REGISTERED
-      : whyNotApplied(observed.node, difference, { unrest, held, unready, needsWord, endpoint });
+      : whyNotApplied(observed.node, difference, { whyBlocked, held, unready, needsConsent, endpoint });
     reasons.set(why, [...(reasons.get(why) ?? []), difference]);
   }
   return [
@@ -143,20 +143,21 @@ const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volume
 
 interface ChangeBlockers {
   /** Why the cluster cannot be changed now. */
-  readonly unrest: string | undefined;
+  readonly whyBlocked: string | undefined;
   /** Why even changes that restart nothing are withheld from this node. */
   readonly held: string | undefined;
   /** Why this node is not ready for a change. */
   readonly unready: string;
   /** A network change on this node still needs the user's consent. */
-  readonly needsWord: boolean;
+  readonly needsConsent: boolean;
   readonly endpoint: MissingEndpoint | undefined;
 }
 
-function whyNotApplied(node: string, difference: ConfigDifference, hindrances: ChangeBlockers): string {
-  const { unrest, held, unready, needsWord, endpoint } = hindrances;
+function whyNotApplied(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string {
+  const { whyBlocked, held, unready, needsConsent, endpoint } = blockers;
   const { change, effect, mayGo } = difference;
-  if (isKubernetesImage(difference)) return unrest ?? 'the Kubernetes version changes once nothing blocks its upgrade';
+  if (isKubernetesImage(difference))
+    return whyBlocked ?? 'the Kubernetes version changes once nothing blocks its upgrade';
   if (difference.awaitsUpgrade === true)
     return 'the change is applied once the node runs the Talos version in the cluster file';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
@@ -169,13 +170,13 @@ function whyNotApplied(node: string, difference: ConfigDifference, hindrances: C
   switch (effect?.kind) {
     case 'live':
     case 'restart':
-      return unrest ?? unready;
+      return whyBlocked ?? unready;
     case 'reboot':
-      return unrest ?? `it requires a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
+      return whyBlocked ?? `it requires a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
     case 'network':
       return (
-        unrest ??
-        (needsWord
+        whyBlocked ??
+        (needsConsent
           ? `if the change is wrong, the only control plane is unreachable for 3 minutes: it needs your consent, ${confirmText([`interrupt:${node}`])}`
           : unready)
       );
@@ -192,12 +193,13 @@ function whyNotApplied(node: string, difference: ConfigDifference, hindrances: C
     case 'reset':
       return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
-      if (isHostname(difference) && difference.from !== undefined) return unrest ?? renameText(node, difference.from);
+      if (isHostname(difference) && difference.from !== undefined)
+        return whyBlocked ?? renameText(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
     case 'unknown':
       return (
-        unrest ??
-        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([consentToken(unknownChangeConsent(difference)), ...(needsWord ? [`interrupt:${node}` as const] : [])])}`
+        whyBlocked ??
+        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([consentToken(unknownChangeConsent(difference)), ...(needsConsent ? [`interrupt:${node}` as const] : [])])}`
       );
     case 'volumes':
       return held ?? 'the change is not sent: see the message about this volume or node';

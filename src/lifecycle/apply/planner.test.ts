@@ -6,7 +6,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { SMALL_TIMES, SmallWorld } from '../../../test/support/small-world.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { read, unread, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import { isEmpty, partForNodes, whyPlanIsStale, type Plan } from '../core/plan/plan.ts';
+import { isEmpty, subplanForNodes, whyPlanIsStale, type Plan } from '../core/plan/plan.ts';
 import { planCluster } from './planner.ts';
 
 const digest = createDigest('test');
@@ -312,7 +312,7 @@ describe('a plan kept for later', () => {
   test('--node keeps only steps of those nodes and waits for nothing outside', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 1 });
 
-    const part = partForNodes(plan(cluster, await observed(cluster)), new Set(['w-1']));
+    const part = subplanForNodes(plan(cluster, await observed(cluster)), new Set(['w-1']));
 
     expect(part.steps.map((step) => step.id)).toEqual([
       'apply-config/w-1',

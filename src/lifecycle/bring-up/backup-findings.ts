@@ -5,12 +5,12 @@ import { shellWord } from '../../base/shell-word.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import type { RunParts } from '../core/runner/operation.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 
 /** Lists the backups only for a plan that bootstraps etcd. */
 export async function findUnusedBackup(
-  { cluster, listBackups, hasNewSecrets }: RunParts,
+  { cluster, listBackups, hasNewSecrets }: RunDeps,
   plan: Plan,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {

@@ -24,9 +24,9 @@ import { reboot } from './steps/reboot.ts';
  */
 export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation): boolean {
   if (node.role !== 'worker' || !isConfigured(observed)) return false;
-  const isBornAnew = draft.steps.some(({ kind }) => kind === 'bootstrap-etcd');
+  const isNewCluster = draft.steps.some(({ kind }) => kind === 'bootstrap-etcd');
   const hasJoined = valueOf(observed.facts.kubelet)?.joinedAt != null;
-  return (isBornAnew && hasJoined) || previousClusterJoinTime(observed) !== undefined;
+  return (isNewCluster && hasJoined) || previousClusterJoinTime(observed) !== undefined;
 }
 
 /** Warns that the plan creates an empty cluster. That may be a deliberate rebuild, but replacing the only control plane looks the same. */

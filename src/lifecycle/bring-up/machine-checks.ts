@@ -29,7 +29,7 @@ import {
   diskSlotFindings,
   nodeIdFindings,
   resolveInstallDisk,
-  volumeRemarks,
+  volumeFindings,
   type InstallingNode,
 } from '../volumes/index.ts';
 import { etcdFindings } from './etcd-checks.ts';
@@ -122,7 +122,7 @@ export function diskFindings(cluster: Cluster, installing: InstallingNode): read
   return [
     ...installDiskFindings(installing),
     ...nodeIdFindings(installing.node, installing.observed, installing.config),
-    ...volumeRemarks(cluster, installing).map((remark) => findingAboutNode(installing.node, remark)),
+    ...volumeFindings(cluster, installing).map((remark) => findingAboutNode(installing.node, remark)),
   ];
 }
 

@@ -122,8 +122,8 @@ function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Fi
   if (address.kind !== 'reserved' || held === undefined) return [];
   // Behind NAT a node answers at an address that it does not have.
   if (held.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip)) return [];
-  const giver = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
-  const message = `${node.name}: the address ${address.ip} is not in effect until ${giver} assigns it: the node has ${held.join(', ')}`;
+  const addressSource = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
+  const message = `${node.name}: the address ${address.ip} is not in effect until ${addressSource} assigns it: the node has ${held.join(', ')}`;
   return [findingAboutNode(node, { ...byRule('not-in-effect'), message })];
 }
 

@@ -9,9 +9,9 @@ import { kindOf, traitsOf, type StepDefinition } from '../core/step/step-kind.ts
 import type { Step } from '../core/step/step.ts';
 import { planUnstagingBefore } from './steps/unstage-config.ts';
 
-type Turn = StepDefinition['sendsConfig'] | 'mend';
+type SendPhase = StepDefinition['sendsConfig'] | 'mend';
 
-const TURNS: readonly Turn[] = ['mend', 'first', 'volumes', 'other'];
+const SEND_PHASES: readonly SendPhase[] = ['mend', 'first', 'volumes', 'other'];
 
 export function oneConfigAtATime(given: Draft): readonly Step[] {
   const draft = { ...given, steps: [...given.steps] };
@@ -24,11 +24,11 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
       step.kind === 'node-ready'
         ? own.filter(
             (other) =>
-              turnOf(other) === 'mend' && registeredNode(step.node ?? '', draft.input.observation) !== undefined,
+              sendPhaseOf(other) === 'mend' && registeredNode(step.node ?? '', draft.input.observation) !== undefined,
           )
         : own
             .slice(0, Math.max(0, own.indexOf(step)))
-            .filter((other) => turnOf(step) === 'other' || turnOf(other) !== 'volumes');
+            .filter((other) => sendPhaseOf(step) === 'other' || sendPhaseOf(other) !== 'volumes');
     const waitsFor = [...new Set([...step.waitsFor, ...before.map(({ id }) => id)])];
     return before.length === 0 ? step : { ...step, waitsFor };
   });
@@ -37,13 +37,13 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
 /** Each node's config-sending steps, in execution order. */
 function sendersByNode(steps: readonly Step[]): ReadonlyMap<string | undefined, readonly Step[]> {
   const senders = new Map<string | undefined, readonly Step[]>();
-  for (const turn of TURNS)
+  for (const turn of SEND_PHASES)
     for (const step of steps)
-      if (turnOf(step) === turn) senders.set(step.node, [...(senders.get(step.node) ?? []), step]);
+      if (sendPhaseOf(step) === turn) senders.set(step.node, [...(senders.get(step.node) ?? []), step]);
   return senders;
 }
 
-function turnOf(step: Step): Turn {
+function sendPhaseOf(step: Step): SendPhase {
   if (isRepair(step)) return 'mend';
   return traitsOf(step).isOnlyShown === true ? undefined : kindOf(step).sendsConfig;
 }

@@ -25,7 +25,7 @@ export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts'
 export { leftReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
 export { barringFindings, isEmpty, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';
-export { UNATTENDED_COMMAND, unattendedPart } from './plan/unattended.ts';
+export { UNATTENDED_COMMAND, unattendedSubplan } from './plan/unattended.ts';
 export { planForNodes } from './plan/waiting-nodes.ts';
 export { checkGates } from './precautions/check-gates.ts';
 export { withPrecautions } from './precautions/precautions.ts';

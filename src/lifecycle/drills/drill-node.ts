@@ -5,7 +5,7 @@ import { isTrue } from '../../kubernetes/port.ts';
 import type { StepTools } from '../core/step/step-context.ts';
 import type { NodeDrill } from '../core/engine/event.ts';
 
-type NodeDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'openApi' | 'kubernetes'>;
+type NodeDrillDeps = Pick<StepTools, 'cluster' | 'clock' | 'openApi' | 'kubernetes'>;
 
 export interface DrillWatch {
   /** Starts the timers. Call it when the reboot is requested. */
@@ -14,32 +14,35 @@ export interface DrillWatch {
 }
 
 const PAUSE_MS = 1_000;
-const PATIENCE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 
 /** `node` is the Kubernetes Node name. Resolves after a first poll, which records existing problems as a baseline. */
-export async function watchDrill(parts: NodeDrillParts, node: string, signal: AbortSignal): Promise<DrillWatch> {
-  const { clock } = parts;
+export async function watchDrill(deps: NodeDrillDeps, node: string, signal: AbortSignal): Promise<DrillWatch> {
+  const { clock } = deps;
   const stop = new AbortController();
-  const either = AbortSignal.any([signal, stop.signal]);
+  const combinedSignal = AbortSignal.any([signal, stop.signal]);
   const [silence, unready, pending, unwatched] = [new Spans(), new Spans(), new Spans(), new Spans()];
-  const [wasSilent, wasPending] = await Promise.all([isSilent(parts, either), pendingPods(parts, either)]);
+  const [wasSilent, wasPending] = await Promise.all([
+    isSilent(deps, combinedSignal),
+    pendingPods(deps, combinedSignal),
+  ]);
   let begunAt: number | undefined;
   /** Each probe has its own loop, so that an unresponsive server does not delay the other probes. */
-  const follow = async (spans: Spans, look: () => Promise<readonly string[] | undefined>): Promise<void> => {
-    while (!either.aborted) {
+  const follow = async (spans: Spans, poll: () => Promise<readonly string[] | undefined>): Promise<void> => {
+    while (!combinedSignal.aborted) {
       const at = monotonic(clock);
-      const found = await look();
-      if (begunAt !== undefined && !either.aborted) {
+      const found = await poll();
+      if (begunAt !== undefined && !combinedSignal.aborted) {
         if (found !== undefined) spans.note(found, Math.max(at, begunAt));
         if (spans === unready) unwatched.note(found === undefined ? ['api'] : [], Math.max(at, begunAt));
       }
-      await sleep(clock, PAUSE_MS, either).catch(() => undefined);
+      await sleep(clock, PAUSE_MS, combinedSignal).catch(() => undefined);
     }
   };
   const loops = Promise.all([
-    wasSilent || follow(silence, async () => ((await isSilent(parts, either)) ? ['endpoint'] : [])),
-    follow(unready, () => unreadyNode(parts, node, either)),
-    follow(pending, async () => (await pendingPods(parts, either))?.filter((pod) => !wasPending?.includes(pod))),
+    wasSilent || follow(silence, async () => ((await isSilent(deps, combinedSignal)) ? ['endpoint'] : [])),
+    follow(unready, () => unreadyNode(deps, node, combinedSignal)),
+    follow(pending, async () => (await pendingPods(deps, combinedSignal))?.filter((pod) => !wasPending?.includes(pod))),
   ]);
   return {
     begin: () => void (begunAt ??= monotonic(clock)),
@@ -79,10 +82,10 @@ class Spans {
   }
 }
 
-async function isSilent({ openApi, cluster }: NodeDrillParts, signal: AbortSignal): Promise<boolean> {
+async function isSilent({ openApi, cluster }: NodeDrillDeps, signal: AbortSignal): Promise<boolean> {
   const session = openApi(cluster.endpoint);
   try {
-    await session.ready({ signal, timeoutMs: PATIENCE_MS });
+    await session.ready({ signal, timeoutMs: PROBE_TIMEOUT_MS });
     return false;
   } catch {
     return true;
@@ -93,7 +96,7 @@ async function isSilent({ openApi, cluster }: NodeDrillParts, signal: AbortSigna
 
 /** Undefined while no API server answers. */
 async function unreadyNode(
-  { kubernetes }: NodeDrillParts,
+  { kubernetes }: NodeDrillDeps,
   node: string,
   signal: AbortSignal,
 ): Promise<readonly string[] | undefined> {
@@ -104,10 +107,7 @@ async function unreadyNode(
 }
 
 /** Undefined while no API server answers. */
-async function pendingPods(
-  { kubernetes }: NodeDrillParts,
-  signal: AbortSignal,
-): Promise<readonly string[] | undefined> {
+async function pendingPods({ kubernetes }: NodeDrillDeps, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const query = { apiVersion: 'v1', plural: 'pods', fieldSelector: 'status.phase=Pending' };
   const pods = await kubernetes?.()
     ?.objects.list(query, { signal })

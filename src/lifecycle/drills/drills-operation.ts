@@ -18,10 +18,10 @@ export function drillNode({ node }: { readonly node: string }): Operation {
     plan: (input) =>
       planOnNode(input, node, (draft) => {
         draft.inventory.target(node);
-        const unrest = whyNotUp(input.cluster, input.observation);
-        if (unrest === undefined) return planBoot(draft, node, { drain: false });
+        const whyUnhealthy = whyNotUp(input.cluster, input.observation);
+        if (whyUnhealthy === undefined) return planBoot(draft, node, { drain: false });
         const hint = 'Nothing was changed. `ichor status` shows details.';
-        throw new IchorError('refused', `cannot run a drill on ${node} now: ${unrest}`, { hint });
+        throw new IchorError('refused', `cannot run a drill on ${node} now: ${whyUnhealthy}`, { hint });
       }),
     measure: (run) => watchReboot(run, node),
   };

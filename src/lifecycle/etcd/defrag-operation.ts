@@ -5,7 +5,7 @@ import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-re
 import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
-import type { Operation, RunParts } from '../core/runner/operation.ts';
+import type { Operation, RunDeps } from '../core/runner/operation.ts';
 import { whenIdle } from '../core/step/admissions.ts';
 import { onNode, openNode } from '../core/step/change-node.ts';
 import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
@@ -51,7 +51,7 @@ export function planDefragmentation(draft: Draft, members: readonly MemberReport
 
 /** Reads the report of each healthy voter. */
 export async function readMembers(
-  { tools: { reach } }: RunParts,
+  { tools: { reach } }: RunDeps,
   { observation }: PlanInput,
   signal: AbortSignal,
 ): Promise<readonly MemberReport[]> {

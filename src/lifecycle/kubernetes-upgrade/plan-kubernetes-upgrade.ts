@@ -51,9 +51,9 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
   const pulls = planPulls(draft, { due, version, before });
   let last = pulls;
-  for (const part of due) {
-    planPart(draft, { part, version, after: last });
-    last = [`upgrade-kubernetes/${part.node.name}/${part.name}`];
+  for (const component of due) {
+    planComponent(draft, { component, version, after: last });
+    last = [`upgrade-kubernetes/${component.node.name}/${component.name}`];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
   return [...updated(manifests, version), ...leftAlone(draft, manifests)];
@@ -108,9 +108,9 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
   if ((!isDue && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) || whyNotUp(cluster, observation) !== undefined)
     return [];
   if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
-  const looks = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
+  const statuses = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const changes = changeConfig.among(draft.steps);
-  const isBehind = looks.some(({ state, isCreated }) => state === 'behind' || isCreated === true);
+  const isBehind = statuses.some(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (!isDue && !isBehind && !changes.some(({ args }) => args.changesManifests === true)) return [];
   requestManifestSyncConsent(draft);
   planManifests(
@@ -118,7 +118,7 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     '',
     changes.map(({ id }) => id),
   );
-  return [...updated(looks), ...leftAlone(draft, looks), ...switchedOff(draft), ...removedManifests(draft)];
+  return [...updated(statuses), ...leftAlone(draft, statuses), ...switchedOff(draft), ...removedManifests(draft)];
 }
 
 const SWITCHES = [
@@ -229,7 +229,7 @@ function componentsToUpgrade(draft: Draft, version: string): readonly ComponentU
   const due = COMPONENT_ORDER.flatMap((name) =>
     nodes.flatMap((node): readonly ComponentUpgrade[] => {
       const observed = nodeIn(observation, node.name);
-      const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((part) => part.name === name);
+      const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((component) => component.name === name);
       const last = wanted.get(node.name)?.get(name);
       if (observed === undefined || seen === undefined || last === undefined || draft.barred.has(node.name)) return [];
       const image = stageImage(last, version);
@@ -260,9 +260,9 @@ function isNewer(from: string, version: string): boolean {
   return /^v\d/.test(from) && compareVersions(from, version) > 0;
 }
 
-function runningVersion(part: KubernetesComponentState, { facts }: NodeObservation): string | undefined {
-  if (part.name === 'kubelet') return valueOf(facts.kubernetesNode)?.kubelet;
-  return imageVersion(part.name === 'kube-proxy' ? part.wantedImage : (part.runningImage ?? ''));
+function runningVersion(component: KubernetesComponentState, { facts }: NodeObservation): string | undefined {
+  if (component.name === 'kubelet') return valueOf(facts.kubernetesNode)?.kubelet;
+  return imageVersion(component.name === 'kube-proxy' ? component.wantedImage : (component.runningImage ?? ''));
 }
 
 function isReached({ input }: Draft, node: string): boolean {
@@ -279,7 +279,7 @@ interface Pulls {
 function planPulls(draft: Draft, { due, version, before }: Pulls): readonly string[] {
   const nodes = [...new Set(due.map(({ node }) => node))];
   return nodes.flatMap((node) => {
-    const own = due.filter((part) => part.node === node && part.name !== 'kube-proxy');
+    const own = due.filter((component) => component.node === node && component.name !== 'kube-proxy');
     const [first] = own;
     if (first === undefined) return [];
     pullKubernetes.add(draft, {
@@ -299,21 +299,21 @@ function planPulls(draft: Draft, { due, version, before }: Pulls): readonly stri
   });
 }
 
-interface PartStep {
-  readonly part: ComponentUpgrade;
+interface ComponentStepInput {
+  readonly component: ComponentUpgrade;
   readonly version: string;
   readonly after: readonly string[];
 }
 
-function planPart(draft: Draft, { part, version, after }: PartStep): void {
-  const { name, node, observed, image, from } = part;
+function planComponent(draft: Draft, { component, version, after }: ComponentStepInput): void {
+  const { name, node, observed, image, from } = component;
   const differences = valueOf(observed.facts.config)?.differences ?? [];
   upgradeKubernetes.add(draft, {
     node: node.name,
     item: name,
     args: {
       part: name,
-      ...(part.seen.wantedImage === image && from === imageVersion(image) && { isStarting: true }),
+      ...(component.seen.wantedImage === image && from === imageVersion(image) && { isStarting: true }),
       ...(name === 'kubelet' && node.role === 'controlplane' && { hasApiServer: true }),
       from,
       version: imageVersion(image) ?? version,

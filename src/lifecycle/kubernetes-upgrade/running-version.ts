@@ -19,9 +19,9 @@ export function lowestControlPlane({
 }: Pick<PlanInput, 'cluster' | 'observation'>): string | undefined {
   const versions = controlPlanes(cluster).flatMap(({ name }) => {
     const facts = nodeIn(observation, name)?.facts;
-    const parts = facts === undefined ? undefined : valueOf(facts.kubernetesParts);
-    return (parts ?? [])
-      .filter((part) => STATIC_POD_COMPONENTS.some((own) => own === part.name))
+    const components = facts === undefined ? undefined : valueOf(facts.kubernetesParts);
+    return (components ?? [])
+      .filter((component) => STATIC_POD_COMPONENTS.some((own) => own === component.name))
       .flatMap(({ runningImage = '' }) => imageVersion(runningImage) ?? []);
   });
   return versions.toSorted(compareVersions)[0];

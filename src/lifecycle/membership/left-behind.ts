@@ -88,10 +88,10 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
     const { name } = spec;
     if (spec.role !== 'worker' || member?.hostname !== name || draft.barred.has(name)) return [];
     const isRunning = runningMachineOf(member, draft.input.observation) !== undefined;
-    const isThere = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
+    const isReachable = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
     const loss = `the member ${name} is removed from etcd, since a worker now has that name`;
     const consent = { action: 'forget', subject: `member/${name}`, node: name, loss, need: 'optional' } as const;
-    if (isThere && !isRunning && requestConsent(draft, consent)) {
+    if (isReachable && !isRunning && requestConsent(draft, consent)) {
       addMemberRemoval(draft, spec, member);
       return [];
     }

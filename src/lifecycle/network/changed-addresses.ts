@@ -73,12 +73,12 @@ function moveBlocker(
         : `Set a free address in the cluster file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
     });
   }
-  const unrest = whyDisruptionMustWait(cluster, observation, node.name);
-  if (unrest !== undefined)
+  const whyBlocked = whyDisruptionMustWait(cluster, observation, node.name);
+  if (whyBlocked !== undefined)
     return findingAboutNode(node, {
       ...byRule('renumbered'),
       message: where,
-      hint: `Nothing is planned for this node: ${unrest}.`,
+      hint: `Nothing is planned for this node: ${whyBlocked}.`,
     });
   if (confirmed.has(`move:${node.name}`)) return undefined;
   const [first] = unnamed;

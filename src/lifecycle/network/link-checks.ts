@@ -14,7 +14,7 @@ import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 
-export type LinkRemark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
+export type LinkFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
 /** `isPrimary` is true if the link carries the node's own address. */
 interface LinkOwner {
@@ -22,15 +22,19 @@ interface LinkOwner {
   readonly isPrimary: boolean;
 }
 
-export function checkLinks(cluster: Cluster, node: NodeSpec, observed: readonly ObservedLink[]): readonly LinkRemark[] {
+export function checkLinks(
+  cluster: Cluster,
+  node: NodeSpec,
+  observed: readonly ObservedLink[],
+): readonly LinkFinding[] {
   // In a container, count the ethN links as physical, although the runtime creates them as veth links.
   const physical = observed.filter((link) => link.physical || (isContainer(node) && /^eth\d+$/.test(link.name)));
   const links = configOf(cluster, node)?.links ?? [];
   const primary = primaryLink(node, links);
-  const remarks = links.flatMap((link) =>
+  const findings = links.flatMap((link) =>
     link.isVirtual ? [] : checkLink({ node, isPrimary: link === primary }, link, physical),
   );
-  return [...remarks, ...missingPorts(node, links, physical)];
+  return [...findings, ...missingPorts(node, links, physical)];
 }
 
 /** Talos builds a bond or bridge from the ports that it finds, and silently ignores missing ones. */
@@ -38,11 +42,11 @@ function missingPorts(
   node: NodeSpec,
   links: readonly EffectiveLink[],
   physical: readonly ObservedLink[],
-): readonly LinkRemark[] {
+): readonly LinkFinding[] {
   const isChecked = (mac: string): boolean =>
     links.some(({ selector }) => selector.kind === 'mac' && selector.mac === mac);
   return node.links.map(linkForm).flatMap(({ ports, ownName, type }) =>
-    ports.flatMap((port): readonly LinkRemark[] =>
+    ports.flatMap((port): readonly LinkFinding[] =>
       port.kind !== 'mac' || isChecked(port.mac) || withMac(port.mac, physical) !== undefined
         ? []
         : [
@@ -61,7 +65,7 @@ function withMac(mac: string, physical: readonly ObservedLink[]): ObservedLink |
   return physical.find((link) => link.mac === mac.toLowerCase() || link.permanentMac === mac.toLowerCase());
 }
 
-function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly ObservedLink[]): readonly LinkRemark[] {
+function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly ObservedLink[]): readonly LinkFinding[] {
   const { node } = owner;
   const selector = link.selector;
   switch (selector.kind) {
@@ -108,7 +112,7 @@ function mayGetName({ platform, image, patches }: NodeSpec, name: string, physic
 }
 
 /** Reports a primary link that has no cable connected. */
-function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly LinkRemark[] {
+function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly LinkFinding[] {
   if (!isPrimary || found.up) return [];
   return [
     {
@@ -124,7 +128,7 @@ function missing(
   link: EffectiveLink,
   physical: readonly ObservedLink[],
   severity: 'error' | 'warning',
-): LinkRemark {
+): LinkFinding {
   const use =
     link.addresses.length > 0
       ? link.addresses.join(', ')
@@ -133,12 +137,12 @@ function missing(
         : link.dhcp
           ? 'DHCP'
           : 'its settings';
-  const there =
+  const linksText =
     physical.length === 0 ? 'it has no physical links' : `its physical links are ${physical.map(describe).join(', ')}`;
   return {
     severity,
     rule: 'link-missing',
-    message: `${node.name}: the config puts ${use} on ${describeSelector(link.selector)}, which the machine does not have; ${there}`,
+    message: `${node.name}: the config puts ${use} on ${describeSelector(link.selector)}, which the machine does not have; ${linksText}`,
     hint:
       severity === 'error'
         ? `With its config the machine would lose the network. Correct \`${link.selector.kind === 'name' ? 'link' : 'mac'}\`.`

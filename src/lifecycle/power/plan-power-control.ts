@@ -68,13 +68,13 @@ export function planPowerOff(
 ): readonly Finding[] {
   const machine = switchable(draft, name);
   if (reportedPower(machine.seen) === 'off') return [];
-  const how = powerMethodArguments(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
+  const methodArgs = powerMethodArguments(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
     can.includes(soft ? 'shutDown' : 'off'),
   );
   const { args, findings } = prepareCut(draft, machine, { action: 'stop', force });
   powerOffStep.add(draft, {
     ...cutSketch(draft, machine),
-    args: { ...how, ...args, isSoft: soft },
+    args: { ...methodArgs, ...args, isSoft: soft },
     waitingFor: `${name} to be off`,
     estimateMs: ESTIMATES_MS.shutdown,
   });
@@ -95,7 +95,7 @@ export function planPowerCycle(
       isOff ? 'power it on' : 'cut its power',
       ({ can, reading }) => can.includes(isOff ? 'on' : 'off') || reading?.isCut === true,
     );
-  const how = choice === undefined ? restarts() : bootMethodArguments(machine, choice);
+  const methodArgs = choice === undefined ? restarts() : bootMethodArguments(machine, choice);
   if (choice !== undefined && (force || !isTarget(machine))) restarts();
   if (isTarget(machine)) refuseStoredName(seen);
   const { args, findings } = prepareCut(draft, machine, { action: 'reboot', force });
@@ -104,7 +104,7 @@ export function planPowerCycle(
   powerCycleStep.add(draft, {
     ...cutSketch(draft, machine),
     ...optional('because', because),
-    args: { ...how, ...args, ...place, isOff, mark: bootMarkOf(seen), from: choice?.source, url: choice?.url },
+    args: { ...methodArgs, ...args, ...place, isOff, mark: bootMarkOf(seen), from: choice?.source, url: choice?.url },
     waitingFor: `${name} to restart`,
     estimateMs: rebootMs(node),
   });
@@ -172,14 +172,14 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       'Bring the other control planes back first, or see `ichor restore`.',
     );
   powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off'));
-  const how = bootMethodArguments(machine, { source: from });
+  const methodArgs = bootMethodArguments(machine, { source: from });
   const cut = { was: 'silent', isPlane, force: true, repairs: true } as const;
   const destroys = [
     `its system disk, with its config${node.role === 'controlplane' ? ', its copy of etcd' : ''} and all volumes on that disk`,
   ];
   wipeByNetwork.add(draft, {
     ...cutSketch(draft, machine),
-    args: { ...how, ...cut, from, destroys, confirm: name, wipes: valueOf(seen.facts.power)?.wipes ?? 0 },
+    args: { ...methodArgs, ...cut, from, destroys, confirm: name, wipes: valueOf(seen.facts.power)?.wipes ?? 0 },
     impact: 'destroys',
     preconditions: [IDENTITY, 'it still does not answer', '`ichor serve netboot` runs on this computer'],
     waitingFor: `${name} to boot from the network`,
@@ -187,7 +187,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   });
   bootWiped.add(draft, {
     node: name,
-    args: { ...how, from },
+    args: { ...methodArgs, from },
     because: 'Talos restarts after the wipe',
     waitsFor: [`wipe-by-network/${name}`],
     waitingFor: `${name} to answer in maintenance`,
@@ -228,9 +228,9 @@ function powerMethodArguments(
   work: string,
   isAble: (method: MethodReport) => boolean,
 ): PowerArguments {
-  const able = machine.methods.filter(isAble);
-  const usable = able.find(({ failure }) => failure === undefined);
-  const failure = usable === undefined ? able[0]?.failure : undefined;
+  const capable = machine.methods.filter(isAble);
+  const usable = capable.find(({ failure }) => failure === undefined);
+  const failure = usable === undefined ? capable[0]?.failure : undefined;
   if (failure !== undefined)
     throw new IchorError(failure.code, failure.message, { hint: `Nothing was switched. ${failure.hint ?? ''}`.trim() });
   if (usable === undefined && machine.node.power?.manual === false)

@@ -16,7 +16,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { planCluster } from '../apply/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
-import { barringFindings, partForNodes, type Plan } from '../core/plan/plan.ts';
+import { barringFindings, subplanForNodes, type Plan } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
 import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
@@ -30,7 +30,7 @@ const WIPED = 'it is wiped';
 /** `only`: the one node that is rebuilt. */
 export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: string | undefined): Plan {
   const plan = planCluster({ ...input, observation: afterWipes(input, wipes, only) });
-  return only === undefined ? plan : partForNodes(plan, new Set([only]));
+  return only === undefined ? plan : subplanForNodes(plan, new Set([only]));
 }
 
 /** Adds the step that announces the new cluster or node, and the consents that it will need. Returns the release notes for its upgrades, and throws if the build would fail. */

@@ -5,18 +5,18 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
-import type { RunParts } from '../core/runner/operation.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { valuesNeedingCrds } from '../../spec/lint/cilium-values.ts';
 
 const CNI_NAMES = ['cilium', 'calico', 'flannel', 'antrea', 'kube-ovn', 'kube-router', 'weave'];
 
 export async function readNotReinstalled(
-  parts: RunParts,
+  deps: RunDeps,
   { cluster, observation }: PlanInput,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const session = observation.kubernetes.kind === 'read' ? parts.tools.kubernetes?.() : undefined;
+  const session = observation.kubernetes.kind === 'read' ? deps.tools.kubernetes?.() : undefined;
   // A broken cluster must stay rebuildable, so a failure here is only reported.
   const running =
     session &&

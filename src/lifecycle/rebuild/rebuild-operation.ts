@@ -13,7 +13,7 @@ import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { KEPT_SECRETS } from '../core/precautions/save-kept.ts';
-import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.ts';
 import { specOf } from '../core/step/change-node.ts';
 import { draftOf, type PlanInput } from '../core/step/draft.ts';
 import {
@@ -36,12 +36,12 @@ export interface RebuildWork {
   readonly again?: boolean;
 }
 
-export interface Facts extends Readonly<Memory> {
+export interface Facts extends Readonly<RebuildState> {
   readonly outliving: readonly Finding[];
 }
 
 /** State carried between the rounds of a run. */
-interface Memory {
+interface RebuildState {
   /** The wipes are over. */
   isBuilding: boolean;
   /** An earlier run did the wipes. */
@@ -80,10 +80,10 @@ function rebuilding(
   planWipes: (input: PlanInput, outliving: readonly Finding[]) => Plan,
 ): Operation<Facts> {
   const scope: RebuildScope = node === undefined ? 'cluster' : 'node';
-  const memories = new WeakMap<RunParts, Memory>();
-  const memoryOf = (parts: RunParts): Memory => {
-    const memory = memories.get(parts) ?? { isBuilding: false, isResumed: false, hasSavedSecrets: false };
-    memories.set(parts, memory);
+  const rebuildStates = new WeakMap<RunDeps, RebuildState>();
+  const rebuildStateOf = (deps: RunDeps): RebuildState => {
+    const memory = rebuildStates.get(deps) ?? { isBuilding: false, isResumed: false, hasSavedSecrets: false };
+    rebuildStates.set(deps, memory);
     return memory;
   };
   const building = (input: PlanInput): Operation => converge({ nodes: nodesToBuild(input, node), rebuilds: scope });
@@ -96,25 +96,25 @@ function rebuilding(
     converges: true,
     goesOn: isWiping,
     stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,
-    async read(parts, input, signal) {
+    async read(deps, input, signal) {
       if (node !== undefined) refuseDuringWhole(input);
-      const memory = memoryOf(parts);
-      if (!memory.isBuilding && !again && (await wasBegun(parts, input, node)))
+      const memory = rebuildStateOf(deps);
+      if (!memory.isBuilding && !again && (await wasBegun(deps, input, node)))
         memory.isBuilding = memory.isResumed = true;
       const outliving =
         memory.isBuilding || node !== undefined
           ? []
-          : [...(await readNotReinstalled(parts, input, signal)), ...(await readOutliving(parts, input, signal))];
+          : [...(await readNotReinstalled(deps, input, signal)), ...(await readOutliving(deps, input, signal))];
       return { ...memory, outliving };
     },
     plan(input, facts) {
       const wipes = facts.isBuilding ? undefined : planWipes(input, facts.outliving);
       if (wipes !== undefined && isWiping(wipes)) return wipes;
       const plan = withMarks(building(input).plan(withSavedSecrets(input, facts), undefined), scope);
-      const remarks = wipes?.findings.filter(({ rule }) => rule === 'not-wiped') ?? [];
-      return { ...plan, findings: [...(facts.isResumed ? [RESUMED] : remarks), ...plan.findings] };
+      const notWipedFindings = wipes?.findings.filter(({ rule }) => rule === 'not-wiped') ?? [];
+      return { ...plan, findings: [...(facts.isResumed ? [RESUMED] : notWipedFindings), ...plan.findings] };
     },
-    perform: (run) => perform(run, { node, memory: memoryOf(run.parts), building: building(run.input) }),
+    perform: (run) => perform(run, { node, memory: rebuildStateOf(run.parts), building: building(run.input) }),
     end: async (run) => endingOf(await building(run.input).end(run), run, node),
   };
 }
@@ -136,7 +136,7 @@ function refuseDuringWhole({ cluster, observation }: PlanInput): void {
   });
 }
 
-async function wasBegun({ notes }: RunParts, { observation }: PlanInput, node: string | undefined): Promise<boolean> {
+async function wasBegun({ notes }: RunDeps, { observation }: PlanInput, node: string | undefined): Promise<boolean> {
   const isMarked = observation.nodes.some((seen) =>
     node === undefined ? markOf(seen) === 'cluster' : seen.node === node && markOf(seen) === 'node',
   );
@@ -168,7 +168,7 @@ function withMarks(plan: Plan, rebuilds: RebuildScope): Plan {
 /** Accounts for kept Secrets that this run has saved, since their file may not have existed when the cluster file was loaded. */
 function withSavedSecrets<T extends { readonly cluster: Cluster }>(
   holder: T,
-  { hasSavedSecrets }: Pick<Memory, 'hasSavedSecrets'>,
+  { hasSavedSecrets }: Pick<RebuildState, 'hasSavedSecrets'>,
 ): T {
   const { cluster } = holder;
   if (!hasSavedSecrets || cluster.keep === undefined) return holder;
@@ -181,7 +181,7 @@ async function perform(
     node,
     memory,
     building,
-  }: { readonly node: string | undefined; readonly memory: Memory; readonly building: Operation },
+  }: { readonly node: string | undefined; readonly memory: RebuildState; readonly building: Operation },
 ): Promise<readonly StepOutcome[]> {
   const { input, engine, plan, steps, request, progress, signal } = run;
   if (!isWiping(plan)) {

@@ -24,7 +24,7 @@ import {
   revokeOldTokens,
 } from './steps/restore-steps.ts';
 
-export interface Restoring {
+export interface RestoreSource {
   readonly path: string;
   /** Undefined if the file does not exist yet. */
   readonly revision: number | undefined;
@@ -39,16 +39,16 @@ export interface Restoring {
   readonly isRecovery: boolean;
 }
 
-export function planRestore(input: PlanInput, backup: Restoring): Plan {
+export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   const draft = draftOf(input);
   const all = input.cluster.nodes.map((node) => ({ node, seen: draft.inventory.binding(node.name).seen }));
   const planes = controlPlanesOf(draft);
   refuseOtherEtcd(draft, planes);
   // A recovery asks for `forget:NODE` instead.
   if (!backup.isRecovery) refuseHiddenEtcd(draft);
-  const isLiving = draft.inventory.etcd.lives !== undefined;
+  const isEtcdRunning = draft.inventory.etcd.lives !== undefined;
   // Install no blank machine while the old etcd is alive, since the machine would join it.
-  const empty = isLiving ? [] : all.filter(({ seen }) => isBlank(seen));
+  const empty = isEtcdRunning ? [] : all.filter(({ seen }) => isBlank(seen));
   const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
   const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) => isIn(planes, one));
   if (first === undefined)
@@ -123,14 +123,14 @@ function isBlank({ reached, facts }: NodeObservation): boolean {
 /** Refuses if an etcd member survives this plan, since it would join the restored member or form a second cluster. */
 function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]): void {
   const { etcd, unlisted } = inventory;
-  const stranger = unlisted.find(({ member, isRunning }) => member !== undefined && isRunning);
+  const unlistedMember = unlisted.find(({ member, isRunning }) => member !== undefined && isRunning);
   const isMember = planes.some(({ seen }) => valueOf(seen.facts.etcd)?.kind === 'member');
   const why =
-    stranger === undefined
+    unlistedMember === undefined
       ? isMember
         ? undefined
         : etcd.lives
-      : `${stranger.name} is a member of etcd, and not in the file`;
+      : `${unlistedMember.name} is a member of etcd, and not in the file`;
   if (why !== undefined)
     throw new IchorError('refused', `${why}: a restore would start a second etcd`, {
       hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good.',
@@ -149,7 +149,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
     );
 }
 
-function askForConsents(draft: Draft, { from }: Restoring, gone: readonly string[]): void {
+function askForConsents(draft: Draft, { from }: RestoreSource, gone: readonly string[]): void {
   const { etcd, unlisted } = draft.inventory;
   if (etcd.lives !== undefined) {
     const loss = `The running cluster is rolled back to the data ${from}: everything that Kubernetes has stored since is lost`;
@@ -186,7 +186,7 @@ function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], firs
 }
 
 /** Adds steps that remove stale state restored with the backup: the NOSPACE alarm and old bootstrap tokens. */
-function addRepairs(draft: Draft, { hasAlarm, oldTokens }: Restoring, first: NodeSpec): void {
+function addRepairs(draft: Draft, { hasAlarm, oldTokens }: RestoreSource, first: NodeSpec): void {
   const restored = [`recover-etcd/${first.name}`];
   if (hasAlarm)
     clearRestoredAlarm.add(draft, {

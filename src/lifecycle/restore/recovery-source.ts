@@ -19,11 +19,11 @@ export async function readRecoverySource(
   { observation, now }: PlanInput,
   access: Pick<DatabaseSaving, 'reach' | 'signal'>,
 ): Promise<RecoverySource> {
-  const look = await file.look();
-  refuseLivingEtcd(observation);
-  if (look?.kind === 'whole') return { look };
-  if (look !== undefined)
-    throw new IchorError('invalid-input', `${file.path} ${look.why}`, {
+  const database = await file.look();
+  refuseRunningEtcd(observation);
+  if (database?.kind === 'whole') return { look: database };
+  if (database !== undefined)
+    throw new IchorError('invalid-input', `${file.path} ${database.why}`, {
       hint: 'Nothing was changed. Specify another snapshot. To use the database that a control plane still has, specify a file that does not exist.',
     });
   const nodes = survivorsIn(observation);
@@ -58,7 +58,7 @@ function survivorsIn({ nodes }: Observation): readonly string[] {
   return nodes.filter((seen) => hasEtcd(seen) && !isResetting(seen)).map(({ node }) => node);
 }
 
-function refuseLivingEtcd(observation: Observation): void {
+function refuseRunningEtcd(observation: Observation): void {
   const { lives, size } = etcdOf(observation);
   if (lives === undefined) return;
   const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';

@@ -17,11 +17,11 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import type { Ending, Operation, Run, RunParts } from '../core/runner/operation.ts';
+import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.ts';
 import { openNode } from '../core/step/change-node.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { checkBackupFits, type ControlPlaneSetup } from './backup-fit.ts';
-import { planRestore, type Restoring } from './plan-restore.ts';
+import { planRestore, type RestoreSource } from './plan-restore.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 
 export interface RestoreFacts {
@@ -41,9 +41,9 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     withoutLease: 'runs',
     stoppedHint:
       'Run the same command again: it restarts the restore. Do not run `ichor apply` first, which may start an empty cluster.',
-    read: async (parts, input, signal) => ({
+    read: async (deps, input, signal) => ({
       look: await requireIntactDatabase(snapshot),
-      planes: await readControlPlanes(parts, input, signal),
+      planes: await readControlPlanes(deps, input, signal),
     }),
     plan: (input, facts) => planWith(input, facts, { path, isRecovery: false }),
     note: (input, { look }) => lossText(input, look),
@@ -60,9 +60,9 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
     command: 'ichor recover',
     goal: 'recover etcd',
     stoppedHint: `Run the same command again. If etcd runs by then, \`ichor restore ${shellWord(path)}\` starts over and makes the remaining repairs.`,
-    read: async (parts, input, signal) => ({
-      ...(await readRecoverySource(snapshot, input, { reach: parts.tools.reach, signal })),
-      planes: await readControlPlanes(parts, input, signal),
+    read: async (deps, input, signal) => ({
+      ...(await readRecoverySource(snapshot, input, { reach: deps.tools.reach, signal })),
+      planes: await readControlPlanes(deps, input, signal),
     }),
     plan: (input, facts) => planWith(input, facts, { path, isRecovery: true }),
     note: ({ observation }, facts) => recoveryNote(path, facts, observation),
@@ -85,7 +85,7 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
 function planWith(
   input: PlanInput,
   { look, planes, isUnsaved = false }: RestoreFacts,
-  { path, isRecovery }: Pick<Restoring, 'path' | 'isRecovery'>,
+  { path, isRecovery }: Pick<RestoreSource, 'path' | 'isRecovery'>,
 ): Plan {
   const { contents } = look;
   const isCurrent = (id: string): boolean => planes.some(({ config }) => config.includes(`${id}.`));
@@ -108,11 +108,11 @@ function planWith(
 }
 
 /** How long to wait for pods. A restored Node has the backup's Ready status before its kubelet has started any. */
-const PODS_PATIENCE_MS = 2 * 60_000;
+const PODS_TIMEOUT_MS = 2 * 60_000;
 
 /** Replanned steps are left to `apply`, since another round would restart the restore. */
-async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
-  const message = `${parts.cluster.name} runs with the data ${sourceText(facts.look)}`;
+async function end({ parts: deps, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
+  const message = `${deps.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
   if (open.length > 0)
     return {
@@ -121,7 +121,7 @@ async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promi
       hint: '`ichor apply` brings the rest back.',
     };
   // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
-  progress.conditions = await parts.verify(PODS_PATIENCE_MS, signal);
+  progress.conditions = await deps.verify(PODS_TIMEOUT_MS, signal);
   const hint =
     'Keep the backup until your workloads run. `ichor apply` brings back what was added to the file since the backup.';
   return { exit: 0, message, hint, next: 'ichor apply' };
@@ -129,7 +129,7 @@ async function end({ parts, facts, progress, signal }: Run<RestoreFacts>): Promi
 
 /** Reads the config and Talos version that each control plane keeps through the restore. A blank machine uses the file's. */
 async function readControlPlanes(
-  { tools: { reach } }: RunParts,
+  { tools: { reach } }: RunDeps,
   { cluster, observation, rendered }: PlanInput,
   signal: AbortSignal,
 ): Promise<readonly ControlPlaneSetup[]> {
@@ -153,10 +153,10 @@ function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
   return takenAt === undefined ? `from ${timeText(modifiedAt)} or earlier` : `from ${timeText(takenAt)}`;
 }
 
-function lossText({ now }: PlanInput, look: WholeDatabase): string {
-  const age = look.takenAt === undefined ? 'exact age unknown' : `${ageText(now - look.takenAt)} old`;
+function lossText({ now }: PlanInput, database: WholeDatabase): string {
+  const age = database.takenAt === undefined ? 'exact age unknown' : `${ageText(now - database.takenAt)} old`;
   return [
-    `The data is ${sourceText(look)} (${age}, revision ${look.revision}).`,
+    `The data is ${sourceText(database)} (${age}, revision ${database.revision}).`,
     'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
     'Data in volumes is not rolled back, and GitOps will apply its repository again.',
   ].join(' ');

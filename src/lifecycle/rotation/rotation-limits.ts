@@ -45,9 +45,9 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
         hint: `Nothing was changed. \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
       });
   }
-  const unrest = whyNotUp(input.cluster, input.observation);
-  if (unrest === undefined) return nodes;
-  throw new IchorError('refused', `a rotation needs a healthy control plane: ${unrest}`, {
+  const whyUnhealthy = whyNotUp(input.cluster, input.observation);
+  if (whyUnhealthy === undefined) return nodes;
+  throw new IchorError('refused', `a rotation needs a healthy control plane: ${whyUnhealthy}`, {
     hint: 'Nothing was changed. `ichor status` shows what is wrong.',
   });
 }
@@ -142,7 +142,7 @@ export function interruptionOf(change: SecretChange, nodes: readonly Binding[]):
   const hasOverlap = overlaps({ nodes }, change);
   const pause =
     planesOf({ nodes }).length === 1 ? 'the Kubernetes API pauses while the only control plane restarts it' : undefined;
-  const parts = {
+  const effects = {
     'talos-ca': ['every existing talosconfig stops working'],
     'trustd-token': [nodes.some(rebootsForToken) ? 'every node reboots, one at a time' : undefined],
     'etcd-ca': ['all control planes reboot at once, without a drain; etcd and the Kubernetes API are down meanwhile'],
@@ -160,8 +160,8 @@ export function interruptionOf(change: SecretChange, nodes: readonly Binding[]):
       pause,
     ],
     'cluster-secret': ['nodes cannot discover each other until all have the new secret'],
-  }[change.name].filter((part) => part !== undefined);
-  return parts.length === 0 ? undefined : `${SECRET_TITLES[change.name]}: ${parts.join('; ')}`;
+  }[change.name].filter((effect) => effect !== undefined);
+  return effects.length === 0 ? undefined : `${SECRET_TITLES[change.name]}: ${effects.join('; ')}`;
 }
 
 /** True when every node was read and none has received the new secret, so that a rotation can still leave it out. */

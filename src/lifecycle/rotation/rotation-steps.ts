@@ -110,7 +110,7 @@ function stageAfter(plan: RotationDraft, change: SecretChange, phase: Phase): St
 }
 
 function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
-  const having = (...ids: Texts): readonly SecretChange[] => group.filter(({ id }) => ids.includes(id));
+  const changesWithIds = (...ids: Texts): readonly SecretChange[] => group.filter(({ id }) => ids.includes(id));
   for (const [index, phase] of PHASES.entries()) {
     const isPast = group.some((change) =>
       plan.nodes.some((node) => {
@@ -123,16 +123,19 @@ function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
       const stage = stageAfter(plan, change, phase);
       return stage === (earlier === undefined ? 'old' : stageAfter(plan, change, earlier)) ? [] : { change, stage };
     });
-    const joining = having(phase === 'accept' ? 'bootstrap-token' : '', phase === 'swap' ? '' : 'kubernetes-ca');
+    const joining = changesWithIds(
+      phase === 'accept' ? 'bootstrap-token' : '',
+      phase === 'swap' ? '' : 'kubernetes-ca',
+    );
     if (phase === 'drop') addTask(plan, awaitToken, joining);
     addSends(plan, planesOf(plan), { moves, item: phase });
     if (phase === 'accept' && !isPast) addTask(plan, awaitToken, joining);
     addSends(plan, workersOf(plan), { moves, item: phase });
-    if (phase === 'accept') addTask(plan, removeOldToken, having('bootstrap-token'));
+    if (phase === 'accept') addTask(plan, removeOldToken, changesWithIds('bootstrap-token'));
     if (phase === 'swap' && !isPast) planAfterSwap(plan, group);
   }
-  addTask(plan, awaitKubelets, having('kubernetes-ca'), 15_000);
-  addTask(plan, dropExtensionTrust, having('kubernetes-ca', 'aggregator-ca'));
+  addTask(plan, awaitKubelets, changesWithIds('kubernetes-ca'), 15_000);
+  addTask(plan, dropExtensionTrust, changesWithIds('kubernetes-ca', 'aggregator-ca'));
 }
 
 /** Reissues everything signed or encrypted with an old secret while that secret is still accepted. */
@@ -250,13 +253,13 @@ interface Move {
   readonly stage: Stage;
 }
 
-interface Sending {
+interface SendOptions {
   readonly moves: readonly Move[];
   readonly item: string;
   readonly isStaged?: true;
 }
 
-function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item, isStaged }: Sending): void {
+function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item, isStaged }: SendOptions): void {
   const dueOn = (node: Binding): readonly Move[] =>
     moves.filter(({ change, stage }) => {
       const held = heldBy(node, change.id);

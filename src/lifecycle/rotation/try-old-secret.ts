@@ -23,13 +23,13 @@ export type Trial =
   /** No answer, or one that says nothing about the credential. */
   | { readonly kind: 'unknown'; readonly why: string };
 
-type Try = (host: string, secret: SecretValue, context: StepContext, change: SecretChange) => Promise<Trial>;
+type SecretProbe = (host: string, secret: SecretValue, context: StepContext, change: SecretChange) => Promise<Trial>;
 
 export interface Trials {
   readonly isOfWorkers?: true;
   /** The test may fail even in a healthy cluster, because of a firewall or custom token audiences. */
   readonly mayBeImpossible?: true;
-  readonly run: Try;
+  readonly run: SecretProbe;
 }
 
 /** From Talos 1.14 on, etcd serves HTTP on a port of its own. */

@@ -16,7 +16,7 @@ import type { PlanInput } from '../core/step/draft.ts';
 /** Returns each note once, with its affected nodes. `lastTalos` holds each node's final version. */
 export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
   const { cluster, observation, rendered, images } = input;
-  const told = new Map<string, { readonly finding: Finding; readonly nodes: string[] }>();
+  const byMessage = new Map<string, { readonly finding: Finding; readonly nodes: string[] }>();
   for (const node of cluster.nodes) {
     const facts = nodeIn(observation, node.name)?.facts;
     const [runs, end] = [facts && valueOf(facts.talos), lastTalos.get(node.name)];
@@ -32,15 +32,15 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
       has,
     })) {
       const message = `Talos ${version}: ${text}`;
-      const known = told.get(message) ?? {
+      const known = byMessage.get(message) ?? {
         finding: { severity, rule: 'talos-change', message, ...optional('hint', before) },
         nodes: [],
       };
       known.nodes.push(node.name);
-      told.set(message, known);
+      byMessage.set(message, known);
     }
   }
-  return [...told.values()].map(({ finding, nodes }) =>
+  return [...byMessage.values()].map(({ finding, nodes }) =>
     nodes.length === cluster.nodes.length
       ? finding
       : { ...finding, message: `${finding.message} (${nodes.join(', ')})` },

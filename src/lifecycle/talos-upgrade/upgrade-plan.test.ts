@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { smallImage } from '../../../test/support/small-world.ts';
 import { read } from '../../observe/facts/observation.ts';
-import { partForNodes, type Plan } from '../core/plan/plan.ts';
+import { subplanForNodes, type Plan } from '../core/plan/plan.ts';
 import { bench, NEW, OLD, partsOf, planOf, run } from '../../../test/support/upgrade-bench.ts';
-import type { RunParts } from '../core/runner/operation.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
 import { readOperation } from '../core/runner/reading.ts';
 import { converge } from '../apply/converge-operation.ts';
 
@@ -52,7 +52,7 @@ describe('the plan', () => {
       cdrom: false,
       contents: [],
     }));
-    const observer: RunParts['observer'] = {
+    const observer: RunDeps['observer'] = {
       async observe(request, signal) {
         const seen = await parts.observer.observe(request, signal);
         const with2 = seen.nodes.map((node) => ({ ...node, facts: { ...node.facts, disks: read(disks, 'test') } }));
@@ -89,7 +89,7 @@ describe('the plan', () => {
   });
 
   test('of a selection the control planes still go one after another', async () => {
-    const plan = partForNodes(await planOf(bench(smallCluster({ controlPlanes: 3 }))), new Set(['cp-1', 'cp-3']));
+    const plan = subplanForNodes(await planOf(bench(smallCluster({ controlPlanes: 3 }))), new Set(['cp-1', 'cp-3']));
 
     expect(waits(plan)).toEqual([
       ['save-etcd', []],

@@ -37,7 +37,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   const found = draft.inventory.target(name);
   const { spec: node, seen } = found;
   const isPlane = node.role === 'controlplane';
-  if (isContainer(node) && what.some((part) => part !== 'STATE' && part !== 'EPHEMERAL'))
+  if (isContainer(node) && what.some((targetName) => targetName !== 'STATE' && targetName !== 'EPHEMERAL'))
     throw new IchorError('not-found', `${name} is a container: it has only STATE and EPHEMERAL, and no disks`, {
       hint: `\`ichor reset ${name}\` wipes both.`,
     });
@@ -96,7 +96,8 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
 function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWork): boolean {
   const present = inventory.binding(name).seen;
   if (present.reached.kind !== 'maintenance' || off) return false;
-  if (what.length === 0 ? !keepsEphemeral(present) : what.every((part) => isWiped(present, part))) return true;
+  if (what.length === 0 ? !keepsEphemeral(present) : what.every((targetName) => isWiped(present, targetName)))
+    return true;
   throw new IchorError(
     'refused',
     `${name} is in maintenance mode and cannot be reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
@@ -133,10 +134,12 @@ export function keepsEphemeral({ facts }: NodeObservation): boolean {
 }
 
 /** True if a machine in maintenance mode shows that this target is already wiped. */
-function isWiped({ facts }: NodeObservation, part: string): boolean {
+function isWiped({ facts }: NodeObservation, targetName: string): boolean {
   const hasTalos = ({ contents }: ObservedDisk): boolean =>
     contents.includes('STATE') || contents.includes('EPHEMERAL');
-  return part === 'system-disk' && valueOf(facts.systemDisk) === null && valueOf(facts.disks)?.some(hasTalos) === false;
+  return (
+    targetName === 'system-disk' && valueOf(facts.systemDisk) === null && valueOf(facts.disks)?.some(hasTalos) === false
+  );
 }
 
 function hasOnlyCopy({ inventory: { etcd } }: Draft, { node }: NodeObservation): boolean {

@@ -108,8 +108,9 @@ export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teard
   const { reached } = seen;
   const machine = ownVm(draft, node);
   const because = 'why' in reached ? `${name} does not answer: ${reached.why}` : `${name} is starting or stopping`;
-  const way = machine !== undefined && isRebuilt ? unseenDiskText(name, machine) : otherwise;
-  const hint = `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that does not answer. ${way}`.trim();
+  const alternative = machine !== undefined && isRebuilt ? unseenDiskText(name, machine) : otherwise;
+  const hint =
+    `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that does not answer. ${alternative}`.trim();
   const before = draft.steps.length;
   if (machine !== undefined) planMachine(draft, node, seen);
   else if (!off) planStartIfOff(draft, node);

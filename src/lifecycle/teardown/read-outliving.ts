@@ -2,15 +2,11 @@
 import { listPersistentVolumes } from '../../kubernetes/persistent-volumes.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { outlivingFindings } from './outliving.ts';
-import type { RunParts } from '../core/runner/operation.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
-export async function readOutliving(
-  parts: RunParts,
-  input: PlanInput,
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  const session = input.observation.kubernetes.kind === 'read' ? parts.tools.kubernetes?.() : undefined;
+export async function readOutliving(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<readonly Finding[]> {
+  const session = input.observation.kubernetes.kind === 'read' ? deps.tools.kubernetes?.() : undefined;
   // If this fails, the plan warns that it cannot tell which claims lose their data.
   const volumes = session && (await listPersistentVolumes(session.objects, { signal }).catch(() => undefined));
   signal.throwIfAborted();

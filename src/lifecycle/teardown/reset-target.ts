@@ -39,8 +39,8 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
     });
   const disks = [...new Set(found.flatMap((target) => target.disk ?? []))];
   const systemPath = systemDisk ? valueOf(seen.facts.systemDisk)?.devPath : undefined;
-  const along = systemPath === undefined ? [] : disksWipedWithSystemDisk(seen, [systemPath, ...disks]);
-  const otherDisks = [...disks, ...along.flatMap(({ disk }) => disk ?? [])];
+  const alsoWiped = systemPath === undefined ? [] : disksWipedWithSystemDisk(seen, [systemPath, ...disks]);
+  const otherDisks = [...disks, ...alsoWiped.flatMap(({ disk }) => disk ?? [])];
   const lostDisks = systemPath === undefined ? otherDisks : [systemPath, ...otherDisks];
   const onDisks = lostDisks.length === 0 ? [] : volumesOf(seen).filter(({ disk = '' }) => lostDisks.includes(disk));
   return {
@@ -50,8 +50,8 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
     lostDisks,
     lostVolumes: [...new Set([...volumes, ...onDisks.map(({ id }) => id)])],
     names: [...(systemDisk ? ['the system disk'] : []), ...volumes, ...otherDisks],
-    losses: [...found, ...along].map(({ loss }) => loss),
-    confirm: [...new Set([...found, ...along].map(({ confirm }) => confirm))],
+    losses: [...found, ...alsoWiped].map(({ loss }) => loss),
+    confirm: [...new Set([...found, ...alsoWiped].map(({ confirm }) => confirm))],
   };
 }
 

@@ -10,7 +10,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
-export interface Wiping {
+export interface WipeContext {
   readonly cluster: Cluster;
   readonly node: NodeSpec;
   readonly seen: NodeObservation;
@@ -25,19 +25,19 @@ export interface Wiping {
 type Obstacle = { readonly why: string; readonly hint: string } | undefined;
 
 /** Returns errors for certain failures, and warnings for conditions that Ichor cannot verify. */
-export function reachabilityAfterWipeFindings(wiping: Wiping): readonly Finding[] {
+export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Finding[] {
   const { node } = wiping;
   const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];
   const errors = checks
     .flatMap((check) => check(wiping) ?? [])
     .map(({ why, hint }) => findingAboutNode(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
-  const doubt = wiping.isVm ? undefined : unseenMedium(wiping);
-  if (doubt === undefined) return errors;
-  const message = `${node.name} ${doubt.why}`;
-  return [...errors, findingAboutNode(node, { ...byRule('way-back-unseen'), message, hint: doubt.hint })];
+  const bootWarning = wiping.isVm ? undefined : unseenMedium(wiping);
+  if (bootWarning === undefined) return errors;
+  const message = `${node.name} ${bootWarning.why}`;
+  return [...errors, findingAboutNode(node, { ...byRule('way-back-unseen'), message, hint: bootWarning.hint })];
 }
 
-function notDirect({ seen: { reached } }: Wiping): Obstacle {
+function notDirect({ seen: { reached } }: WipeContext): Obstacle {
   if (reached.kind !== 'secure' || reached.via === undefined) return undefined;
   return {
     why: `is reachable only through ${reached.via}, but maintenance mode needs a direct connection`,
@@ -46,7 +46,7 @@ function notDirect({ seen: { reached } }: Wiping): Obstacle {
 }
 
 /** Checks that the machine can be found after its static address is erased with its config. */
-function notFound({ cluster, node, seen }: Wiping): Obstacle {
+function notFound({ cluster, node, seen }: WipeContext): Obstacle {
   const ip = wantedIp(node);
   const holdsAddress =
     node.address.kind === 'reserved' ||
@@ -64,7 +64,7 @@ function notFound({ cluster, node, seen }: Wiping): Obstacle {
   return { why: `${lead}: the file has no subnet to search`, hint: 'Write `network.subnet`.' };
 }
 
-function fetchesConfig({ seen }: Wiping): Obstacle {
+function fetchesConfig({ seen }: WipeContext): Obstacle {
   const argument = kernelArgsOf(seen).find((one) => /^talos\.config(\.inline)?=(?!none$)/.test(one));
   if (argument === undefined) return undefined;
   return {
@@ -73,7 +73,7 @@ function fetchesConfig({ seen }: Wiping): Obstacle {
   };
 }
 
-function nothingToBoot({ node, wholeDisk }: Wiping): Obstacle {
+function nothingToBoot({ node, wholeDisk }: WipeContext): Obstacle {
   if (!wholeDisk || isContainer(node) || otherMedia(node).length > 0) return undefined;
   return {
     why: 'has nothing to boot once its system disk is wiped: the file names no other boot medium',
@@ -82,7 +82,7 @@ function nothingToBoot({ node, wholeDisk }: Wiping): Obstacle {
 }
 
 /** Detects an installed Talos that is newer than the cluster file's. A reset leaves it on the disk, and the following upgrade never downgrades. */
-function newerTalos({ node, seen, wholeDisk, isRebuilt }: Wiping): Obstacle {
+function newerTalos({ node, seen, wholeDisk, isRebuilt }: WipeContext): Obstacle {
   const runs = valueOf(seen.facts.talos);
   if (!isRebuilt || wholeDisk || isContainer(node) || runs === undefined || compareVersions(runs, node.talos) <= 0)
     return undefined;
@@ -92,7 +92,7 @@ function newerTalos({ node, seen, wholeDisk, isRebuilt }: Wiping): Obstacle {
   };
 }
 
-function unseenMedium({ node, wholeDisk }: Wiping): Obstacle {
+function unseenMedium({ node, wholeDisk }: WipeContext): Obstacle {
   const media = otherMedia(node);
   if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
   return {

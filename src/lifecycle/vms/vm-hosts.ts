@@ -34,10 +34,10 @@ function claimsOf({ nodes }: Cluster, observation: Observation): readonly Claim[
 
 /** Describes the host's memory shortage if all these claims are granted; undefined if they fit. */
 function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string | undefined {
-  const beside = claims.filter(
+  const onSameHost = claims.filter(
     (claim) => claim.host === host && claim.node.proxmox?.api?.host === node.proxmox?.api?.host,
   );
-  const used = [...load.guests.map(({ memoryBytes }) => memoryBytes), ...beside.map(({ moreBytes }) => moreBytes)];
+  const used = [...load.guests.map(({ memoryBytes }) => memoryBytes), ...onSameHost.map(({ moreBytes }) => moreBytes)];
   const total = used.reduce((sum, bytes) => sum + bytes, 0);
   const reserve = Number(node.proxmox?.hostReserveBytes ?? DEFAULT_RESERVE);
   if (total + reserve <= load.memoryBytes) return undefined;
@@ -50,8 +50,8 @@ export function whyNoRoom(cluster: Cluster, observation: Observation, node: Node
   const claims = claimsOf(cluster, observation);
   const own = claims.find((claim) => claim.node === node && claim.moreBytes > 0);
   if (own === undefined) return undefined;
-  const lasting = shortage(own, claims);
-  if (lasting !== undefined) return node.proxmox?.hostReserveBytes === undefined ? undefined : lasting;
+  const finalShortage = shortage(own, claims);
+  if (finalShortage !== undefined) return node.proxmox?.hostReserveBytes === undefined ? undefined : finalShortage;
   if (
     shortage(
       own,
@@ -59,8 +59,8 @@ export function whyNoRoom(cluster: Cluster, observation: Observation, node: Node
     ) === undefined
   )
     return undefined;
-  const givers = claims.flatMap((claim) => (claim.host === own.host && claim.moreBytes < 0 ? claim.node.name : []));
-  return `it waits until ${givers.join(', ')} has given memory back to ${own.host}`;
+  const shrinking = claims.flatMap((claim) => (claim.host === own.host && claim.moreBytes < 0 ? claim.node.name : []));
+  return `it waits until ${shrinking.join(', ')} has given memory back to ${own.host}`;
 }
 
 export function hostFindings(cluster: Cluster, observation: Observation): readonly Finding[] {

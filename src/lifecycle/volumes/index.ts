@@ -11,7 +11,7 @@ export { installLosses, installsToDisk, willInstall } from './install-data-loss.
 export { installDiskText, resolveInstallDisk } from './install-disk.ts';
 export { planVolumes } from './plan-volumes.ts';
 export { hasSystemVolumesLeft, planSystemVolumeWipe } from './steps/wipe-system-volumes.ts';
-export { installDiskMoved, volumeRemarks, type InstallingNode } from './volume-checks.ts';
+export { installDiskMoved, volumeFindings, type InstallingNode } from './volume-checks.ts';
 export { volumeNeeds } from './volume-needs.ts';
 export { volumesAroundReboots } from './volume-order.ts';
 export { wipe } from './wipe-operation.ts';

@@ -63,15 +63,18 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const later = (config?.differences ?? []).flatMap(({ document, awaitsUpgrade }) => (awaitsUpgrade ? document : []));
   const due = declared.filter(({ document }) => !later.includes(document));
   const needs = volumeNeeds(ownerOf(work, talos), observed, due);
-  const remade = needs.filter(({ change }) => change?.kind === 'destroys');
-  const homeless = needs.flatMap((need) => withoutRoom(need, observed));
+  const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
+  const lackingSpace = needs.flatMap((need) => withoutRoom(need, observed));
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
   const foreign = foreignDocuments(volumes);
-  const held = [...foreign, ...[...remade, ...homeless.map(({ need }) => need)].map(({ volume }) => volume.document)];
-  const isUnmade = (document: string): boolean =>
+  const held = [
+    ...foreign,
+    ...[...recreated, ...lackingSpace.map(({ need }) => need)].map(({ volume }) => volume.document),
+  ];
+  const isNotCreated = (document: string): boolean =>
     needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
   const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
-  const keys = keyRisks(observed, wanted).filter(({ document }) => !held.includes(document) && !isUnmade(document));
+  const keys = keyRisks(observed, wanted).filter(({ document }) => !held.includes(document) && !isNotCreated(document));
   const unencrypted = unencryptedSystemVolumes(observed, wanted);
   const keeps = [
     ...held,
@@ -84,11 +87,11 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   ];
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
   if (safe.length > 0) planDocuments(work, safe);
-  for (const need of remade) planVolumeRecreation(work, need, { talos });
+  for (const need of recreated) planVolumeRecreation(work, need, { talos });
   const locked: Finding[] = [];
   for (const need of needs) {
     const { volume, present } = need;
-    if (remade.includes(need) || homeless.some((one) => one.need === need) || isReadyAsDeclared(need)) continue;
+    if (recreated.includes(need) || lackingSpace.some((one) => one.need === need) || isReadyAsDeclared(need)) continue;
     // Report a locked volume only if its document is not being sent, since the new document may supply the key.
     if (present !== undefined && isLocked(present) && !safe.includes(volume.document))
       locked.push(lockedFinding(node, present));
@@ -96,7 +99,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   }
   return [
     ...locked,
-    ...homeless.map(({ need, why }) =>
+    ...lackingSpace.map(({ need, why }) =>
       findingAboutNode(node, {
         ...byRule('volume-without-room'),
         message: `${node.name}: ${need.volume.id} cannot be created: ${why}`,
@@ -105,7 +108,7 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     ),
     ...keys.map((risk) => keyFinding(node, risk)),
     ...unencrypted.map((id) => unencryptedFinding(node, id)),
-    ...needs.flatMap((need) => (remade.includes(need) ? [] : onOtherDisk(work, need))),
+    ...needs.flatMap((need) => (recreated.includes(need) ? [] : onOtherDisk(work, need))),
     ...formatFindings(node, observed),
     ...growing(work, needs),
     ...leaving(work, declared, foreign),

@@ -4,7 +4,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { NodeSpec, Volume } from '../../spec/model.ts';
 import { read, type NodeObservation, type ObservedDisk, type SystemDisk } from '../../observe/facts/observation.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
-import { volumeRemarks } from './volume-checks.ts';
+import { volumeFindings } from './volume-checks.ts';
 
 const GB = 10n ** 9n;
 const SDA: ObservedDisk = disk('sda', 250e9, { serial: 'S1', transport: 'ata' });
@@ -33,7 +33,7 @@ function remarksOf(
   volumes: readonly Volume[],
   seen: Seen,
   more: Partial<NodeSpec> = {},
-): ReturnType<typeof volumeRemarks> {
+): ReturnType<typeof volumeFindings> {
   const nodes = { 'w-1': { volumes, install: { disk: { serial: 'S1' }, wipe: false }, ...more } };
   const cluster = smallCluster({ controlPlanes: 1, workers: 1, nodes });
   const node = cluster.nodes.find(({ name }) => name === 'w-1');
@@ -48,7 +48,7 @@ function remarksOf(
       talos: read('v1.12.4', 'test'),
     },
   };
-  return volumeRemarks(cluster, { node, observed, config: installConfig(node) });
+  return volumeFindings(cluster, { node, observed, config: installConfig(node) });
 }
 
 describe('what the disks of a machine in maintenance say', () => {

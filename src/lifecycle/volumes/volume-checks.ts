@@ -13,7 +13,7 @@ import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import { declaredVolumes } from '../../spec/node-volumes.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 
-export type Remark = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
+export type VolumeFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
 /** A node, the facts that were observed, and the config that it is to run: that config decides where Talos is installed. */
 export interface InstallingNode {
@@ -22,7 +22,7 @@ export interface InstallingNode {
   readonly config: string;
 }
 
-export function volumeRemarks(cluster: Cluster, installing: InstallingNode): readonly Remark[] {
+export function volumeFindings(cluster: Cluster, installing: InstallingNode): readonly VolumeFinding[] {
   const { node, observed, config } = installing;
   const disks = valueOf(observed.facts.disks);
   if (disks === undefined || node.platform === 'container') return [];
@@ -31,16 +31,16 @@ export function volumeRemarks(cluster: Cluster, installing: InstallingNode): rea
   const target = installTarget(config, observed, disks);
   return [
     ...installedAlready(node, observed, target),
-    ...(target === undefined ? [] : sizeRemarks(cluster, node, target)),
-    ...budgetRemarks(node, disks, target),
+    ...(target === undefined ? [] : sizeFindings(cluster, node, target)),
+    ...budgetFindings(node, disks, target),
     ...declaredVolumes(node)
       .filter(({ isUnpartitioned }) => !isUnpartitioned)
-      .flatMap((volume) => selectorRemarks(node, volume, { disks, target })),
+      .flatMap((volume) => selectorFindings(node, volume, { disks, target })),
   ];
 }
 
 /** Reports a running node whose `install.disk` does not select its system disk, since the next install would go to the wrong disk. */
-export function installDiskMoved({ node, observed, config }: InstallingNode): readonly Remark[] {
+export function installDiskMoved({ node, observed, config }: InstallingNode): readonly VolumeFinding[] {
   const disks = valueOf(observed.facts.disks);
   const system = valueOf(observed.facts.systemDisk);
   if (disks === undefined || node.platform === 'container') return [];
@@ -71,7 +71,7 @@ function installedAlready(
   node: NodeSpec,
   observed: NodeObservation,
   target: ObservedDisk | undefined,
-): readonly Remark[] {
+): readonly VolumeFinding[] {
   const system = valueOf(observed.facts.systemDisk);
   if (system == null) return [];
   const talos = valueOf(observed.facts.talos);
@@ -87,7 +87,7 @@ function installedAlready(
 }
 
 /** Checks the install disk's size, since workload data that fills it causes the node's images to be evicted. */
-function sizeRemarks(cluster: Cluster, node: NodeSpec, disk: ObservedDisk): readonly Remark[] {
+function sizeFindings(cluster: Cluster, node: NodeSpec, disk: ObservedDisk): readonly VolumeFinding[] {
   return lintInstallDiskSize({ disk, ...installDiskUse(cluster, node, BigInt(disk.sizeBytes)) }).map(
     ({ severity, rule, message, hint }) => ({
       severity,
@@ -98,11 +98,11 @@ function sizeRemarks(cluster: Cluster, node: NodeSpec, disk: ObservedDisk): read
   );
 }
 
-function budgetRemarks(
+function budgetFindings(
   node: NodeSpec,
   disks: readonly ObservedDisk[],
   target: ObservedDisk | undefined,
-): readonly Remark[] {
+): readonly VolumeFinding[] {
   return observedBudgets(node, disks, target?.devPath ?? null).flatMap(({ devPath, budget }) =>
     budget.findings.map(({ severity, rule, message, hint }) => ({
       severity,
@@ -118,7 +118,7 @@ interface MachineDisks {
   readonly target: ObservedDisk | undefined;
 }
 
-function selectorRemarks(node: NodeSpec, volume: Volume, { disks, target }: MachineDisks): readonly Remark[] {
+function selectorFindings(node: NodeSpec, volume: Volume, { disks, target }: MachineDisks): readonly VolumeFinding[] {
   if (volume.kind === 'system' || volume.kind === 'existing') return [];
   const resolved = resolveDiskSelector(volume.disk, {
     disks,

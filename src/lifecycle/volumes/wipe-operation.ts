@@ -5,7 +5,7 @@
 import { plural } from '../../base/plural.ts';
 import { nodeIn, valueOf, type ObservedVolume } from '../../observe/facts/observation.ts';
 import type { FileEntry } from '../../talos-api/port-node.ts';
-import type { Ending, Operation, RunParts } from '../core/runner/operation.ts';
+import type { Ending, Operation, RunDeps } from '../core/runner/operation.ts';
 import { openNode, specOf } from '../core/step/change-node.ts';
 import { findWipeTarget, planWipe, type WipeTarget } from './plan-wipe.ts';
 
@@ -16,16 +16,16 @@ export function wipe({ node, volume }: { readonly node: string; readonly volume:
     node,
     sends: 'parts',
     withoutLease: 'runs',
-    async read(parts, input, signal) {
+    async read(deps, input, signal) {
       const target = findWipeTarget(input, specOf(input, node), volume);
-      const files = target.id === 'EPHEMERAL' ? undefined : await filesOn(parts, node, target.present, signal);
+      const files = target.id === 'EPHEMERAL' ? undefined : await filesOn(deps, node, target.present, signal);
       return { target, isEmpty: files?.length === 0 };
     },
     plan: (input, { target, isEmpty }) => planWipe(input, target, isEmpty),
-    end: ({ parts, plan, facts: { target }, signal }) =>
+    end: ({ parts: deps, plan, facts: { target }, signal }) =>
       plan.steps.length === 0
         ? { exit: 0, message: `${target.id} on ${node} is empty: there is nothing to wipe` }
-        : endingOf(parts, target, signal),
+        : endingOf(deps, target, signal),
   };
 }
 
@@ -36,7 +36,7 @@ interface Found {
 
 /** Returns undefined if the volume is not mounted or has no file system, or the node does not answer. */
 async function filesOn(
-  { tools: { reach } }: RunParts,
+  { tools: { reach } }: RunDeps,
   name: string,
   volume: ObservedVolume | undefined,
   signal: AbortSignal,
@@ -49,12 +49,12 @@ async function filesOn(
 }
 
 /** Builds the final message from the volume's current state. */
-async function endingOf(parts: RunParts, { node, id }: WipeTarget, signal: AbortSignal): Promise<Ending> {
+async function endingOf(deps: RunDeps, { node, id }: WipeTarget, signal: AbortSignal): Promise<Ending> {
   const request = { nodes: [node.name], facts: ['volumes'], kubernetes: false } as const;
-  const seen = nodeIn(await parts.observer.observe(request, signal), node.name);
+  const seen = nodeIn(await deps.observer.observe(request, signal), node.name);
   const volume = (seen === undefined ? undefined : valueOf(seen.facts.volumes))?.find((found) => found.id === id);
   if (volume === undefined) return { exit: 0, message: `${id} on ${node.name} is gone` };
-  const files = id === 'EPHEMERAL' ? undefined : await filesOn(parts, node.name, volume, signal);
+  const files = id === 'EPHEMERAL' ? undefined : await filesOn(deps, node.name, volume, signal);
   const place = volume.location === undefined ? '' : `, on ${volume.location}`;
   if (files === undefined) return { exit: 0, message: `${id} on ${node.name} is new${place}` };
   if (files.length === 0) return { exit: 0, message: `${id} on ${node.name} is new and empty${place}` };

@@ -55,15 +55,15 @@ const HOLD_MS = 10 * 60_000;
 /** A machine's hold timer restarts after it has been silent for this long. */
 const FORGET_MS = 60 * 60_000;
 
-export function createBootDecider(parts: BootDeciderOptions): BootDecider {
+export function createBootDecider(options: BootDeciderOptions): BootDecider {
   /** The time at which each held machine started waiting. */
   const held = new ExpiringMap<number>(FORGET_MS);
-  const textOf = createScriptWriter(parts.server);
-  const [lead, offlineLead] = [identifyScript(parts.server), identifyScript(parts.server, true)];
+  const textOf = createScriptWriter(options.server);
+  const [lead, offlineLead] = [identifyScript(options.server), identifyScript(options.server, true)];
 
   function heldSince(machine: BootingMachine): number {
     const key = machine.mac ?? machine.uuid ?? '';
-    const now = parts.now();
+    const now = options.now();
     const since = held.get(key, now) ?? now;
     held.set(key, since, now);
     return since;
@@ -71,15 +71,15 @@ export function createBootDecider(parts: BootDeciderOptions): BootDecider {
 
   return {
     planFor(client) {
-      const found = parts.directory().find(client);
-      if (found.kind === 'unknown' && parts.unknown === 'ignore') return { kind: 'ignore', why: found.why };
+      const found = options.directory().find(client);
+      if (found.kind === 'unknown' && options.unknown === 'ignore') return { kind: 'ignore', why: found.why };
       const order: BootInstruction =
-        found.kind === 'node' ? orderFor(parts, found.node) : { gives: 'hold', why: found.why };
+        found.kind === 'node' ? orderFor(options, found.node) : { gives: 'hold', why: found.why };
       const { gives, why } = order;
       if (gives === 'disk') return { kind: 'disk', why };
       const image = 'target' in order ? signedImage(order.target, client) : undefined;
       if (image !== undefined) return { kind: 'image', path: image, why: `${why}, with Secure Boot` };
-      if (client.ipxe === undefined && !parts.hasFile(client.firmware.file))
+      if (client.ipxe === undefined && !options.hasFile(client.firmware.file))
         return {
           kind: 'ignore',
           why: `${why}, but iPXE for ${client.firmware.title} (${client.firmware.file}) is missing`,
@@ -87,37 +87,37 @@ export function createBootDecider(parts: BootDeciderOptions): BootDecider {
       return { kind: 'script', why };
     },
     scriptFor(machine, labels = new Map()) {
-      const found = parts.directory().find(machine);
-      const profile = parts.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
+      const found = options.directory().find(machine);
+      const profile = options.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
       if (found.kind === 'node') {
-        const order = resolveDeferredImage(parts, found.node, orderFor(parts, found.node), profile);
+        const order = resolveDeferredImage(options, found.node, orderFor(options, found.node), profile);
         const { gives, why } = order;
         return { gives, node: found.node.name, why, text: textOf(order, profile) };
       }
       const { why } = found;
       if (profile !== undefined) {
-        const text = profileScript(profile, [], parts.server);
+        const text = profileScript(profile, [], options.server);
         return { gives: 'talos', why: `groups/${visibleText(profile.group)}.json of matchbox matches it`, text };
       }
       // A router or a USB stick sent this unknown machine here.
-      if (parts.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
-      if (parts.now() - heldSince(machine) >= HOLD_MS)
+      if (options.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
+      if (options.now() - heldSince(machine) >= HOLD_MS)
         return { gives: 'disk', why: `${why}, and the wait has timed out`, text: diskScript(why) };
-      return { gives: 'hold', why, text: holdScript(why, parts.server) };
+      return { gives: 'hold', why, text: holdScript(why, options.server) };
     },
     leadScript: (isOffline = false) => (isOffline ? offlineLead : lead),
   };
 }
 
-function orderFor(parts: BootDeciderOptions, node: BootNode): BootInstruction {
+function orderFor(options: BootDeciderOptions, node: BootNode): BootInstruction {
   const { name, target, isPersistent = false } = node;
-  const disk = parts.diskOf(name);
+  const disk = options.diskOf(name);
   if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be reinstalled` };
   if (disk === 'from-network')
-    return { gives: 'talos', target, args: parts.configArguments(name), why: `it is ${name}` };
+    return { gives: 'talos', target, args: options.configArguments(name), why: `it is ${name}` };
   if (!isPersistent) return { gives: 'disk', why: `${name} is installed` };
   // No config arguments are needed: Talos reads the config from the disk first.
-  const own = parts.diskTarget(node);
+  const own = options.diskTarget(node);
   return own === undefined
     ? { gives: 'hold', why: `the Talos image installed on ${name} is not downloaded yet` }
     : { gives: 'talos', target: own, args: [], why: `${name} has ${own.image.talos} on its disk`, isInstalled: true };
@@ -125,14 +125,14 @@ function orderFor(parts: BootDeciderOptions, node: BootNode): BootInstruction {
 
 /** Resolves a deferred node's image if it is needed after all: to wipe the disk, or because the matchbox profile that replaced it was removed. */
 function resolveDeferredImage(
-  parts: BootDeciderOptions,
+  options: BootDeciderOptions,
   node: BootNode,
   order: BootInstruction,
   profile: MatchboxBoot | undefined,
 ): BootInstruction {
   if (node.isDeferred !== true || !('target' in order) || (profile !== undefined && order.gives === 'talos'))
     return order;
-  const target = parts.deferredTarget(node);
+  const target = options.deferredTarget(node);
   return target === undefined
     ? { gives: 'hold', why: `the image of ${node.name} is not downloaded yet` }
     : { ...order, target };

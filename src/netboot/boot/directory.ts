@@ -41,11 +41,12 @@ export function createBootDirectory(nodes: readonly BootNode[], file: string): B
     nodes,
     find({ mac, otherMacs = [], uuid, serial }) {
       const own = byMac.get(lower(mac)) ?? byUuid.get(lower(uuid)) ?? bySerial.get(serial ?? '');
-      const [node, rival] = own === undefined ? new Set(otherMacs.flatMap((one) => byMac.get(one) ?? [])) : [own];
-      if (rival !== undefined) return { kind: 'unknown', why: `it has NICs of both ${node?.name} and ${rival.name}` };
+      const [node, otherNode] = own === undefined ? new Set(otherMacs.flatMap((one) => byMac.get(one) ?? [])) : [own];
+      if (otherNode !== undefined)
+        return { kind: 'unknown', why: `it has NICs of both ${node?.name} and ${otherNode.name}` };
       if (node === undefined) return { kind: 'unknown', why: `it is not in ${file}` };
-      const doubt = contradiction(node, { uuid, serial });
-      return doubt === undefined ? { kind: 'node', node } : { kind: 'unknown', why: doubt };
+      const mismatch = contradiction(node, { uuid, serial });
+      return mismatch === undefined ? { kind: 'node', node } : { kind: 'unknown', why: mismatch };
     },
   };
 }

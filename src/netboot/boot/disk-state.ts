@@ -88,14 +88,14 @@ export interface DiskStateStoreOptions {
   readonly sharedNow?: () => number;
 }
 
-export async function openDiskStateStore(parts: DiskStateStoreOptions): Promise<DiskStateStore> {
-  const standing = new JournalDiskStateStore(parts);
-  await standing.refresh();
-  return standing;
+export async function openDiskStateStore(options: DiskStateStoreOptions): Promise<DiskStateStore> {
+  const store = new JournalDiskStateStore(options);
+  await store.refresh();
+  return store;
 }
 
 class JournalDiskStateStore implements DiskStateStore {
-  readonly #parts: DiskStateStoreOptions;
+  readonly #options: DiskStateStoreOptions;
   #nodes = new Map<string, NodeBootState>();
   #seq = 0;
   /** Records written by this server that no read has returned yet. They are already in effect. */
@@ -103,8 +103,8 @@ class JournalDiskStateStore implements DiskStateStore {
   #reads = 0;
   #newestRead = 0;
 
-  constructor(parts: DiskStateStoreOptions) {
-    this.#parts = parts;
+  constructor(options: DiskStateStoreOptions) {
+    this.#options = options;
   }
 
   readonly stateOf = (node: string): DiskState =>
@@ -125,8 +125,8 @@ class JournalDiskStateStore implements DiskStateStore {
   }
 
   async order(node: string, state: DiskState): Promise<void> {
-    const isSo = this.stateOf(node) === state && this.isOrdered(node) && this.singleBootOf(node) === undefined;
-    if (!isSo) await this.#keep(node, { kind: state, isOrdered: true });
+    const isUnchanged = this.stateOf(node) === state && this.isOrdered(node) && this.singleBootOf(node) === undefined;
+    if (!isUnchanged) await this.#keep(node, { kind: state, isOrdered: true });
   }
 
   wiped(node: string): Promise<void> {
@@ -139,7 +139,7 @@ class JournalDiskStateStore implements DiskStateStore {
 
   singleBootOf(node: string): SingleBoot | undefined {
     const single = this.#nodes.get(node)?.single;
-    const { now, sharedNow = now } = this.#parts;
+    const { now, sharedNow = now } = this.#options;
     return single !== undefined && sharedNow() < single.until ? single : undefined;
   }
 
@@ -168,7 +168,7 @@ class JournalDiskStateStore implements DiskStateStore {
   }
 
   async refresh(): Promise<void> {
-    const { journal, cluster } = this.#parts;
+    const { journal, cluster } = this.#options;
     const number = (this.#reads += 1);
     const records = await journal.read(cluster.name, RUN_ID);
     if (number < this.#newestRead) return;
@@ -184,7 +184,7 @@ class JournalDiskStateStore implements DiskStateStore {
   }
 
   async #keep(node: string, fact: Fact): Promise<void> {
-    const { journal, cluster, now } = this.#parts;
+    const { journal, cluster, now } = this.#options;
     const kept = { ...fact, node, cluster: cluster.id, time: Math.round(now()) };
     // Apply the record before writing it, so that a machine that asks meanwhile gets the new answer.
     this.#take(kept);

@@ -8,34 +8,34 @@ const STATES: Readonly<Record<Boot, DiskState>> = { talos: 'from-network', wipe:
 /** A server reads the records every five seconds. */
 const PICKUP_TIMEOUT_MS = 15_000;
 
-export function createBootOrderer(parts: Omit<DiskStateStoreOptions, 'now'>, clock: Clock, node: string) {
-  const open = (): Promise<DiskStateStore> => openDiskStateStore({ ...parts, now: () => clock.now() });
+export function createBootOrderer(options: Omit<DiskStateStoreOptions, 'now'>, clock: Clock, node: string) {
+  const open = (): Promise<DiskStateStore> => openDiskStateStore({ ...options, now: () => clock.now() });
   const withdraw = async (): Promise<void> => (await open()).endSingleBoot(node);
   return {
     withdraw,
     /** Returns false and withdraws the order if no server picks it up. */
     async order(boot: Boot, forMs: number, signal: AbortSignal): Promise<boolean> {
-      const [standing, start] = [await open(), monotonic(clock)];
-      await standing.orderSingleBoot(
+      const [diskStates, start] = [await open(), monotonic(clock)];
+      await diskStates.orderSingleBoot(
         node,
         STATES[boot],
-        Math.round((parts.sharedNow?.() ?? start) + PICKUP_TIMEOUT_MS + forMs),
+        Math.round((options.sharedNow?.() ?? start) + PICKUP_TIMEOUT_MS + forMs),
       );
       while (monotonic(clock) - start < PICKUP_TIMEOUT_MS) {
         await sleep(clock, 1_000, signal);
-        await standing.refresh();
+        await diskStates.refresh();
         // If the order is already gone, a server has served it.
-        if (standing.singleBootOf(node)?.isTaken !== false) return true;
+        if (diskStates.singleBootOf(node)?.isTaken !== false) return true;
       }
       await withdraw();
       return false;
     },
     async read(): Promise<{ readonly order: Boot | undefined; readonly wipes: number }> {
-      const standing = await open();
-      const state = standing.singleBootOf(node)?.state;
+      const diskStates = await open();
+      const state = diskStates.singleBootOf(node)?.state;
       return {
         order: (['talos', 'wipe', 'disk'] as const).find((boot) => STATES[boot] === state),
-        wipes: standing.wipesOf(node),
+        wipes: diskStates.wipesOf(node),
       };
     },
   };

@@ -6,7 +6,7 @@ import { Reporter } from './reporter.ts';
 it('a text of a client neither begins a line of the log nor looks like a suggested command', () => {
   const events: NetbootEvent[] = [];
   const directory = createBootDirectory([], 'cluster.yaml');
-  const reporter = new Reporter({ directory: () => directory, now: () => 0, tell: (event) => events.push(event) });
+  const reporter = new Reporter({ directory: () => directory, now: () => 0, emit: (event) => events.push(event) });
   const [address, file] = ['10.0.4.61', 'a\n`b`'];
 
   reporter.tftp({ kind: 'refused', address, file, why: file });

@@ -12,27 +12,27 @@ import type { NetbootEvent, NetbootFact, Subject } from './event.ts';
 export interface ReporterOptions {
   directory(): BootDirectory;
   now(): number;
-  tell(event: NetbootEvent): void;
+  emit(event: NetbootEvent): void;
 }
 
 /** Minimum interval between identical reports. A held machine repeats its request every ten seconds. */
 const REPEAT_MS = 5 * 60_000;
 
 export class Reporter {
-  readonly #parts: ReporterOptions;
+  readonly #options: ReporterOptions;
   /** Machines by IP address. */
   readonly #machines = new ExpiringMap<BootingMachine>(Infinity);
   readonly #held = new ExpiringMap<true>(REPEAT_MS);
 
-  constructor(parts: ReporterOptions) {
-    this.#parts = parts;
+  constructor(options: ReporterOptions) {
+    this.#options = options;
   }
 
   dhcp(event: DhcpEvent): void {
     if (event.kind === 'problem') return this.#report(event);
     if (event.kind === 'address') {
       const { mac, address, by } = event;
-      this.#machines.set(address, { mac }, this.#parts.now());
+      this.#machines.set(address, { mac }, this.#options.now());
       const who = this.#subject({ mac }, address);
       // Ignore the leases of other devices, such as phones and printers.
       return who.node === undefined ? undefined : this.#report({ kind: 'address', ...who, by });
@@ -81,21 +81,21 @@ export class Reporter {
 
   #script({ address, machine, script }: BootListenerEvent & { readonly kind: 'script' }): void {
     const { gives, why } = script;
-    this.#machines.set(address, machine, this.#parts.now());
+    this.#machines.set(address, machine, this.#options.now());
     if (gives === 'hold' && !this.#shouldReport(`${machine.mac} ${machine.uuid} ${why}`)) return;
     this.#report({ kind: 'script', ...this.#subject(machine, address), gives, machine, why });
   }
 
   #report(fact: NetbootFact): void {
-    this.#parts.tell({ v: 1, time: Math.round(this.#parts.now()), ...fact });
+    this.#options.emit({ v: 1, time: Math.round(this.#options.now()), ...fact });
   }
 
   #at(address: string): Subject {
-    return this.#subject(this.#machines.get(address, this.#parts.now()) ?? {}, address);
+    return this.#subject(this.#machines.get(address, this.#options.now()) ?? {}, address);
   }
 
   #subject(machine: BootingMachine, address?: string): Subject {
-    const found = this.#parts.directory().find(machine);
+    const found = this.#options.directory().find(machine);
     return {
       ...(found.kind === 'node' && { node: found.node.name }),
       ...(machine.mac !== undefined && { mac: machine.mac }),
@@ -105,7 +105,7 @@ export class Reporter {
 
   /** True unless this key was reported within `REPEAT_MS`. */
   #shouldReport(key: string): boolean {
-    const now = this.#parts.now();
+    const now = this.#options.now();
     if (this.#held.get(key, now) === true) return false;
     this.#held.set(key, true, now);
     return true;

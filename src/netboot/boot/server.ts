@@ -50,7 +50,7 @@ export interface BootServerOptions {
   catchUp?(): Promise<boolean>;
   /** The server's current problems. */
   problems(): readonly string[];
-  tell(event: NetbootEvent): void;
+  emit(event: NetbootEvent): void;
 }
 
 export interface RunningBootServer {
@@ -60,25 +60,25 @@ export interface RunningBootServer {
 }
 
 /** Opens all ports. If one fails, the others are closed again. */
-export async function startBootServer(parts: BootServerOptions): Promise<RunningBootServer> {
-  const { server, clock } = parts;
-  const findFile = createFinder(parts);
-  const desk = createBootDecider({
-    ...parts,
+export async function startBootServer(deps: BootServerOptions): Promise<RunningBootServer> {
+  const { server, clock } = deps;
+  const findFile = createFinder(deps);
+  const decider = createBootDecider({
+    ...deps,
     server: server.http,
     now: () => monotonic(clock),
     hasFile: (path) => findFile(path) !== undefined,
   });
   const reporter = new Reporter({
-    ...parts,
+    ...deps,
     now: () => clock.now(),
-    tell(event) {
-      parts.tell(event);
+    emit(event) {
+      deps.emit(event);
       if (event.kind !== 'fetched') return;
       const isSigned = event.file.endsWith('-uki.efi');
       if (event.mac !== undefined && (isSigned || event.file.endsWith('/initramfs.xz'))) dhcp?.hasBooted(event.mac);
       // Firmware with Secure Boot fetches a signed image, and no script.
-      if (isSigned && event.node !== undefined && event.address !== undefined) parts.onTalos(event.node, event.address);
+      if (isSigned && event.node !== undefined && event.address !== undefined) deps.onTalos(event.node, event.address);
     },
   });
   let dhcp: DhcpServer | undefined;
@@ -89,15 +89,15 @@ export async function startBootServer(parts: BootServerOptions): Promise<Running
   };
   try {
     // Open the ports in sequence, so that a failure can close the ones already open.
-    opened.push(await listenHttp(parts, { desk, findFile, scripts, tell: (event) => reporter.http(event) }));
-    opened.push(await listenTftp(parts, { desk, findFile, tell: (event) => reporter.tftp(event) }));
+    opened.push(await listenHttp(deps, { decider, findFile, scripts, emit: (event) => reporter.http(event) }));
+    opened.push(await listenTftp(deps, { decider, findFile, emit: (event) => reporter.tftp(event) }));
     dhcp = await startDhcpServer({
       server,
       clock,
-      planFor: desk.planFor,
-      ...(parts.leases !== undefined && { leases: parts.leases }),
-      ...(parts.sockets !== undefined && { sockets: parts.sockets }),
-      tell(event) {
+      planFor: decider.planFor,
+      ...(deps.leases !== undefined && { leases: deps.leases }),
+      ...(deps.sockets !== undefined && { sockets: deps.sockets }),
+      emit(event) {
         if (event.kind === 'answer' && event.answer.client?.mac !== undefined)
           scripts.startsAnew(event.answer.client.mac);
         reporter.dhcp(event);
@@ -125,26 +125,26 @@ function createFinder({ images, binaries, otherFile }: BootServerOptions): FindF
 }
 
 interface Listening<Event> {
-  readonly desk: BootDecider;
+  readonly decider: BootDecider;
   readonly findFile: FindFile;
-  readonly tell: (event: Event) => void;
+  readonly emit: (event: Event) => void;
 }
 
 async function listenHttp(
   { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerOptions,
-  { desk, findFile, scripts, tell }: Listening<BootListenerEvent> & { readonly scripts: ServedScripts },
+  { decider, findFile, scripts, emit }: Listening<BootListenerEvent> & { readonly scripts: ServedScripts },
 ): Promise<{ close(): void }> {
   /** Nodes with a pending wipe, by IP address. */
   const wiping = new Map<string, string>();
   const listener = createBootListener({
-    desk,
+    decider,
     clock,
     findFile,
     problems,
     ...(catchUp !== undefined && { wipes: { catchUp, holdScript: (why) => holdScript(why, server.http) } }),
-    tell(event) {
-      if (event.kind === 'script' && !scripts.isNews(event, monotonic(clock))) return;
-      tell(event);
+    emit(event) {
+      if (event.kind === 'script' && !scripts.isNew(event, monotonic(clock))) return;
+      emit(event);
       const { address } = event;
       if (event.kind === 'script') {
         const { gives, node } = event.script;
@@ -184,19 +184,19 @@ async function listenHttp(
 
 async function listenTftp(
   { server, clock, sockets }: BootServerOptions,
-  { desk, findFile, tell }: Listening<TftpEvent>,
+  { decider, findFile, emit }: Listening<TftpEvent>,
 ): Promise<TftpServer> {
   try {
     return await startTftpServer({
       address: server.address,
       descriptor: sockets?.tftp,
       clock,
-      tell,
+      emit,
       async find(path, options) {
         // iPXE 2 requests this file from whichever folder its own binary came from.
-        if (path.split('/').at(-1) === 'autoexec.ipxe') return textContent(desk.leadScript(true));
+        if (path.split('/').at(-1) === 'autoexec.ipxe') return textContent(decider.leadScript(true));
         const file = bootFileFor(path, options);
-        if (file.kind === 'script') return { ...textContent(desk.leadScript()), name: 'boot.ipxe' };
+        if (file.kind === 'script') return { ...textContent(decider.leadScript()), name: 'boot.ipxe' };
         const found = findFile(file.path);
         return found && { ...fileContent(found.path), name: file.path };
       },

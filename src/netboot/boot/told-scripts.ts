@@ -26,11 +26,11 @@ export class ServedScripts {
     if (last !== undefined) last.until = 0;
   }
 
-  isNews(event: ScriptEvent, now: number): boolean {
+  isNew(event: ScriptEvent, now: number): boolean {
     const { address, machine, script } = event;
     if (machine.mac === undefined) return true;
-    const told = this.#last.get(machine.mac, 0);
-    const last = told !== undefined && now < told.until ? told.event : undefined;
+    const previous = this.#last.get(machine.mac, 0);
+    const last = previous !== undefined && now < previous.until ? previous.event : undefined;
     if (last?.address === address && last.script.gives === script.gives && last.script.why === script.why) return false;
     this.#last.set(machine.mac, { event, until: now + SAME_START_MS }, 0);
     return true;

@@ -17,7 +17,7 @@ function sent(name: string): DhcpMessage {
 
 function ask(message: DhcpMessage, changes: Partial<DhcpQuery> = {}): Answer {
   const plan: BootPlan = { kind: 'script', why: 'it is cp-1' };
-  return answerDhcp({ message, port: 67, server, planFor: () => plan, told: [], now: 0, ...changes });
+  return answerDhcp({ message, port: 67, server, planFor: () => plan, pastReplies: [], now: 0, ...changes });
 }
 
 /** The answer as the machine reads it off the wire. */
@@ -59,8 +59,8 @@ describe('the answer to firmware that wants to boot', () => {
   });
 
   it('is an acknowledgement to the sender on port 4011, with the file of the first answer', () => {
-    const told: readonly PastReply[] = [{ file: 'other.efi', xid: 1, time: 0 }];
-    const answer = ask(sent('ovmf-pxe-4011'), { port: 4011, told });
+    const pastReplies: readonly PastReply[] = [{ file: 'other.efi', xid: 1, time: 0 }];
+    const answer = ask(sent('ovmf-pxe-4011'), { port: 4011, pastReplies });
 
     expect(answer).toMatchObject({ to: 'sender', file: 'other.efi' });
     expect(heard(answer).options.get(OPTION.messageType)).toEqual(Uint8Array.of(MESSAGE_TYPE.ack));
@@ -97,19 +97,19 @@ describe('the answer to firmware that wants to boot', () => {
   });
 
   it('changes when the machine comes back again and again, and is its disk in the end', () => {
-    const told: PastReply[] = [];
+    const pastReplies: PastReply[] = [];
     const files: string[] = [];
     for (let xid = 1; xid <= 8; xid += 1) {
-      const answer = ask({ ...sent('ipxe-rom-bios'), xid }, { told, now: xid * 1000 });
+      const answer = ask({ ...sent('ipxe-rom-bios'), xid }, { pastReplies, now: xid * 1000 });
       if (answer.kind !== 'reply') throw new Error('silent');
       files.push(answer.file);
       // Each question is sent twice, as firmware does when it heard nothing.
-      for (let times = 0; times < 2; times += 1) told.push({ file: answer.file, xid, time: xid * 1000 });
+      for (let times = 0; times < 2; times += 1) pastReplies.push({ file: answer.file, xid, time: xid * 1000 });
     }
     const binary = 'tftp://10.0.4.2/chain/undionly.kpxe';
 
     expect(files).toEqual([SCRIPT, SCRIPT, SCRIPT, binary, SCRIPT, binary, binary, '']);
-    expect(ask(sent('ipxe-rom-bios'), { told, now: 120_000 })).toMatchObject({ file: SCRIPT });
+    expect(ask(sent('ipxe-rom-bios'), { pastReplies, now: 120_000 })).toMatchObject({ file: SCRIPT });
   });
 
   it('is the binary at once for an iPXE that was built without HTTP', () => {

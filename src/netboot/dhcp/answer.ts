@@ -47,7 +47,7 @@ export interface DhcpQuery {
   readonly server: BootServer;
   readonly planFor: (client: BootClient) => BootPlan;
   /** The recent answers to this machine, oldest first. */
-  readonly told: readonly PastReply[];
+  readonly pastReplies: readonly PastReply[];
   readonly now: number;
 }
 
@@ -69,8 +69,8 @@ export type Answer =
 const MAX_BOOT_ATTEMPTS = 3;
 export const LOOP_MS = 60_000;
 
-export function answerDhcp(question: DhcpQuery): Answer {
-  const { message, port, planFor } = question;
+export function answerDhcp(query: DhcpQuery): Answer {
+  const { message, port, planFor } = query;
   if (message.op !== 1) return { kind: 'ordinary' };
   const reading = readBootClient(message);
   if (reading.kind === 'ordinary') return reading;
@@ -80,16 +80,16 @@ export function answerDhcp(question: DhcpQuery): Answer {
   // A DHCPREQUEST on port 67 is meant for the server that offered the address, so a proxy ignores it.
   const isAsked =
     type === MESSAGE_TYPE.discover ||
-    (question.givesAddresses === true && type === MESSAGE_TYPE.request) ||
+    (query.givesAddresses === true && type === MESSAGE_TYPE.request) ||
     (port === 4011 && (type === MESSAGE_TYPE.request || type === MESSAGE_TYPE.inform));
   if (!isAsked) return { kind: 'ordinary' };
   const plan = planFor(client);
   if (plan.kind === 'ignore') return { kind: 'silent', mac: client.mac, client, why: plan.why };
-  const { file, note } = chooseFile(question, client, plan);
+  const { file, note } = chooseFile(query, client, plan);
   return {
     kind: 'reply',
     client,
-    message: reply(question, client, file),
+    message: reply(query, client, file),
     to: port === 4011 ? 'sender' : message.giaddr === NO_ADDRESS ? 'everybody' : 'relay',
     file,
     why: note ?? plan.why,
@@ -103,10 +103,10 @@ interface Choice {
 }
 
 /** Picks the first file that has not caused a boot loop, or the disk if all have. */
-function chooseFile(question: DhcpQuery, client: BootClient, plan: BootPlan): Choice {
-  const { message, port, givesAddresses, server, told, now } = question;
+function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): Choice {
+  const { message, port, givesAddresses, server, pastReplies, now } = query;
   if (plan.kind === 'disk') return { file: diskFile(server, client) };
-  const recent = told.filter(({ time }) => now - time < LOOP_MS);
+  const recent = pastReplies.filter(({ time }) => now - time < LOOP_MS);
   // A follow-up request in the same boot gets the same answer as the first.
   const last = recent.at(-1);
   const isSecond = port === 4011 || (givesAddresses === true && messageTypeOf(message) === MESSAGE_TYPE.request);
@@ -152,8 +152,8 @@ function diskFile({ http }: BootServer, { protocol }: BootClient): string {
   return protocol === 'http' ? `${http}/boot-from-disk.efi` : '';
 }
 
-function reply(question: DhcpQuery, client: BootClient, file: string): DhcpMessage {
-  const { message, port, server } = question;
+function reply(query: DhcpQuery, client: BootClient, file: string): DhcpMessage {
+  const { message, port, server } = query;
   const isPxe = client.protocol === 'pxe';
   const options = new Map<number, Uint8Array>([
     [OPTION.messageType, Uint8Array.of(port === 4011 && !isDiscover(message) ? MESSAGE_TYPE.ack : MESSAGE_TYPE.offer)],

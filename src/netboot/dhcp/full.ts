@@ -68,8 +68,8 @@ export type LeaseAnswer =
 const BROADCAST_ADDRESS = '255.255.255.255';
 const SILENT: LeaseAnswer = { kind: 'silent' };
 
-export function answerLeaseRequest(question: LeaseQuery): LeaseAnswer {
-  const { message, book } = question;
+export function answerLeaseRequest(query: LeaseQuery): LeaseAnswer {
+  const { message, book } = query;
   const mac = macOf(message);
   if (message.op !== 1 || mac === undefined) return SILENT;
   const asked = addressText(message.options.get(OPTION.requestedAddress));
@@ -77,12 +77,12 @@ export function answerLeaseRequest(question: LeaseQuery): LeaseAnswer {
     case MESSAGE_TYPE.discover: {
       const address = book.offer(mac, asked);
       if (address === undefined) return { kind: 'silent', problem: `no address is left for ${mac}` };
-      return reply(question, MESSAGE_TYPE.offer, address);
+      return reply(query, MESSAGE_TYPE.offer, address);
     }
     case MESSAGE_TYPE.request:
-      return answerRequest(question, mac, asked);
+      return answerRequest(query, mac, asked);
     case MESSAGE_TYPE.inform:
-      return reply(question, MESSAGE_TYPE.ack, undefined);
+      return reply(query, MESSAGE_TYPE.ack, undefined);
     case MESSAGE_TYPE.decline:
       if (asked === undefined) return SILENT;
       book.decline(mac, asked);
@@ -98,8 +98,8 @@ export function answerLeaseRequest(question: LeaseQuery): LeaseAnswer {
   }
 }
 
-function answerRequest(question: LeaseQuery, mac: string, asked: string | undefined): LeaseAnswer {
-  const { message, server, book, network } = question;
+function answerRequest(query: LeaseQuery, mac: string, asked: string | undefined): LeaseAnswer {
+  const { message, server, book, network } = query;
   const chosen = addressText(message.options.get(OPTION.serverIdentifier));
   if (chosen !== undefined && chosen !== server.address) {
     book.forget(mac);
@@ -113,12 +113,12 @@ function answerRequest(question: LeaseQuery, mac: string, asked: string | undefi
     return SILENT;
   // An unknown client that requests its previous address may have leased it from another server.
   if (chosen === undefined && !isRenewal && !book.isKnown(mac)) return SILENT;
-  if (!book.take(mac, address)) return refuse(question);
-  return { ...reply(question, MESSAGE_TYPE.ack, address), leased: { mac, address } };
+  if (!book.take(mac, address)) return refuse(query);
+  return { ...reply(query, MESSAGE_TYPE.ack, address), leased: { mac, address } };
 }
 
-function reply(question: LeaseQuery, type: number, address: string | undefined): LeaseAnswer & { kind: 'reply' } {
-  const { message, server, network, boot } = question;
+function reply(query: LeaseQuery, type: number, address: string | undefined): LeaseAnswer & { kind: 'reply' } {
+  const { message, server, network, boot } = query;
   const { subnet, nameservers, nameOf } = network;
   const gateway = gatewayFor(message, network);
   const mask = Buffer.alloc(4);

@@ -19,14 +19,14 @@ const OPTION = { clientId: 1, vendorClass: 16 } as const;
 const ALL_SERVERS = 'ff02::1:2';
 
 /** Listens on the interface with this IPv4 address. Does nothing if the interface has no IPv6 or the port is unavailable. */
-export async function listenForIpv6Boots(address: string, tell: (boot: Ipv6Boot) => void): Promise<{ close(): void }> {
+export async function listenForIpv6Boots(address: string, emit: (boot: Ipv6Boot) => void): Promise<{ close(): void }> {
   const [name] =
     Object.entries(networkInterfaces()).find(([, own]) => own?.some((one) => one.address === address)) ?? [];
   const socket = createSocket({ type: 'udp6', reuseAddr: true, ipv6Only: true });
   socket.on('error', () => undefined);
   socket.on('message', (bytes, from) => {
     const boot = readIpv6Boot(bytes, from.address);
-    if (boot !== undefined) tell(boot);
+    if (boot !== undefined) emit(boot);
   });
   try {
     // Bind to the multicast group, so as not to steal packets from a DHCPv6 server on this computer.

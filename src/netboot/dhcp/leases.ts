@@ -38,15 +38,15 @@ interface Lease {
 }
 
 export class LeaseBook {
-  readonly #parts: LeaseBookOptions;
+  readonly #options: LeaseBookOptions;
   /** Leases by MAC, not by client id: firmware, iPXE and Talos on one machine send three different ids. */
   readonly #leases = new Map<string, Lease>();
   readonly #declined = new Map<string, number>();
 
-  constructor(parts: LeaseBookOptions) {
-    this.#parts = parts;
-    for (const [mac, address] of parts.kept ?? [])
-      this.#leases.set(mac, { address, until: parts.now() + LEASE_MS, isTaken: true });
+  constructor(options: LeaseBookOptions) {
+    this.#options = options;
+    for (const [mac, address] of options.kept ?? [])
+      this.#leases.set(mac, { address, until: options.now() + LEASE_MS, isTaken: true });
   }
 
   /** Offers an address, preferring the machine's previous one. Undefined if none is free. */
@@ -54,7 +54,7 @@ export class LeaseBook {
     const address = this.#choose(mac, wanted);
     const held = this.#leases.get(mac);
     if (address !== undefined && !(held?.address === address && held.isTaken))
-      this.#leases.set(mac, { address, until: this.#parts.now() + OFFER_MS, isTaken: false });
+      this.#leases.set(mac, { address, until: this.#options.now() + OFFER_MS, isTaken: false });
     return address;
   }
 
@@ -62,13 +62,13 @@ export class LeaseBook {
   take(mac: string, address: string): boolean {
     if (this.#choose(mac, address) !== address) return false;
     const before = this.#leases.get(mac);
-    this.#leases.set(mac, { address, until: this.#parts.now() + LEASE_MS, isTaken: true });
-    if (before?.address !== address || !before.isTaken) this.#parts.onLease(mac, address);
+    this.#leases.set(mac, { address, until: this.#options.now() + LEASE_MS, isTaken: true });
+    if (before?.address !== address || !before.isTaken) this.#options.onLease(mac, address);
     return true;
   }
 
   isKnown(mac: string): boolean {
-    return this.#parts.plan().reserved.has(mac) || this.#leases.get(mac)?.isTaken === true;
+    return this.#options.plan().reserved.has(mac) || this.#leases.get(mac)?.isTaken === true;
   }
 
   /** Drops the lease when the machine releases it or accepts another server's offer. */
@@ -78,14 +78,14 @@ export class LeaseBook {
 
   decline(mac: string, address: string): void {
     this.#leases.delete(mac);
-    this.#declined.set(address, this.#parts.now() + DECLINED_MS);
+    this.#declined.set(address, this.#options.now() + DECLINED_MS);
   }
 
   #choose(mac: string, wanted: string | undefined): string | undefined {
-    const { from, to, reserved, taken } = this.#parts.plan();
+    const { from, to, reserved, taken } = this.#options.plan();
     const own = reserved.get(mac)?.address;
     if (own !== undefined) return own;
-    const now = this.#parts.now();
+    const now = this.#options.now();
     const others = new Set([...reserved.values()].map(({ address }) => address));
     for (const [holder, { address, until }] of this.#leases) if (holder !== mac && until > now) others.add(address);
     const isFree = (address: string): boolean =>

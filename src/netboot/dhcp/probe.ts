@@ -65,15 +65,15 @@ export async function findDhcpServers(options: ProbeOptions): Promise<readonly F
       const server = serverIn(parseDhcpMessage(bytes), xids);
       if (server !== undefined) found.set(server.address, merged(found.get(server.address), server));
     });
-    const speaker = await open(sockets, address);
-    speaker.setBroadcast(true);
+    const sender = await open(sockets, address);
+    sender.setBroadcast(true);
     for (let ms = 0, isOffered = false; ms < (isOffered ? USUAL_MS : LONGEST_PROBE_MS); ms += POLL_MS) {
       // Check before sleeping, so that the server has time to send a second reply.
       isOffered = [...found.values()].some((one) => one.givesAddresses && one.address !== besides);
       if (!isOffered && ms === USUAL_MS) options.onSilence?.();
       if (!isOffered && ms % USUAL_MS === 0)
         for (const [xid, type] of xids)
-          speaker.send(serializeDhcpMessage(discoverMessage(mac, xid, type)), 67, '255.255.255.255');
+          sender.send(serializeDhcpMessage(discoverMessage(mac, xid, type)), 67, '255.255.255.255');
       await sleep(clock, POLL_MS, signal);
     }
     return [...found.values()];

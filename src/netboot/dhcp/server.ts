@@ -37,7 +37,7 @@ export interface DhcpServerOptions {
   /** Set if this server also leases addresses. Otherwise it acts as a proxyDHCP server. */
   readonly leases?: Leases;
   readonly sockets?: PassedSockets;
-  tell(event: DhcpEvent): void;
+  emit(event: DhcpEvent): void;
 }
 
 export interface Leases {
@@ -83,7 +83,7 @@ class DhcpCore implements DhcpServer {
   hearsBroadcasts = true;
   readonly #options: DhcpServerOptions;
   readonly #sockets: Socket[] = [];
-  readonly #told = new ExpiringMap<readonly PastReply[]>(LOOP_MS);
+  readonly #pastReplies = new ExpiringMap<readonly PastReply[]>(LOOP_MS);
   readonly #secondServers = new ExpiringMap<true>(WARN_AGAIN_MS);
   #broadcastReply: ((reply: Uint8Array) => void) | undefined;
 
@@ -110,12 +110,12 @@ class DhcpCore implements DhcpServer {
       },
     );
     if (!this.hearsBroadcasts) return;
-    const speaker = await this.#openBroadcastSocket(address);
-    this.#broadcastReply = (reply) => speaker.send(reply);
+    const sender = await this.#openBroadcastSocket(address);
+    this.#broadcastReply = (reply) => sender.send(reply);
   }
 
   hasBooted(mac: string): void {
-    this.#told.set(mac, [], monotonic(this.#options.clock));
+    this.#pastReplies.set(mac, [], monotonic(this.#options.clock));
   }
 
   close(): void {
@@ -133,7 +133,7 @@ class DhcpCore implements DhcpServer {
       // Nothing can be sent to port 0: Node.js throws.
       if (from.port !== 0) this.#receive(socket, port, bytes, from);
     });
-    socket.on('error', (reason) => this.#options.tell({ kind: 'problem', why: messageOf(reason) }));
+    socket.on('error', (reason) => this.#options.emit({ kind: 'problem', why: messageOf(reason) }));
     return socket;
   }
 
@@ -145,7 +145,7 @@ class DhcpCore implements DhcpServer {
     const socket = createSocket({ type: 'udp4', reuseAddr: true });
     await bind(socket, 67, { address });
     this.#sockets.push(socket);
-    socket.on('error', (reason) => this.#options.tell({ kind: 'problem', why: messageOf(reason) }));
+    socket.on('error', (reason) => this.#options.emit({ kind: 'problem', why: messageOf(reason) }));
     socket.setBroadcast(true);
     socket.connect(68, BROADCAST_ADDRESS);
     await once(socket, 'connect');
@@ -155,24 +155,24 @@ class DhcpCore implements DhcpServer {
   #receive(socket: Socket, port: 67 | 4011, bytes: Uint8Array, from: RemoteInfo): void {
     const message = parseDhcpMessage(bytes);
     if (message === undefined) return;
-    const { server, clock, planFor, tell } = this.#options;
+    const { server, clock, planFor, emit } = this.#options;
     const mac = macOf(message) ?? '';
     const now = monotonic(clock);
-    const told = this.#told.get(mac, now) ?? [];
+    const pastReplies = this.#pastReplies.get(mac, now) ?? [];
     const { leases } = this.#options;
     const leased = leases && port === 67 ? networkOfClient(message, leases.networks()) : undefined;
     const givesAddresses = leased !== undefined;
-    const answer = answerDhcp({ message, port, givesAddresses, server, planFor, told, now });
+    const answer = answerDhcp({ message, port, givesAddresses, server, planFor, pastReplies, now });
     const isRequest = messageTypeOf(message) === MESSAGE_TYPE.request;
     if (answer.kind === 'reply') {
       const one = { file: answer.file, xid: message.xid, time: now };
-      if (port === 67 && !isRequest) this.#told.set(mac, [...told, one].slice(-MAX_PAST_REPLIES), now);
+      if (port === 67 && !isRequest) this.#pastReplies.set(mac, [...pastReplies, one].slice(-MAX_PAST_REPLIES), now);
     }
     if (givesAddresses) {
       if (isRequest) this.#warnOfSecondServer(message, now);
       this.#answerLeaseRequest(socket, leased, message, answer);
       // Do not report a DHCPREQUEST: the same answer was reported with the offer.
-      if (answer.kind !== 'ordinary' && !isRequest) tell({ kind: 'answer', port, answer });
+      if (answer.kind !== 'ordinary' && !isRequest) emit({ kind: 'answer', port, answer });
       return;
     }
     if (answer.kind === 'ordinary') return this.#learnAddress(message, mac);
@@ -182,31 +182,31 @@ class DhcpCore implements DhcpServer {
       else if (answer.to === 'relay') socket.send(reply, 67, message.giaddr);
       else socket.send(reply, from.port, from.address);
     }
-    tell({ kind: 'answer', port, answer });
+    emit({ kind: 'answer', port, answer });
   }
 
   #answerLeaseRequest(socket: Socket, where: LeasedNetwork, message: DhcpMessage, boot: Answer): void {
-    const { server, tell } = this.#options;
+    const { server, emit } = this.#options;
     const withBoot = boot.kind === 'reply' && { boot: boot.message };
     const answer = answerLeaseRequest({ message, server, ...where, ...withBoot });
     if (answer.kind === 'silent') {
-      if (answer.problem !== undefined) tell({ kind: 'problem', why: answer.problem });
+      if (answer.problem !== undefined) emit({ kind: 'problem', why: answer.problem });
       return;
     }
     const { to, leased } = answer;
     const reply = serializeDhcpMessage(answer.message);
     if (to.address === BROADCAST_ADDRESS) this.#broadcastReply?.(reply);
     else socket.send(reply, to.port, to.address);
-    if (leased !== undefined) tell({ kind: 'address', ...leased, by: server.address });
+    if (leased !== undefined) emit({ kind: 'address', ...leased, by: server.address });
   }
 
   /** A second DHCP server that the startup probe missed (off, slow or behind a relay) only shows when a machine accepts its offer. */
   #warnOfSecondServer(request: DhcpMessage, now: number): void {
-    const { server, tell } = this.#options;
+    const { server, emit } = this.#options;
     const other = chosenServer(request);
     if (other === undefined || other === server.address || this.#secondServers.get(other, now) === true) return;
     this.#secondServers.set(other, true, now);
-    tell({
+    emit({
       kind: 'problem',
       why: `the DHCP server ${other} also assigns addresses, so two machines may get the same one. Switch that DHCP server off, or start this server without --addresses.`,
     });
@@ -217,7 +217,7 @@ class DhcpCore implements DhcpServer {
     const by = chosenServer(message);
     if (messageTypeOf(message) !== MESSAGE_TYPE.request || mac === '' || address === undefined || by === undefined)
       return;
-    this.#options.tell({ kind: 'address', mac, address, by });
+    this.#options.emit({ kind: 'address', mac, address, by });
   }
 }
 

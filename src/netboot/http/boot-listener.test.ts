@@ -20,7 +20,7 @@ describe('the boot server over HTTP', () => {
     writeFileSync(path, '0123456789');
     listener = createBootListener({
       clock: wallClock,
-      desk: {
+      decider: {
         planFor: () => ({ kind: 'ignore', why: '' }),
         leadScript: (isOffline = false) => `#!ipxe\n${isOffline ? 'ifconf\n' : ''}lead\n`,
         scriptFor(machine) {
@@ -33,7 +33,7 @@ describe('the boot server over HTTP', () => {
         if (name === 'gone') return { path: `${path}-gone`, sizeBytes: 10, tag: 'abc' };
         return name === 'assets/uki.efi' ? { path, sizeBytes: 10, tag: 'abc' } : undefined;
       },
-      tell: (event) => events.push(event),
+      emit: (event) => events.push(event),
     });
     listener.server.listen(0, '127.0.0.1');
     await once(listener.server, 'listening');

@@ -11,7 +11,7 @@ import { FileCache } from './held-files.ts';
 import { sendFile, type ServedFile } from './served-file.ts';
 
 export interface BootListenerOptions {
-  readonly desk: BootDecider;
+  readonly decider: BootDecider;
   readonly clock: Clock;
   /** Looks up a file by its path under the root. The path contains no `..`. */
   findFile(path: string): ServedFile | undefined;
@@ -19,7 +19,7 @@ export interface BootListenerOptions {
   problems?(): readonly string[];
   /** Used to recheck before serving a wipe, which another server may just have served. */
   readonly wipes?: { catchUp(): Promise<boolean>; holdScript(why: string): string };
-  tell(event: BootListenerEvent): void;
+  emit(event: BootListenerEvent): void;
 }
 
 export type BootListenerEvent = { readonly address: string } & (
@@ -55,7 +55,7 @@ export function createBootListener(options: BootListenerOptions): BootListener {
   const server = createServer((request, response) => {
     answer(answering, request, response).catch((reason: unknown) => {
       // One machine's error, such as an overlong kernel command line, must not stop the server.
-      options.tell({ kind: 'broken', address: addressOf(request), file: shortPath(request), why: messageOf(reason) });
+      options.emit({ kind: 'broken', address: addressOf(request), file: shortPath(request), why: messageOf(reason) });
       sendText(request, response, 'The server could not handle this request; see its log.\n', 500);
     });
   });
@@ -75,7 +75,7 @@ interface ListenerContext extends BootListenerOptions {
 }
 
 async function answer(options: ListenerContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const { desk } = options;
+  const { decider } = options;
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.writeHead(405, { allow: 'GET, HEAD', 'content-length': 0 }).end();
@@ -83,7 +83,7 @@ async function answer(options: ListenerContext, request: IncomingMessage, respon
   }
   const address = addressOf(request);
   const isAutoexec = path.endsWith('/autoexec.ipxe');
-  if (isAutoexec || LEAD_SCRIPTS.has(path)) return sendText(request, response, desk.leadScript(isAutoexec));
+  if (isAutoexec || LEAD_SCRIPTS.has(path)) return sendText(request, response, decider.leadScript(isAutoexec));
   if (path === '/ipxe') return sendText(request, response, await scriptFor(options, query, address));
   if (path === '/') return sendText(request, response, 'ichor serve netboot\n');
   // Used by `ichor doctor netboot`. Only local clients may ask, because the response contains file paths.
@@ -92,18 +92,18 @@ async function answer(options: ListenerContext, request: IncomingMessage, respon
   const name = decoded(path);
   const file = name === undefined ? undefined : options.findFile(name);
   if (file === undefined) {
-    options.tell({ kind: 'missing', address, file: shortPath(request) });
+    options.emit({ kind: 'missing', address, file: shortPath(request) });
     return sendText(request, response, 'There is no such file.\n', 404);
   }
   const start = monotonic(wallClock);
   sendFile(request, response, file, options.held).then(
     (sentBytes) => {
       if (sentBytes > 0)
-        options.tell({ kind: 'file', address, file: path, sentBytes, ms: monotonic(wallClock) - start });
+        options.emit({ kind: 'file', address, file: path, sentBytes, ms: monotonic(wallClock) - start });
     },
     (reason: unknown) => {
       const isByClient = reason instanceof Error && 'code' in reason && BROKEN_BY_CLIENT.has(String(reason.code));
-      options.tell({
+      options.emit({
         kind: 'broken',
         address,
         file: path,
@@ -141,31 +141,35 @@ function decoded(path: string): string | undefined {
   }
 }
 
-async function scriptFor({ desk, tell, wipes }: BootListenerOptions, query: string, address: string): Promise<string> {
+async function scriptFor(
+  { decider, emit, wipes }: BootListenerOptions,
+  query: string,
+  address: string,
+): Promise<string> {
   const fields = new URLSearchParams(query);
   const machine = describedMachine(fields);
   // If a label is repeated, the first value wins, as in matchbox.
-  const ask = (): BootScript => desk.scriptFor(machine, new Map([...fields].toReversed()));
+  const ask = (): BootScript => decider.scriptFor(machine, new Map([...fields].toReversed()));
   let script = ask();
   if (script.gives === 'wipe' && wipes !== undefined) {
     const why = 'the store does not answer, and another server may have wiped its disk already';
     script = (await wipes.catchUp()) ? ask() : { ...script, gives: 'hold', why, text: wipes.holdScript(why) };
   }
   // Do not report the test requests of `ichor doctor netboot`.
-  if (!fields.has('check')) tell({ kind: 'script', address, machine, script });
+  if (!fields.has('check')) emit({ kind: 'script', address, machine, script });
   return script.text;
 }
 
 /** Sanitizes a machine's self-description for display: truncated, printable ASCII, and no backticks that could fake a suggested command. */
 function describedMachine(fields: URLSearchParams): DescribedMachine {
-  const told = (name: string): string | undefined => {
+  const parameter = (name: string): string | undefined => {
     const value = (fields.get(name) ?? '')
       .slice(0, LONGEST_VALUE)
       .replaceAll(/[^\x20-\x7e]|`/g, '?')
       .trim();
     return value === '' ? undefined : value;
   };
-  const [uuid, serial, maker, product] = ['uuid', 'serial', 'maker', 'product'].map(told);
+  const [uuid, serial, maker, product] = ['uuid', 'serial', 'maker', 'product'].map(parameter);
   const mac = parseMac(fields.get('mac') ?? '');
   const cards = (fields.get('macs') ?? '').split(',', MAX_NICS).flatMap((text) => parseMac(text) ?? []);
   const otherMacs = cards.filter((one) => one !== mac);

@@ -30,17 +30,17 @@ beforeEach(() => {
   };
 });
 
-async function start(cluster: string, hearsOfInstalls = false): Promise<ConfigServer> {
+async function start(cluster: string, tracksInstalls = false): Promise<ConfigServer> {
   const kept = await openServerJournal(journal, { name: cluster, id: 'id' });
   return createConfigServer({
     source: { find: (asking) => source.find(asking), render: (node) => source.render(node) },
     clock,
     random,
     maintenance: 'nothing secret',
-    standings: kept.standings,
+    deliveries: kept.deliveries,
     latest: kept.latest,
-    hearsOfInstalls,
-    async tell(event) {
+    tracksInstalls,
+    async emit(event) {
       events.push(event);
       await kept.keep(event);
     },

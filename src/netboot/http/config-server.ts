@@ -34,7 +34,7 @@ export interface ConfigServerOptions {
   /** A document without any secret, with which Talos goes to maintenance. */
   readonly maintenance: string;
   /** State of an earlier server: windows that are still open, and nodes that got their config. */
-  readonly standings?: DeliveryStates;
+  readonly deliveries?: DeliveryStates;
   /** Reads the current state shared by all servers of the cluster. Absent if this is the only server. */
   latest?(): Promise<DeliveryStates>;
   /** Servers on other computers use the same records: no config is sent while `latest` fails. */
@@ -43,9 +43,9 @@ export interface ConfigServerOptions {
    * True if `installed` will be called for each installed node. A machine may then refetch its config until it is installed; otherwise the
    * config is served once.
    */
-  readonly hearsOfInstalls?: boolean;
+  readonly tracksInstalls?: boolean;
   /** Resolves when the event is stored: nothing is sent before. */
-  tell(event: ConfigServerEvent): Promise<void>;
+  emit(event: ConfigServerEvent): Promise<void>;
 }
 
 export interface ConfigServer {
@@ -66,8 +66,8 @@ const INTERVAL_S = 5;
 /** Minimum interval between refreshes while machines poll. The state is always refreshed before a config is sent. */
 const REFRESH_MS = 1_000;
 
-export function createConfigServer(parts: ConfigServerOptions): ConfigServer {
-  const core = new ConfigServerCore(parts);
+export function createConfigServer(options: ConfigServerOptions): ConfigServer {
+  const core = new ConfigServerCore(options);
   return {
     answer: (asked) => core.answer(asked),
     approve: (userCode, verdict) => core.approve(userCode, verdict),
@@ -79,17 +79,17 @@ export function createConfigServer(parts: ConfigServerOptions): ConfigServer {
 }
 
 class ConfigServerCore {
-  readonly #parts: ConfigServerOptions;
+  readonly #options: ConfigServerOptions;
   readonly #requests: DeviceRequests;
   readonly #grants: Grants;
-  #standings: DeliveryStates;
+  #deliveries: DeliveryStates;
   #refreshedAt = -Infinity;
 
-  constructor(parts: ConfigServerOptions) {
-    this.#parts = parts;
-    this.#requests = new DeviceRequests(parts.random);
-    this.#grants = new Grants(parts.random);
-    this.#standings = parts.standings ?? new Map();
+  constructor(options: ConfigServerOptions) {
+    this.#options = options;
+    this.#requests = new DeviceRequests(options.random);
+    this.#grants = new Grants(options.random);
+    this.#deliveries = options.deliveries ?? new Map();
   }
 
   async answer(asked: ConfigRequest): Promise<Answer> {
@@ -114,26 +114,26 @@ class ConfigServerCore {
   }
 
   arm(node: string, ms: number): Promise<void> {
-    return this.#tell({ kind: 'armed', node, until: this.#now() + ms });
+    return this.#emit({ kind: 'armed', node, until: this.#now() + ms });
   }
 
   isArmed(node: string): boolean {
-    return isArmed(this.#standings.get(node), this.#now());
+    return isArmed(this.#deliveries.get(node), this.#now());
   }
 
   /** Reloads the delivery state. Returns false if shared records could not be read, so another server may already have sent a config. */
   async refresh(): Promise<boolean> {
     this.#refreshedAt = this.#now();
     // If the read fails, keep the last known state.
-    const latest = await this.#parts.latest?.().catch(() => undefined);
-    if (latest !== undefined) this.#standings = latest;
-    return latest !== undefined || this.#parts.isShared !== true;
+    const latest = await this.#options.latest?.().catch(() => undefined);
+    if (latest !== undefined) this.#deliveries = latest;
+    return latest !== undefined || this.#options.isShared !== true;
   }
 
   async installed(node: string): Promise<void> {
     await this.refresh();
-    const standing = this.#standings.get(node);
-    if (standing !== undefined && standing.isInstalled !== true) await this.#tell({ kind: 'installed', node });
+    const delivery = this.#deliveries.get(node);
+    if (delivery !== undefined && delivery.isInstalled !== true) await this.#emit({ kind: 'installed', node });
   }
 
   #begin(asked: ConfigRequest): Answer {
@@ -159,23 +159,23 @@ class ConfigServerCore {
     this.#requests.end(request);
     const { machine, node, by } = decision;
     const token = this.#grants.give(decision, this.#now());
-    await this.#tell(
+    await this.#emit(
       node === undefined ? { kind: 'to-maintenance', machine } : { kind: 'approved', machine, node, by },
     );
     return jsonAnswer(200, { access_token: token, token_type: 'Bearer' });
   }
 
   async #decide({ machine, verdict }: DeviceRequest): Promise<Grant | Waiting> {
-    if (verdict === 'maintenance') return { machine, config: this.#parts.maintenance, by: 'code' };
-    const { source } = this.#parts;
+    if (verdict === 'maintenance') return { machine, config: this.#options.maintenance, by: 'code' };
+    const { source } = this.#options;
     try {
       const found = await source.find(machine);
       if (found.kind === 'none') return { why: found.why };
       const { node } = found;
       // Throttle refreshes, since many machines poll every few seconds.
       if (this.#now() - this.#refreshedAt >= REFRESH_MS) await this.refresh();
-      const doubt = verdict === 'config' ? undefined : this.#doubt(machine, found);
-      if (doubt !== undefined) return { node, why: doubt };
+      const approvalReason = verdict === 'config' ? undefined : this.#whyNeedsApproval(machine, found);
+      if (approvalReason !== undefined) return { node, why: approvalReason };
       return { machine, node, config: await source.render(node), by: verdict === undefined ? 'window' : 'code' };
     } catch (reason) {
       // A file that is being edited has errors for a while: the machine asks again.
@@ -184,13 +184,13 @@ class ConfigServerCore {
   }
 
   /** The reason why a known machine needs manual approval, if any. */
-  #doubt(machine: AskingMachine, { node, macs }: KnownNode): string | undefined {
+  #whyNeedsApproval(machine: AskingMachine, { node, macs }: KnownNode): string | undefined {
     const { neighbour, neighbourError } = machine;
-    const standing = this.#standings.get(node);
-    if (standing?.isInstalled === true) return `${node} is already installed`;
-    if (standing?.servedAt !== undefined && !this.#mayAskAgain(standing, machine))
-      return `${node} already received its config at ${new Date(standing.servedAt).toISOString()}`;
-    if (!isArmed(standing, this.#now())) return `${node} is not armed`;
+    const delivery = this.#deliveries.get(node);
+    if (delivery?.isInstalled === true) return `${node} is already installed`;
+    if (delivery?.servedAt !== undefined && !this.#mayAskAgain(delivery, machine))
+      return `${node} already received its config at ${new Date(delivery.servedAt).toISOString()}`;
+    if (!isArmed(delivery, this.#now())) return `${node} is not armed`;
     if (neighbourError !== undefined && macs.length > 0)
       return `Ichor cannot check that the request comes from a NIC of ${node}, because this computer's ARP table cannot be read (${neighbourError})`;
     if (neighbour !== undefined && macs.length > 0 && !macs.includes(neighbour))
@@ -198,26 +198,26 @@ class ConfigServerCore {
     return undefined;
   }
 
-  #mayAskAgain(standing: DeliveryState, machine: AskingMachine): boolean {
-    return this.#parts.hearsOfInstalls === true && isGivenTo(standing, machine);
+  #mayAskAgain(delivery: DeliveryState, machine: AskingMachine): boolean {
+    return this.#options.tracksInstalls === true && isGivenTo(delivery, machine);
   }
 
   /** The same reason is reported once. */
   async #reportWaiting(request: DeviceRequest, waiting: Waiting): Promise<void> {
-    if (request.told === waiting.why) return;
-    request.told = waiting.why;
-    await this.#tell({ kind: 'waiting', machine: request.machine, ...waiting });
+    if (request.reportedReason === waiting.why) return;
+    request.reportedReason = waiting.why;
+    await this.#emit({ kind: 'waiting', machine: request.machine, ...waiting });
   }
 
   async #serve({ bearer, address }: ConfigRequest): Promise<Answer> {
     if (bearer === undefined) {
-      await this.#tell({ kind: 'turned-away', address, why: 'its kernel has no talos.config.oauth arguments' });
+      await this.#emit({ kind: 'turned-away', address, why: 'its kernel has no talos.config.oauth arguments' });
       return textAnswer(401, 'talos.config.oauth.* is missing\n');
     }
     const grant = this.#grants.take(bearer, this.#now());
     if (!(await this.refresh()) && grant !== undefined) return this.#postpone(bearer, grant);
     if (grant === undefined || this.#isSpent(grant))
-      return this.#turnAway(address, 'its token is already used, has expired, or was issued by an earlier server');
+      return this.#reject(address, 'its token is already used, has expired, or was issued by an earlier server');
     return this.#send(bearer, grant);
   }
 
@@ -225,8 +225,8 @@ class ConfigServerCore {
    * Talos treats "No content" as an error, after which it starts again and gets another token. With any other answer it tries this token again for
    * three hours, with ever longer gaps (pkg/download; configloader.ErrNoConfig).
    */
-  async #turnAway(address: string, why: string): Promise<Answer> {
-    await this.#tell({ kind: 'turned-away', address, why });
+  async #reject(address: string, why: string): Promise<Answer> {
+    await this.#emit({ kind: 'turned-away', address, why });
     return { status: 204 };
   }
 
@@ -234,49 +234,49 @@ class ConfigServerCore {
   async #postpone(token: string, grant: Grant): Promise<Answer> {
     this.#grants.putBack(token, grant, this.#now());
     const why = 'the store does not answer, and another server may already have served this config';
-    await this.#tell({ kind: 'turned-away', address: grant.machine.address, why });
+    await this.#emit({ kind: 'turned-away', address: grant.machine.address, why });
     return textAnswer(503, 'Ask again.\n');
   }
 
   /** Whether the grant is void. If two machines claim the same node, only the first gets the config. */
   #isSpent({ by, node = '', machine }: Grant): boolean {
-    const standing = this.#standings.get(node);
-    if (by === 'code' || standing === undefined) return false;
-    return standing.isInstalled === true || (standing.servedAt !== undefined && !this.#mayAskAgain(standing, machine));
+    const delivery = this.#deliveries.get(node);
+    if (by === 'code' || delivery === undefined) return false;
+    return delivery.isInstalled === true || (delivery.servedAt !== undefined && !this.#mayAskAgain(delivery, machine));
   }
 
   async #send(token: string, grant: Grant): Promise<Answer> {
     const { machine, node, config, by } = grant;
     const answer = { status: 200, type: 'application/yaml', body: config } as const;
     if (node === undefined) return answer;
-    const isFirst = this.#standings.get(node)?.servedAt === undefined;
-    await this.#tell({ kind: 'sending', machine, node, by });
+    const isFirst = this.#deliveries.get(node)?.servedAt === undefined;
+    await this.#emit({ kind: 'sending', machine, node, by });
     // Another server may be sending this config to another machine right now. The first stored record wins.
     if (!(await this.refresh())) {
-      if (isFirst) await this.#tell({ kind: 'not-delivered', machine, node });
+      if (isFirst) await this.#emit({ kind: 'not-delivered', machine, node });
       return this.#postpone(token, grant);
     }
-    const standing = this.#standings.get(node);
-    if (by === 'window' && standing !== undefined && !isGivenTo(standing, machine))
-      return this.#turnAway(machine.address, `another machine has the config of ${node}`);
+    const delivery = this.#deliveries.get(node);
+    if (by === 'window' && delivery !== undefined && !isGivenTo(delivery, machine))
+      return this.#reject(machine.address, `another machine has the config of ${node}`);
     return {
       ...answer,
       settled: async (isSent) => {
         if (!isSent) this.#grants.putBack(token, grant, this.#now());
-        await this.#tell({ kind: isSent ? 'served' : 'not-delivered', machine, node });
+        await this.#emit({ kind: isSent ? 'served' : 'not-delivered', machine, node });
       },
     };
   }
 
-  async #tell(fact: ConfigServerFact): Promise<void> {
+  async #emit(fact: ConfigServerFact): Promise<void> {
     const event = { v: 1, time: this.#now(), ...fact } as const;
     // Updated first, so that requests during the write see the new state.
-    this.#standings = applyDeliveryEvent(this.#standings, event);
-    await this.#parts.tell(event);
+    this.#deliveries = applyDeliveryEvent(this.#deliveries, event);
+    await this.#options.emit(event);
   }
 
   #now(): number {
-    return Math.round(this.#parts.clock.now());
+    return Math.round(this.#options.clock.now());
   }
 }
 

@@ -57,8 +57,8 @@ export function applyDeliveryEvent(before: DeliveryStates, event: DeliveryEvent)
   }
 }
 
-export function isArmed(standing: DeliveryState | undefined, now: number): boolean {
-  return standing?.until !== undefined && standing.until > now && standing.isInstalled !== true;
+export function isArmed(delivery: DeliveryState | undefined, now: number): boolean {
+  return delivery?.until !== undefined && delivery.until > now && delivery.isInstalled !== true;
 }
 
 /** True if this machine already received the config. A machine that restarts before installation loses its config and requests it again. */

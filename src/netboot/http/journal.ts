@@ -37,7 +37,7 @@ const record = z.object({
 
 export interface ServerJournal {
   /** The state when the journal was opened. */
-  readonly standings: DeliveryStates;
+  readonly deliveries: DeliveryStates;
   /** Reads the current state from the records of all the cluster's servers. */
   latest(): Promise<DeliveryStates>;
   keep(event: ConfigServerEvent): Promise<void>;
@@ -54,16 +54,16 @@ export async function openServerJournal(
   async function latest(): Promise<DeliveryStates> {
     const records = await journal.read(cluster.name, RUN_ID);
     seq = Math.max(seq, records.length);
-    let standings: DeliveryStates = new Map();
+    let deliveries: DeliveryStates = new Map();
     for (const found of records) {
       const { success, data } = record.safeParse(found);
-      if (success && data.cluster === cluster.id) standings = applyDeliveryEvent(standings, data);
+      if (success && data.cluster === cluster.id) deliveries = applyDeliveryEvent(deliveries, data);
     }
-    for (const event of own) standings = applyDeliveryEvent(standings, event);
-    return standings;
+    for (const event of own) deliveries = applyDeliveryEvent(deliveries, event);
+    return deliveries;
   }
   return {
-    standings: await latest(),
+    deliveries: await latest(),
     latest,
     async keep(event) {
       if (!KEPT.some((kind) => kind === event.kind)) return;

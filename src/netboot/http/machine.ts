@@ -21,13 +21,13 @@ export const IDENTITY_VARIABLES = ['uuid', 'mac', 'serial'] as const;
 const LONGEST_VALUE = 64;
 
 export function machineFrom({ form, address, neighbour, neighbourError }: ConfigRequest): AskingMachine {
-  const told = (name: (typeof IDENTITY_VARIABLES)[number]): string | undefined => {
+  const field = (name: (typeof IDENTITY_VARIABLES)[number]): string | undefined => {
     const value = (form.get(name) ?? '').slice(0, LONGEST_VALUE).replaceAll(/[^\x20-\x7e]|`/g, '?');
     return value === '' ? undefined : value;
   };
-  const uuid = told('uuid')?.toLowerCase();
-  const mac = told('mac')?.toLowerCase();
-  const serial = told('serial');
+  const uuid = field('uuid')?.toLowerCase();
+  const mac = field('mac')?.toLowerCase();
+  const serial = field('serial');
   return {
     ...(uuid !== undefined && { uuid }),
     ...(mac !== undefined && { mac }),

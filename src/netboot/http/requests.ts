@@ -13,7 +13,7 @@ export interface DeviceRequest {
   /** The decision of the person who typed the code. */
   verdict?: 'config' | 'maintenance';
   /** The last reported reason why the machine is waiting. */
-  told?: string;
+  reportedReason?: string;
 }
 
 /** Half an hour, as in the RFC's example; then Talos shows another code. */

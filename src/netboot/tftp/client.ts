@@ -23,7 +23,7 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
   let blocks = 0;
   let size: number | undefined;
   let problem: string | undefined;
-  let hurry = new AbortController();
+  let wakeUp = new AbortController();
   socket.on('message', (packet, sender) => {
     if (packet.length < 4) return;
     const opcode = packet.readUInt16BE(0);
@@ -34,11 +34,11 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
       socket.send(Buffer.of(0, 4, (blocks >> 8) & 255, blocks & 255), sender.port, sender.address);
       if (isNext && packet.length < 4 + BLOCK_BYTES) size = (blocks - 1) * BLOCK_BYTES + packet.length - 4;
     }
-    hurry.abort();
+    wakeUp.abort();
   });
   socket.on('error', (reason) => {
     problem = reason.message;
-    hurry.abort();
+    wakeUp.abort();
   });
   try {
     const listening = once(socket, 'listening');
@@ -46,8 +46,8 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
     await listening;
     socket.send(Buffer.concat([Buffer.of(0, 1), Buffer.from(`${file}\0octet\0`, 'latin1')]), port, server);
     while (size === undefined && problem === undefined) {
-      hurry = new AbortController();
-      const isAnswered = await sleep(clock, TIMEOUT_MS, AbortSignal.any([signal, hurry.signal])).then(
+      wakeUp = new AbortController();
+      const isAnswered = await sleep(clock, TIMEOUT_MS, AbortSignal.any([signal, wakeUp.signal])).then(
         () => false,
         () => true,
       );

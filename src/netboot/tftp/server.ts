@@ -32,7 +32,7 @@ export interface TftpServerOptions {
   readonly clock: Clock;
   /** Looks up the content for a request. The path is relative and contains no `..`. */
   find(path: string, options: ReadonlyMap<string, string>): Promise<TftpContent | undefined>;
-  tell(event: TftpEvent): void;
+  emit(event: TftpEvent): void;
 }
 
 export interface TftpServer {
@@ -97,11 +97,11 @@ class TftpCore {
     const packet = parseTftpPacket(bytes);
     if (packet === undefined || packet.kind === 'ack' || packet.kind === 'error') return;
     const file = packet.kind === 'read' ? packet.file : '';
-    /** `told` is sent to the client instead of a `why` that would reveal local paths. */
-    const refuse = (code: number, why: string, told = why): void => {
+    /** `clientMessage` is sent to the client instead of a `why` that would reveal local paths. */
+    const refuse = (code: number, why: string, clientMessage = why): void => {
       if (this.#isClosed) return;
-      socket.send(errorPacket(code, told), from.port, from.address);
-      this.#options.tell({ kind: 'refused', address: from.address, file, why });
+      socket.send(errorPacket(code, clientMessage), from.port, from.address);
+      this.#options.emit({ kind: 'refused', address: from.address, file, why });
     };
     if (packet.kind === 'write') return refuse(TFTP_ERROR.denied, 'nothing can be written here');
     if (packet.mode !== 'octet') return refuse(TFTP_ERROR.illegal, `mode ${packet.mode} is not served, only octet`);
@@ -177,7 +177,7 @@ class TftpCore {
     this.#send(key, running, transfer.acknowledge(block, now));
     if (transfer.state !== 'done') return;
     this.#end(key, running);
-    this.#options.tell({ kind: 'sent', address, file, sizeBytes: content.sizeBytes, ms: now - startedAt });
+    this.#options.emit({ kind: 'sent', address, file, sizeBytes: content.sizeBytes, ms: now - startedAt });
   }
 
   #send(key: string, running: ActiveTransfer, what: ToSend | undefined): void {
@@ -197,7 +197,7 @@ class TftpCore {
     const { file, address, transfer } = running;
     this.#end(key, running);
     const isProbe = isByClient && transfer.options.accepted.has('tsize');
-    this.#options.tell({ kind: 'broken', address, file, why, isProbe });
+    this.#options.emit({ kind: 'broken', address, file, why, isProbe });
   }
 
   #end(key: string, { socket, content }: ActiveTransfer): void {

@@ -141,7 +141,7 @@ describe('the server', () => {
         if (path === 'cut') return { ...fileContent('/dev/null'), sizeBytes: 3_000 };
         return path === 'autoexec.ipxe' ? textContent('x'.repeat(3_000)) : undefined;
       },
-      tell: (event) => events.push(event),
+      emit: (event) => events.push(event),
     });
     return server.port;
   }

@@ -54,10 +54,10 @@ export async function discover(request: DiscoverRequest, signal: AbortSignal): P
 
 async function examine(request: DiscoverRequest, address: string, signal: AbortSignal): Promise<DiscoveredMachine> {
   const { connector, credentials, cluster } = request;
-  const meeting = await connectToMachine({ connector, credentials, name: address, address }, signal);
-  if (meeting.kind === 'closed')
-    return { kind: meeting.reached.kind === 'foreign' ? 'foreign' : 'silent', address, why: meeting.reached.why };
-  const { session, mode, identity } = meeting;
+  const connection = await connectToMachine({ connector, credentials, name: address, address }, signal);
+  if (connection.kind === 'closed')
+    return { kind: connection.reached.kind === 'foreign' ? 'foreign' : 'silent', address, why: connection.reached.why };
+  const { session, mode, identity } = connection;
   try {
     const options = { signal };
     const [own, talos, disks, links, hardware] = await Promise.all([

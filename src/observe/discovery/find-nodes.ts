@@ -22,11 +22,11 @@ export interface SubnetSearchOptions {
   readonly probe: PortProbe;
   /** Extra addresses outside the subnet. */
   readonly hints?: readonly string[];
-  readonly meet: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
+  readonly connect: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
   /** Addresses of configured machines that are already connected, which the search skips. */
   readonly reached: () => readonly string[];
   /** Takes over the sessions of all found machines, configured ones first. */
-  readonly adopt: (meetings: readonly ConnectResult[]) => void;
+  readonly adopt: (connections: readonly ConnectResult[]) => void;
 }
 
 const PAUSE_MS = 500;
@@ -40,14 +40,14 @@ interface SearchRound {
 }
 
 export class Search {
-  readonly #parts: SubnetSearchOptions;
+  readonly #options: SubnetSearchOptions;
   readonly #ranges: readonly string[];
   #currentRound: SearchRound | undefined;
   #known: readonly MachineAtAddress[] = [];
 
-  constructor(parts: SubnetSearchOptions) {
-    this.#parts = parts;
-    this.#ranges = nearRanges(parts.cluster);
+  constructor(options: SubnetSearchOptions) {
+    this.#options = options;
+    this.#ranges = nearRanges(options.cluster);
   }
 
   /** The machines that the last search found. */
@@ -56,9 +56,9 @@ export class Search {
   }
 
   /** Starts a new search if it is time for one; `thorough` waits for its end. */
-  async look(effort: Effort, signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
+  async scan(effort: Effort, signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
     if (!this.#isPossible()) return [];
-    if (this.#currentRound === undefined || monotonic(this.#parts.clock) >= this.#currentRound.nextAt)
+    if (this.#currentRound === undefined || monotonic(this.#options.clock) >= this.#currentRound.nextAt)
       this.#begin(signal);
     return effort === 'thorough' ? (this.#currentRound?.result ?? []) : this.#known;
   }
@@ -67,7 +67,7 @@ export class Search {
    * Searches ahead of the first observation. The result is discarded, so that the observation searches again for missing machines. Resolves
    * even if aborted.
    */
-  async ahead(signal: AbortSignal): Promise<void> {
+  async scanAhead(signal: AbortSignal): Promise<void> {
     if (!this.#isPossible()) return;
     this.#begin(signal);
     await this.#currentRound?.result.catch(() => undefined);
@@ -76,17 +76,17 @@ export class Search {
   }
 
   #isPossible(): boolean {
-    return this.#ranges.length > 0 || (this.#parts.hints ?? []).length > 0;
+    return this.#ranges.length > 0 || (this.#options.hints ?? []).length > 0;
   }
 
   #begin(signal: AbortSignal): void {
-    const { clock } = this.#parts;
+    const { clock } = this.#options;
     const startedAt = monotonic(clock);
-    const currentRound: SearchRound = { result: this.#take(signal), nextAt: Number.POSITIVE_INFINITY };
+    const currentRound: SearchRound = { result: this.#runScan(signal), nextAt: Number.POSITIVE_INFINITY };
     this.#currentRound = currentRound;
     currentRound.result.then(
-      (sightings) => {
-        this.#known = sightings;
+      (machines) => {
+        this.#known = machines;
         currentRound.nextAt = monotonic(clock) + Math.max(PAUSE_MS, REST_FACTOR * (monotonic(clock) - startedAt));
       },
       // A search rejects only on abort, which the caller already knows about.
@@ -94,23 +94,23 @@ export class Search {
     );
   }
 
-  async #take(signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
-    const { probe, meet, reached, hints = [], cluster, adopt } = this.#parts;
+  async #runScan(signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
+    const { probe, connect, reached, hints = [], cluster, adopt } = this.#options;
     const { vip } = cluster.network;
-    const meetings = await scanForMachines(
-      { probe, meet, reached: reached(), ranges: this.#ranges, hints, ...(vip === undefined ? {} : { vip }) },
+    const connections = await scanForMachines(
+      { probe, connect, reached: reached(), ranges: this.#ranges, hints, ...(vip === undefined ? {} : { vip }) },
       signal,
     );
     // For a machine with two addresses, prefer the one with an authenticated session.
-    adopt(meetings.toSorted((left, right) => Number(isSecure(right)) - Number(isSecure(left))));
-    return meetings.flatMap((meeting) =>
-      meeting.kind === 'closed'
+    adopt(connections.toSorted((left, right) => Number(isSecure(right)) - Number(isSecure(left))));
+    return connections.flatMap((connection) =>
+      connection.kind === 'closed'
         ? []
-        : [{ address: meeting.address, identity: meeting.identity, isSecure: isSecure(meeting) }],
+        : [{ address: connection.address, identity: connection.identity, isSecure: isSecure(connection) }],
     );
   }
 }
 
-function isSecure(meeting: ConnectResult): boolean {
-  return meeting.kind === 'met' && meeting.mode === 'secure';
+function isSecure(connection: ConnectResult): boolean {
+  return connection.kind === 'met' && connection.mode === 'secure';
 }

@@ -12,7 +12,7 @@ import { scanSubnet } from './subnet-scan.ts';
 
 export interface MachineScanRequest {
   readonly probe: PortProbe;
-  readonly meet: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
+  readonly connect: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
   /** Networks of a size that can be searched. */
   readonly ranges: readonly string[];
   /** Addresses outside the cluster file at which this cluster's machines answered before. */
@@ -34,14 +34,14 @@ export async function scanForMachines(
   for (const range of ranges) open.push(...(await scanSubnet(probe, range, TALOS_API_PORT, signal)));
   const scanned = open.filter((address) => !reached.includes(address));
   const places = [...new Set([...scanned, ...hints])].filter((address) => address !== vip);
-  const met = await Promise.all(places.map((address) => request.meet(address, signal)));
-  const leads = met.filter(isConnectedSecurely).filter(({ address }) => hints.includes(address));
-  const told = (await Promise.all(leads.map((lead) => addressesOfMembers(lead, signal)))).flat();
-  const further = [...new Set(told)].filter(
+  const connected = await Promise.all(places.map((address) => request.connect(address, signal)));
+  const leads = connected.filter(isConnectedSecurely).filter(({ address }) => hints.includes(address));
+  const memberAddresses = (await Promise.all(leads.map((lead) => addressesOfMembers(lead, signal)))).flat();
+  const further = [...new Set(memberAddresses)].filter(
     (address) => !places.includes(address) && !reached.includes(address) && address !== vip,
   );
-  const others = await Promise.all(further.map((address) => request.meet(address, signal)));
-  return withoutVips([...met, ...others], signal);
+  const others = await Promise.all(further.map((address) => request.connect(address, signal)));
+  return withoutVips([...connected, ...others], signal);
 }
 
 /** The member addresses that a machine knows through discovery. Empty if discovery is off. */
@@ -52,27 +52,30 @@ async function addressesOfMembers({ session }: Connected, signal: AbortSignal): 
 }
 
 /** For a machine found at several addresses, drops the VIPs, which Talos leaves out of its routed addresses. */
-async function withoutVips(meetings: readonly ConnectResult[], signal: AbortSignal): Promise<readonly ConnectResult[]> {
+async function withoutVips(
+  connections: readonly ConnectResult[],
+  signal: AbortSignal,
+): Promise<readonly ConnectResult[]> {
   const byMachine = new Map<string, readonly Connected[]>();
-  for (const meeting of meetings.filter(isConnectedSecurely))
-    byMachine.set(machineKey(meeting), [...(byMachine.get(machineKey(meeting)) ?? []), meeting]);
+  for (const connection of connections.filter(isConnectedSecurely))
+    byMachine.set(machineKey(connection), [...(byMachine.get(machineKey(connection)) ?? []), connection]);
   const dropped = new Set<ConnectResult>();
   for (const same of byMachine.values()) {
     const [first] = same;
     if (first === undefined || same.length === 1) continue;
     const own = await readOwnAddresses(first.session, signal);
     if (!same.some(({ address }) => own.includes(address))) continue;
-    for (const meeting of same) {
-      if (own.includes(meeting.address)) continue;
-      meeting.session.close();
-      dropped.add(meeting);
+    for (const connection of same) {
+      if (own.includes(connection.address)) continue;
+      connection.session.close();
+      dropped.add(connection);
     }
   }
-  return meetings.filter((meeting) => !dropped.has(meeting));
+  return connections.filter((connection) => !dropped.has(connection));
 }
 
-function isConnectedSecurely(meeting: ConnectResult): meeting is Connected {
-  return meeting.kind === 'met' && meeting.mode === 'secure';
+function isConnectedSecurely(connection: ConnectResult): connection is Connected {
+  return connection.kind === 'met' && connection.mode === 'secure';
 }
 
 function machineKey({ identity }: Connected): string {

@@ -68,7 +68,7 @@ interface RecentContact {
 }
 
 export class NodeSessions {
-  readonly #parts: NodeSessionsOptions;
+  readonly #options: NodeSessionsOptions;
   readonly #search: Search;
   readonly #kept = new Map<string, KeptSession>();
   readonly #lastAddress = new Map<string, string>();
@@ -84,13 +84,13 @@ export class NodeSessions {
   #admitted: readonly MachineSpec[] = [];
   #isClosed = false;
 
-  constructor(parts: NodeSessionsOptions) {
-    this.#parts = parts;
+  constructor(sessionOptions: NodeSessionsOptions) {
+    this.#options = sessionOptions;
     this.#search = new Search({
-      ...parts,
-      meet: (address, signal) => this.#connectToMachine(address, address, signal),
+      ...sessionOptions,
+      connect: (address, signal) => this.#connectToMachine(address, address, signal),
       reached: () => [...this.#kept.values()].flatMap((kept) => (kept.mode === 'secure' ? kept.address : [])),
-      adopt: (meetings) => this.#adopt(meetings),
+      adopt: (attempts) => this.#adopt(attempts),
     });
   }
 
@@ -100,7 +100,7 @@ export class NodeSessions {
   }
 
   machines(): readonly MachineSpec[] {
-    return [...this.#parts.cluster.nodes, ...this.#admitted];
+    return [...this.#options.cluster.nodes, ...this.#admitted];
   }
 
   async reach(name: string, effort: Effort, signal: AbortSignal): Promise<NodeConnection> {
@@ -125,7 +125,7 @@ export class NodeSessions {
     const found = bestOf(all.filter((one) => !isOther(one))) ?? closed(NOWHERE);
     if (found.kind === 'open') return found;
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
-    this.#absences.note(name, ports, monotonic(this.#parts.clock));
+    this.#absences.note(name, ports, monotonic(this.#options.clock));
     return this.#withAbsence(name, this.#withUnclaimed(node, found));
   }
 
@@ -151,7 +151,7 @@ export class NodeSessions {
   #withUnclaimed(wanted: MachineSpec, connection: Closed): Closed {
     const { reached } = connection;
     if (reached.kind !== 'unreachable' || reached.hint !== undefined) return connection;
-    const { nodes } = this.#parts.cluster;
+    const { nodes } = this.#options.cluster;
     const unclaimed = this.#search
       .known()
       .filter(
@@ -184,22 +184,22 @@ export class NodeSessions {
     const helper = this.#findProxyNode(name);
     const address = this.#lastAddress.get(name) ?? wantedIp(node);
     if (helper === undefined || address === undefined) return undefined;
-    const { connector, credentials } = this.#parts;
+    const { connector, credentials } = this.#options;
     const via = { node: helper.node, host: helper.address, port: TALOS_API_PORT };
-    const meeting = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
-    if (meeting.kind === 'closed') return undefined;
-    if (this.#judge(node, 'secure', address, meeting.identity).kind === 'other') {
-      meeting.session.close();
+    const attempt = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
+    if (attempt.kind === 'closed') return undefined;
+    if (this.#judge(node, 'secure', address, attempt.identity).kind === 'other') {
+      attempt.session.close();
       return undefined;
     }
-    const kept: KeptSession = { ...meeting, via: helper.node };
+    const kept: KeptSession = { ...attempt, via: helper.node };
     this.#kept.set(name, kept);
-    return this.#open(kept, meeting.status, meeting.links);
+    return this.#open(kept, attempt.status, attempt.links);
   }
 
   /** Searches the subnet before any node is asked for, and keeps the machines that it finds. Resolves also when it was stopped. */
   searchAhead(signal: AbortSignal): Promise<void> {
-    return this.#search.ahead(signal);
+    return this.#search.scanAhead(signal);
   }
 
   /**
@@ -207,10 +207,10 @@ export class NodeSessions {
    * the sessions.
    */
   async strangers(signal: AbortSignal): Promise<readonly ConnectResult[]> {
-    const sightings = await this.#search.look('thorough', signal);
-    const { nodes } = this.#parts.cluster;
+    const scanResults = await this.#search.scan('thorough', signal);
+    const { nodes } = this.#options.cluster;
     const own = new Set([...this.#lastAddress.values(), ...nodes.flatMap((node) => wantedIp(node) ?? [])]);
-    const others = sightings.filter(
+    const others = scanResults.filter(
       ({ address, identity, isSecure }) =>
         isSecure && !own.has(address) && !nodes.some((node) => compareIdentity(node, identity).kind === 'same'),
     );
@@ -230,7 +230,7 @@ export class NodeSessions {
 
   /** Whether a search found a machine with this cluster's certificates at this address. */
   hasSeenConfigAt(address: string): boolean {
-    return this.#search.known().some((sighting) => sighting.isSecure && sighting.address === address);
+    return this.#search.known().some((scanned) => scanned.isSecure && scanned.address === address);
   }
 
   /** The address at which the node last answered in this run. */
@@ -240,7 +240,7 @@ export class NodeSessions {
 
   /** Probes the port with a new connection. */
   async portState(address: string, port: number, signal: AbortSignal): Promise<PortState> {
-    const state = await this.#parts.probe.look(address, port, signal);
+    const state = await this.#options.probe.look(address, port, signal);
     signal.throwIfAborted();
     return state;
   }
@@ -259,7 +259,7 @@ export class NodeSessions {
 
   #mayAdopt(name: string): boolean {
     const isKnown = this.#lastAddress.has(name) || this.#kept.has(name);
-    return !this.#isClosed && !isKnown && this.#parts.fingerprints?.has(name) !== true;
+    return !this.#isClosed && !isKnown && this.#options.fingerprints?.has(name) !== true;
   }
 
   #findProxyNode(name: string): { readonly node: string; readonly address: string } | undefined {
@@ -273,22 +273,22 @@ export class NodeSessions {
 
   #node(name: string): MachineSpec {
     const isNamed = (candidate: MachineSpec): boolean => candidate.name === name;
-    const node = this.#parts.cluster.nodes.find(isNamed) ?? this.#admitted.find(isNamed);
+    const node = this.#options.cluster.nodes.find(isNamed) ?? this.#admitted.find(isNamed);
     if (node) return node;
     throw new IchorError('not-found', `the file has no node ${name}`);
   }
 
   #candidates(node: MachineSpec): readonly string[] {
-    const all = [this.#lastAddress.get(node.name), this.#parts.at?.get(node.name), wantedIp(node) ?? node.dnsName];
+    const all = [this.#lastAddress.get(node.name), this.#options.at?.get(node.name), wantedIp(node) ?? node.dnsName];
     return [...new Set(all.filter((address) => address !== undefined))];
   }
 
   /** Checks a kept session with one cheap call, unless it has just been opened. */
   async #probe(name: string, kept: KeptSession, signal: AbortSignal): Promise<NodeConnection | undefined> {
-    const met = this.#recentContacts.get(name);
+    const contact = this.#recentContacts.get(name);
     this.#recentContacts.delete(name);
-    if (met !== undefined && monotonic(this.#parts.clock) - met.at < RECENT_CONTACT_MS)
-      return this.#open(kept, met.status, met.links);
+    if (contact !== undefined && monotonic(this.#options.clock) - contact.at < RECENT_CONTACT_MS)
+      return this.#open(kept, contact.status, contact.links);
     try {
       const options = { signal, timeoutMs: FIRST_ANSWER_MS };
       const status = await readOne(kept.session, machineStatusKind, undefined, options);
@@ -330,15 +330,15 @@ export class NodeSessions {
    * since a session from before an apply may keep reporting maintenance mode. Nodes with a pinned key are skipped, because the search did not
    * check it.
    */
-  #adopt(meetings: readonly ConnectResult[]): void {
-    for (const meeting of meetings) {
-      if (meeting.kind === 'closed') continue;
-      const node = this.#parts.cluster.nodes.find((spec) => compareIdentity(spec, meeting.identity).kind === 'same');
+  #adopt(attempts: readonly ConnectResult[]): void {
+    for (const attempt of attempts) {
+      if (attempt.kind === 'closed') continue;
+      const node = this.#options.cluster.nodes.find((spec) => compareIdentity(spec, attempt.identity).kind === 'same');
       if (node !== undefined && this.#mayAdopt(node.name)) {
-        this.#keep(node.name, this.#open(meeting, meeting.status));
-        const { status, links } = meeting;
-        this.#recentContacts.set(node.name, { at: monotonic(this.#parts.clock), status, links });
-      } else meeting.session.close();
+        this.#keep(node.name, this.#open(attempt, attempt.status));
+        const { status, links } = attempt;
+        this.#recentContacts.set(node.name, { at: monotonic(this.#options.clock), status, links });
+      } else attempt.session.close();
     }
   }
 
@@ -352,25 +352,25 @@ export class NodeSessions {
     // session.
     const before = this.#unreachableAddresses.get(address);
     if (before !== undefined && !isPatient) {
-      const state = await this.#parts.probe.look(address, TALOS_API_PORT, signal);
+      const state = await this.#options.probe.look(address, TALOS_API_PORT, signal);
       signal.throwIfAborted();
       this.#ports.set(address, state);
       // An error from when the port was still open is stale.
       if (state !== 'open') return isSilence(before) ? before : closed({ ...PORT_CLOSED, tried: [address] });
     }
-    const meeting = await this.#connectToMachine(node.name, address, signal, isPatient);
-    if (meeting.kind === 'closed' && meeting.reached.kind === 'unreachable')
-      this.#unreachableAddresses.set(address, meeting);
+    const attempt = await this.#connectToMachine(node.name, address, signal, isPatient);
+    if (attempt.kind === 'closed' && attempt.reached.kind === 'unreachable')
+      this.#unreachableAddresses.set(address, attempt);
     else this.#unreachableAddresses.delete(address);
-    if (meeting.kind === 'closed') return meeting;
-    const verdict = this.#judge(node, meeting.mode, address, meeting.identity);
-    if (verdict.kind !== 'other') return this.#open(meeting, meeting.status, meeting.links);
-    meeting.session.close();
+    if (attempt.kind === 'closed') return attempt;
+    const verdict = this.#judge(node, attempt.mode, address, attempt.identity);
+    if (verdict.kind !== 'other') return this.#open(attempt, attempt.status, attempt.links);
+    attempt.session.close();
     return closed({ kind: 'mistaken', address, why: verdict.why });
   }
 
   #connectToMachine(name: string, address: string, signal: AbortSignal, isPatient = false): Promise<ConnectResult> {
-    const { connector, credentials, fingerprints } = this.#parts;
+    const { connector, credentials, fingerprints } = this.#options;
     const fingerprint = fingerprints?.get(name);
     return connectToMachine(
       { connector, credentials, name, address, isPatient, ...(fingerprint === undefined ? {} : { fingerprint }) },
@@ -390,7 +390,7 @@ export class NodeSessions {
       verdict.kind !== 'unknown' ||
       mode === 'secure' ||
       address === wantedIp(node) ||
-      this.#parts.fingerprints?.has(node.name)
+      this.#options.fingerprints?.has(node.name)
     )
       return verdict;
     return {
@@ -413,7 +413,7 @@ export class NodeSessions {
 
   async #findElsewhere(node: MachineSpec, effort: Effort, signal: AbortSignal): Promise<readonly NodeConnection[]> {
     const isAwaited = effort === 'quick' && this.#mayComeBack(node.name);
-    const sightings = isAwaited ? this.#search.known() : await this.#search.look(effort, signal);
+    const scanResults = isAwaited ? this.#search.known() : await this.#search.scan(effort, signal);
     const adopted = this.#kept.get(node.name);
     if (adopted !== undefined) {
       const connection = await this.#probe(node.name, adopted, signal);
@@ -421,12 +421,12 @@ export class NodeSessions {
       this.release(node.name);
     }
     const tried = new Set(this.#candidates(node));
-    const fitting = sightings.filter(
-      (sighting) => !tried.has(sighting.address) && compareIdentity(node, sighting.identity).kind === 'same',
+    const fitting = scanResults.filter(
+      (scanned) => !tried.has(scanned.address) && compareIdentity(node, scanned.identity).kind === 'same',
     );
     return this.#tryAll(
       node,
-      fitting.map((sighting) => sighting.address),
+      fitting.map((scanned) => scanned.address),
       signal,
     );
   }
@@ -434,7 +434,7 @@ export class NodeSessions {
   /** Whether the machine answered in this run and has not been away for long. */
   #mayComeBack(name: string): boolean {
     if (!this.#lastAddress.has(name)) return false;
-    const now = monotonic(this.#parts.clock);
+    const now = monotonic(this.#options.clock);
     const lostSince = this.#lostSince.get(name) ?? now;
     this.#lostSince.set(name, lostSince);
     return now - lostSince < LOST_AFTER_MS;

@@ -39,15 +39,15 @@ export interface NodeBundleEvidence {
 export function judgeBundle(
   file: string,
   bundle: SecretsBundle,
-  witnesses: readonly NodeBundleEvidence[],
+  nodeEvidence: readonly NodeBundleEvidence[],
 ): BundleState {
   const rotation = bundle.ichor?.rotation;
   const secrets = SECRET_NAMES.map((name): SecretState => {
-    const holders = witnesses.filter(({ match }) => match?.same.includes(name) || match?.different.includes(name));
+    const holders = nodeEvidence.filter(({ match }) => match?.same.includes(name) || match?.different.includes(name));
     // Control planes take precedence: if only a worker differs, the worker is wrong.
     const planes = holders.filter(({ isControlPlane }) => isControlPlane);
     const differing = (planes.length > 0 ? planes : holders).filter(({ match }) => match?.different.includes(name));
-    const differsOn = [...differing, ...(name === 'talos-ca' ? lockedOut(witnesses) : [])].map(({ node }) => node);
+    const differsOn = [...differing, ...(name === 'talos-ca' ? lockedOut(nodeEvidence) : [])].map(({ node }) => node);
     if (differsOn.length > 0) return { name, state: 'outdated', differsOn };
     if (rotation?.next[name] !== undefined) return { name, state: 'in-rotation', differsOn };
     return { name, state: holders.length > 0 ? 'current' : 'unknown', differsOn };
@@ -59,8 +59,8 @@ export function judgeBundle(
  * The control planes that refuse the bundle because it is outdated. If another control plane accepts the bundle, the refusing ones belong to
  * another cluster. The exception is an accepting node that trusts an extra CA, which means that somebody else's rotation is half done.
  */
-function lockedOut(witnesses: readonly NodeBundleEvidence[]): readonly NodeBundleEvidence[] {
-  const planes = witnesses.filter(({ isControlPlane }) => isControlPlane);
+function lockedOut(nodeEvidence: readonly NodeBundleEvidence[]): readonly NodeBundleEvidence[] {
+  const planes = nodeEvidence.filter(({ isControlPlane }) => isControlPlane);
   const isConfirmed = planes.some(
     ({ handshake, match }) => handshake === 'accepted' && !match?.strays.some(({ secret }) => secret === 'talos-ca'),
   );

@@ -25,7 +25,7 @@ export async function readEtcd(
   const etcd = services.find((service) => service.id === 'etcd');
   if (etcd === undefined) return unread('its etcd service has not been set up yet');
   if (etcd.state === 'Running') return read(await askMember(session, etcd, options), 'EtcdStatus, EtcdMemberList');
-  return lookForData(session, etcd, options);
+  return checkForData(session, etcd, options);
 }
 
 /** etcd does not run in maintenance mode, but an existing EPHEMERAL partition may hold data that it will use once configured. */
@@ -93,7 +93,7 @@ async function askMember(
   }
 }
 
-async function lookForData(
+async function checkForData(
   session: TalosNodeSession,
   service: ServiceInfo,
   options: CallOptions,

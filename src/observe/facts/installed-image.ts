@@ -34,11 +34,11 @@ export async function readLastInstaller({
   let last: LastInstaller | undefined;
   let earlier: LastInstaller | undefined;
   for await (const line of session.logs({ id: 'machined' }, options)) {
-    const news = parseInstallerEvent(line);
-    if (news?.kind === 'writing') [earlier, last] = [last, { image: news.installer, isWritten: false }];
-    else if (news?.kind === 'not-started') last = earlier;
-    else if (news?.kind === 'written') last &&= { ...last, isWritten: true };
-    else if (news?.kind === 'reverted') last = undefined;
+    const event = parseInstallerEvent(line);
+    if (event?.kind === 'writing') [earlier, last] = [last, { image: event.installer, isWritten: false }];
+    else if (event?.kind === 'not-started') last = earlier;
+    else if (event?.kind === 'written') last &&= { ...last, isWritten: true };
+    else if (event?.kind === 'reverted') last = undefined;
   }
   return last;
 }

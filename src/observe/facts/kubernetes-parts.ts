@@ -26,13 +26,13 @@ export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
   async kubernetesParts({ node, session, mode, options }) {
     if (mode === 'maintenance') return unread('in maintenance there is no Kubernetes');
     const statics = node?.role === 'worker' ? Promise.resolve([]) : readStaticPodStates(session, options);
-    const parts = await Promise.all([
+    const components = await Promise.all([
       statics,
       readKubeletState(session, options),
       // Only control planes have the kube-proxy config.
       statics.then((found) => (found.length === 0 ? [] : readKubeProxyState(session, options))),
     ]);
-    return read(parts.flat(), 'StaticPods, StaticPodStatuses, KubeletSpecs, BootstrapManifestsConfigs');
+    return read(components.flat(), 'StaticPods, StaticPodStatuses, KubeletSpecs, BootstrapManifestsConfigs');
   },
 };
 
@@ -50,15 +50,15 @@ async function readStaticPodStates(
   options: CallOptions,
 ): Promise<readonly KubernetesComponentState[]> {
   const pods = await session.listResources(STATIC_PODS, options);
-  const parts = STATIC_POD_COMPONENTS.flatMap((name) => {
+  const components = STATIC_POD_COMPONENTS.flatMap((name) => {
     const pod = pods.find(({ metadata }) => metadata.id === name);
     return pod === undefined
       ? []
       : [{ name, container: fieldsOf(listField(fieldsOf(fieldsOf(pod.spec)['spec']), 'containers')[0]) }];
   });
-  if (parts.length === 0) return [];
+  if (components.length === 0) return [];
   const statuses = await readAll(session, staticPodStatusKind, options);
-  return parts.map(({ name, container }) => {
+  return components.map(({ name, container }) => {
     const status = statuses.find(({ id }) => id.startsWith(`kube-system/${name}-`));
     const why = status?.waiting[0];
     return {

@@ -22,7 +22,7 @@ export function nodesInRolloutOrder(cluster: Cluster, observation: Observation):
   );
 }
 
-const [CANARY, TO_MEND, CANARY_TO_MEND] = [-1, -2, -3];
+const [CANARY, TO_REPAIR, CANARY_TO_REPAIR] = [-1, -2, -3];
 
 /**
  * Numbers the rollout groups in order: the canary, then the waves. If failing workers use up `maxUnavailable`, they block all other workers,
@@ -36,7 +36,7 @@ export function groupsOf(cluster: Cluster, observation: Observation): (node: str
   if (broken.size < maxUnavailable) return usual;
   const firstWaiting = Math.min(...workers.flatMap((name) => (broken.has(name) ? [] : usual(name))));
   if (![...broken].some((name) => usual(name) > firstWaiting)) return usual;
-  return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_MEND : TO_MEND);
+  return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_REPAIR : TO_REPAIR);
 }
 
 /** Also checks the kubelet, since Kubernetes marks a Node NotReady almost a minute after the kubelet stops, and the fix may come sooner. */

@@ -25,14 +25,14 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
   async notInEffect({ node, session, mode, options }) {
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
     const services = await session.serviceList(options);
-    const parts = await Promise.all([
+    const lagging = await Promise.all([
       kernelParameters(session, options),
       kubeletSettings(session, options),
       servicesAwaitingRestart(session, services, options),
       node?.role === 'worker' ? [] : staticPods(session, options),
     ]);
     return read(
-      parts.flat(),
+      lagging.flat(),
       'KernelParamStatuses, KubeletSpecs, StaticPods, ExtensionServiceConfigStatuses, ServiceList',
     );
   },

@@ -84,19 +84,19 @@ export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation
 function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: ControlledMachine): string | undefined {
   const uuid = distinct(machine.uuid, whyUuidIsShared);
   const macs = (machine.macs ?? []).filter((mac) => whyMacIsShared(mac) === undefined);
-  const ownWord = (one: MachineSpec): string | undefined => {
+  const knownUuid = (one: MachineSpec): string | undefined => {
     const seen = nodeIn(observation, one.name);
     return distinct((seen && valueOf(seen.facts.identity)?.uuid) ?? one.identity.uuid, whyUuidIsShared);
   };
   const ofNode = (one: MachineSpec): string | undefined =>
     distinct(valueOf(kubernetesNodeOf(one, observation.kubernetes))?.systemUuid, whyUuidIsShared);
   const hasCard = ({ identity }: MachineSpec): boolean => identity.macs.some((mac) => macs.includes(mac.toLowerCase()));
-  const other = specs.find((one) => one.name !== spec.name && (matches(uuid, ownWord(one)) || hasCard(one)));
+  const other = specs.find((one) => one.name !== spec.name && (matches(uuid, knownUuid(one)) || hasCard(one)));
   if (other !== undefined) return `that of ${other.name}`;
   if (machine.isPinned === true) return undefined;
   const differs = (known: string): string | undefined =>
     matches(uuid, known) ? undefined : `its UUID is ${uuid}, but ${spec.name} has ${known}`;
-  const own = ownWord(spec);
+  const own = knownUuid(spec);
   if (uuid !== undefined && own !== undefined) return differs(own);
   const [serial, wanted] = [distinct(machine.serial, whySerialIsShared), spec.identity.serial];
   if (hasCard(spec) || (serial !== undefined && serial === wanted)) return undefined;

@@ -22,44 +22,44 @@ const MODULES = ['machine', 'kernel', 'modules'] as const;
 export function leftoversIn(running: string, wanted: string): readonly Leftover[] {
   // Skip the expensive parsing: few nodes have such config.
   if (!/ExtensionServiceConfig|KernelModuleConfig|modules/.test(running)) return [];
-  const present = partsIn(running);
-  const kept = new Set(partsIn(wanted).map(({ name }) => name));
+  const present = candidatesIn(running);
+  const kept = new Set(candidatesIn(wanted).map(({ name }) => name));
   return present.filter(({ name, extensions }) => !kept.has(name) && extensions.length > 0);
 }
 
 /** Removes the leftovers with these names. */
 export function withoutLeftovers(running: string, names: readonly string[]): string {
   const documents = readDocuments(running).filter(
-    ({ name }) => !partsOfDocument(name).some((part) => names.includes(part.name)),
+    ({ name }) => !candidatesOfDocument(name).some((candidate) => names.includes(candidate.name)),
   );
   for (const { name, document } of documents) if (name === 'v1alpha1') dropModules(document, names);
   return writeDocuments(documents);
 }
 
-function partsIn(config: string): readonly Leftover[] {
+function candidatesIn(config: string): readonly Leftover[] {
   return readDocuments(config).flatMap(({ name, document }) =>
-    name === 'v1alpha1' ? legacyModules(fieldsOf(document.toJS())) : partsOfDocument(name),
+    name === 'v1alpha1' ? legacyModules(fieldsOf(document.toJS())) : candidatesOfDocument(name),
   );
 }
 
-function partsOfDocument(name: string): readonly Leftover[] {
+function candidatesOfDocument(name: string): readonly Leftover[] {
   const [kind, own = ''] = name.split('/', 2);
   if (kind === 'ExtensionServiceConfig') {
     const extensions = EXTENSIONS.filter(({ config }) => config?.document === own).map((extension) => extension.name);
     return [{ name, document: name, path: '', extensions }];
   }
-  return kind === 'KernelModuleConfig' ? [modulePart(own, { document: name, path: '' })] : [];
+  return kind === 'KernelModuleConfig' ? [moduleCandidate(own, { document: name, path: '' })] : [];
 }
 
 function legacyModules(legacy: Fields): readonly Leftover[] {
   const modules = listField(fieldsOf(fieldsOf(legacy['machine'])['kernel']), 'modules');
   return modules.flatMap((module) => {
     const name = textField(fieldsOf(module), 'name');
-    return name === undefined ? [] : [modulePart(name, { document: 'v1alpha1', path: MODULES.join('.') })];
+    return name === undefined ? [] : [moduleCandidate(name, { document: 'v1alpha1', path: MODULES.join('.') })];
   });
 }
 
-function modulePart(module: string, place: Pick<Leftover, 'document' | 'path'>): Leftover {
+function moduleCandidate(module: string, place: Pick<Leftover, 'document' | 'path'>): Leftover {
   const extensions = EXTENSIONS.filter(({ modules = [] }) => modules.includes(module)).map(({ name }) => name);
   return { name: `kernel module ${module}`, ...place, extensions };
 }

@@ -21,7 +21,7 @@ const IMAGE_LOCATIONS = {
 } as const satisfies Record<string, ImageLocation>;
 
 export type ImageComponent = keyof typeof IMAGE_LOCATIONS;
-const PARTS: readonly ImageComponent[] = [
+const COMPONENTS: readonly ImageComponent[] = [
   'kube-apiserver',
   'kube-controller-manager',
   'kube-scheduler',
@@ -33,9 +33,9 @@ const PARTS: readonly ImageComponent[] = [
 export function kubernetesImages(config: string): ReadonlyMap<string, string> {
   const documents = (configValues(config) ?? []).map(fieldsOf);
   return new Map(
-    Object.entries(IMAGE_LOCATIONS).flatMap(([part, place]) => {
+    Object.entries(IMAGE_LOCATIONS).flatMap(([component, place]) => {
       const image = sectionsAt(documents, place).flatMap((section) => textField(section, 'image') ?? [])[0];
-      return image === undefined ? [] : [[part, image] as const];
+      return image === undefined ? [] : [[component, image] as const];
     }),
   );
 }
@@ -59,17 +59,17 @@ function sectionsAt(documents: readonly Fields[], { path, kind }: ImageLocation)
 
 /** Whether the difference changes this component's image. */
 export function isImageOf(
-  part: ImageComponent,
+  component: ImageComponent,
   { document, path }: Pick<ConfigDifference, 'document' | 'path'>,
 ): boolean {
-  const place: ImageLocation = IMAGE_LOCATIONS[part];
+  const place: ImageLocation = IMAGE_LOCATIONS[component];
   return document === 'v1alpha1'
     ? path === `${place.path.join('.')}.image`
     : document === place.kind && path === 'image';
 }
 
 export function isKubernetesImage(difference: ConfigDifference): boolean {
-  return PARTS.some((part) => isImageOf(part, difference));
+  return COMPONENTS.some((component) => isImageOf(component, difference));
 }
 
 /**

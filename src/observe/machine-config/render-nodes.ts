@@ -26,10 +26,10 @@ export function renderInput(cluster: Cluster, node: NodeSpec, opened: OpenedSecr
 /** Creates render inputs for many nodes. Nodes with the same image share one image plan. */
 export function createInputs(cluster: Cluster, opened: OpenedSecrets): (node: NodeSpec) => RenderInput {
   const planOf = createImagePlanner(cluster);
-  return (node) => ({ cluster, node, ...opened, image: partsForConfig(planOf(node)) });
+  return (node) => ({ cluster, node, ...opened, image: nodeImageOf(planOf(node)) });
 }
 
-function partsForConfig({ urls, modules, sysctls, kernelArgs }: ImagePlan): NodeImage {
+function nodeImageOf({ urls, modules, sysctls, kernelArgs }: ImagePlan): NodeImage {
   return { installer: urls.installer, modules, sysctls, kernelArgs };
 }
 
@@ -54,7 +54,7 @@ export function createNodeRenderer(cluster: Cluster, secrets: OpenedSecrets): (n
   const renderer = createRenderer({ cluster, ...secrets });
   const planOf = createImagePlanner(cluster);
   return (node) => {
-    return renderer.render(node, partsForConfig(planOf(node)));
+    return renderer.render(node, nodeImageOf(planOf(node)));
   };
 }
 
@@ -63,24 +63,24 @@ export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (nod
   const renderer = createRenderer({ cluster, ...secrets });
   const planOf = createImagePlanner(cluster);
   return (node) => {
-    const parts = (): FormParts => ({ renderer, node, image: partsForConfig(planOf(node)) });
+    const formInputs = (): FormInputs => ({ renderer, node, image: nodeImageOf(planOf(node)) });
     // Lazy and cached: few nodes need these formats, but those ask on every poll.
-    const earlier = once(() => earlierForms(parts()));
+    const earlier = once(() => earlierForms(formInputs()));
     const byRunning = new Map<string, readonly string[]>();
     const byFields = new Map<string, readonly string[]>();
     return (running) => {
       if (running === undefined) return [...byRunning.values(), earlier(), ...byFields.values()].flat();
-      const own = byRunning.get(running) ?? runningForms(parts(), running);
+      const own = byRunning.get(running) ?? runningForms(formInputs(), running);
       byRunning.set(running, own);
       const fields = legacyFieldsIn(configValues(running) ?? []);
-      const mixed = byFields.get(fields.join()) ?? formsWithFields(parts(), fields);
+      const mixed = byFields.get(fields.join()) ?? formsWithFields(formInputs(), fields);
       byFields.set(fields.join(), mixed);
       return [...own, ...earlier(), ...mixed];
     };
   };
 }
 
-interface FormParts {
+interface FormInputs {
   readonly renderer: Renderer;
   readonly node: NodeSpec;
   readonly image: NodeImage;
@@ -88,7 +88,7 @@ interface FormParts {
 
 /** The config in the formats of earlier Talos versions, newest first. Skips formats that cannot express all of it. */
 function earlierForms(
-  { renderer, node, image }: FormParts,
+  { renderer, node, image }: FormInputs,
   legacyFields: readonly LegacyField[] = [],
 ): readonly string[] {
   return earlierReleases(node.talos).flatMap((talos) =>
@@ -110,15 +110,15 @@ function earlierForms(
  * Variants that match another tool's config for Talos 1.12 or later, with links, name servers or time servers as legacy fields. Talos refuses
  * some of those fields next to a patch's document.
  */
-function formsWithFields(parts: FormParts, legacyFields: readonly LegacyField[]): readonly string[] {
-  const { renderer, node, image } = parts;
+function formsWithFields(formInputs: FormInputs, legacyFields: readonly LegacyField[]): readonly string[] {
+  const { renderer, node, image } = formInputs;
   if (legacyFields.length === 0 || !isAtLeastMinor(node.talos, '1.12')) return [];
   const own = unlessRefused(() => formsOf(renderer.render(node, image, { legacyFields })));
-  return [...own, ...earlierForms(parts, legacyFields)].filter((form) => isValid(form, { renderer, node, image }));
+  return [...own, ...earlierForms(formInputs, legacyFields)].filter((form) => isValid(form, { renderer, node, image }));
 }
 
 /** Variants in which each patched setting is a field or a document, as in the running config. Empty if that changes nothing. */
-function runningForms({ renderer, node, image }: FormParts, running: string): readonly string[] {
+function runningForms({ renderer, node, image }: FormInputs, running: string): readonly string[] {
   const asDocument = node.patches.length === 0 ? undefined : formsIn(running);
   if (asDocument === undefined) return [];
   return unlessRefused(() => {
@@ -146,7 +146,7 @@ function unlessRefused(make: () => readonly string[]): readonly string[] {
  * Whether Talos would accept this config variant, since it rejects some documents alongside the equivalent legacy fields. On a Talos newer
  * than Ichor's tables, errors that the normally rendered config also has are tolerated.
  */
-function isValid(form: string, { renderer, node, image }: FormParts): boolean {
+function isValid(form: string, { renderer, node, image }: FormInputs): boolean {
   const options = { talos: node.talos, mode: node.platform === 'container' ? 'container' : 'metal' } as const;
   const count = errorsByKnownRules(form, options).length;
   if (count === 0) return true;

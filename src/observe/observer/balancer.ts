@@ -4,33 +4,33 @@ import type { InspectServer } from '../../kubernetes/inspect-server.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 
-export interface BalancerParts {
+export interface BalancerDeps {
   readonly cluster: Cluster;
-  readonly lookAtServer?: InspectServer;
+  readonly inspectServer?: InspectServer;
 }
 
 /** Undefined if the cluster file names no balancer, or its backends cannot be determined. */
 export async function readBalancer(
-  { cluster, lookAtServer }: BalancerParts,
+  { cluster, inspectServer }: BalancerDeps,
   addresses: ReadonlyMap<string, string>,
   signal: AbortSignal,
 ): Promise<BalancerReport | undefined> {
   const { endpoint } = cluster;
-  if (endpoint.outside === undefined || lookAtServer === undefined) return undefined;
+  if (endpoint.outside === undefined || inspectServer === undefined) return undefined;
   const planes = controlPlanes(cluster).flatMap(({ name }) => {
     const address = addresses.get(name);
     return address === undefined ? [] : [{ name, address }];
   });
-  return inspectBalancer({ endpoint, controlPlanes: planes, look: lookAtServer }, signal);
+  return inspectBalancer({ endpoint, controlPlanes: planes, inspect: inspectServer }, signal);
 }
 
-export function balancerPass(parts: BalancerParts): ObservationPass {
+export function balancerPass(deps: BalancerDeps): ObservationPass {
   return async (seen, { request, signal }) => {
     if (!isFullObservation(request) || seen.kubernetes.kind === 'unread') return seen;
     const addresses = new Map(
       seen.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [[node, reached.address] as const] : [])),
     );
-    const balancer = await readBalancer(parts, addresses, signal);
+    const balancer = await readBalancer(deps, addresses, signal);
     return balancer === undefined ? seen : { ...seen, balancer };
   };
 }

@@ -88,9 +88,9 @@ async function whatIsBehind(
 }
 
 /** Keeps only kube-proxy, since newer images in other manifests would look like an unfinished Kubernetes upgrade. */
-function onlyProxy(looks: Fact<readonly ManifestStatus[]>): Fact<readonly ManifestStatus[]> {
-  if (looks.kind === 'unread') return looks;
-  return { ...looks, value: looks.value.filter(({ object }) => object === 'DaemonSet kube-system/kube-proxy') };
+function onlyProxy(statuses: Fact<readonly ManifestStatus[]>): Fact<readonly ManifestStatus[]> {
+  if (statuses.kind === 'unread') return statuses;
+  return { ...statuses, value: statuses.value.filter(({ object }) => object === 'DaemonSet kube-system/kube-proxy') };
 }
 
 async function readManifestStatus(

@@ -4,10 +4,10 @@ import { controlPlanes } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { judgeBundle, outdatedSecrets, type BundleState, type NodeBundleEvidence } from '../facts/bundle-state.ts';
 import { valueOf, type NodeFacts, type Reached } from '../facts/observation.ts';
-import type { ObserveParts } from './cluster-observer.ts';
+import type { ObserverDeps } from './cluster-observer.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 
-type Parts = Pick<ObserveParts, 'cluster' | 'bundle' | 'findBundleCopy'>;
+type BundleDeps = Pick<ObserverDeps, 'cluster' | 'bundle' | 'findBundleCopy'>;
 
 export interface ComparedNode {
   readonly node: string;
@@ -20,25 +20,25 @@ const HANDSHAKES: Partial<Record<Reached['kind'], NodeBundleEvidence['handshake'
   foreign: 'refused',
 };
 
-export function bundlePass(parts: Parts): ObservationPass {
+export function bundlePass(deps: BundleDeps): ObservationPass {
   return async (seen, { request }) =>
-    parts.bundle === undefined || !isFullObservation(request)
+    deps.bundle === undefined || !isFullObservation(request)
       ? seen
-      : { ...seen, bundle: await readBundleState(parts, parts.bundle, seen.nodes) };
+      : { ...seen, bundle: await readBundleState(deps, deps.bundle, seen.nodes) };
 }
 
 export async function readBundleState(
-  { cluster, findBundleCopy }: Parts,
+  { cluster, findBundleCopy }: BundleDeps,
   bundle: SecretsBundle,
   nodes: readonly ComparedNode[],
 ): Promise<BundleState> {
   const planes = new Set(controlPlanes(cluster).map(({ name }) => name));
-  const witnesses = nodes.map(({ node, reached, facts }) => ({
+  const nodeEvidence = nodes.map(({ node, reached, facts }) => ({
     node,
     isControlPlane: planes.has(node),
     handshake: HANDSHAKES[reached.kind],
     match: valueOf(facts.bundleMatch),
   }));
-  const state = judgeBundle(cluster.secrets, bundle, witnesses);
+  const state = judgeBundle(cluster.secrets, bundle, nodeEvidence);
   return outdatedSecrets(state).length === 0 ? state : { ...state, ...optional('copy', await findBundleCopy?.()) };
 }

@@ -44,7 +44,7 @@ import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts'
 import { CLOCKS_APART } from '../discovery/connect.ts';
 import { readIsUpgradeBoot } from '../facts/boot-fallback.ts';
 
-export interface ObserveParts extends NodeSessionsOptions {
+export interface ObserverDeps extends NodeSessionsOptions {
   /** The connections to the machines, if they were opened before; the observer closes them. */
   readonly reach?: NodeSessions;
   readonly kubernetes: KubernetesConnector;
@@ -72,19 +72,19 @@ export interface LiveObserver extends Observer {
   close(): void;
 }
 
-export function createObserver(parts: ObserveParts): LiveObserver {
-  const reach = parts.reach ?? new NodeSessions(parts);
-  const kubernetes = new KubernetesReader(parts.kubernetes, parts.kubernetesCredentials, parts.clock);
-  const watch = new NodeWatch({ clock: parts.clock, sessionOf: (node) => reach.secureSessionOf(node) });
-  const kubelets = new KubeletReader({ reach, kubernetes, clock: parts.clock });
-  const looks = new RecentReads(parts.clock);
-  const sequences = new SequenceWatch((node) => watch.tell(node));
-  const reader: Reader = { parts, reach, kubernetes, kubelets, looks, sequences };
+export function createObserver(deps: ObserverDeps): LiveObserver {
+  const reach = deps.reach ?? new NodeSessions(deps);
+  const kubernetes = new KubernetesReader(deps.kubernetes, deps.kubernetesCredentials, deps.clock);
+  const watch = new NodeWatch({ clock: deps.clock, sessionOf: (node) => reach.secureSessionOf(node) });
+  const kubelets = new KubeletReader({ reach, kubernetes, clock: deps.clock });
+  const recentReads = new RecentReads(deps.clock);
+  const sequences = new SequenceWatch((node) => watch.emit(node));
+  const reader: Reader = { deps, reach, kubernetes, kubelets, recentReads, sequences };
   return {
     reach,
     kubernetes,
     observe: (request, signal) => observe(reader, request, signal),
-    justRead: (node) => looks.takeWhole(node),
+    justRead: (node) => recentReads.takeWhole(node),
     follow: (nodes) => follow(reach, watch, nodes),
     close() {
       watch.close();
@@ -102,11 +102,11 @@ const PORT_PROBE_TIMEOUT_MS = 3_000;
 
 function follow(reach: NodeSessions, watch: NodeWatch, nodes: readonly string[]): NodeEventFeed {
   const specs = reach.machines().filter((node) => nodes.includes(node.name));
-  const heard = specs.map((node) => watch.follow(node));
+  const streaming = specs.map((node) => watch.follow(node));
   return {
-    isComplete: heard.every(Boolean),
+    isComplete: streaming.every(Boolean),
     onSign(listener) {
-      const ends = specs.map((node) => watch.onSign(node.name, listener));
+      const ends = specs.map((node) => watch.onNextEvent(node.name, listener));
       return () => {
         for (const end of ends) end();
       };
@@ -115,16 +115,16 @@ function follow(reach: NodeSessions, watch: NodeWatch, nodes: readonly string[])
 }
 
 interface Reader {
-  readonly parts: ObserveParts;
+  readonly deps: ObserverDeps;
   readonly reach: NodeSessions;
   readonly kubernetes: KubernetesReader;
   readonly kubelets: KubeletReader;
-  readonly looks: RecentReads;
+  readonly recentReads: RecentReads;
   readonly sequences: SequenceWatch;
 }
 
 async function observe(reader: Reader, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
-  const { clock, parallel } = reader.parts;
+  const { clock, parallel } = reader.deps;
   const startedAt = monotonic(clock);
   const limiter = createLimiter(parallel);
   const { others } = request;
@@ -148,7 +148,7 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
       return spec === undefined ? seen : withNode(visit(spec), { seen, kubernetes, startedAt });
     }),
   );
-  reader.looks.endRun(startedAt);
+  reader.recentReads.endRun(startedAt);
   return { v: 1, at: clock.now(), monotonicAt: monotonic(clock), nodes: whole, kubernetes };
 }
 
@@ -175,11 +175,11 @@ async function withNode(
       ? { ...seen, facts: { ...facts, kubelet: await reader.kubelets.read(spec.name, signal) } }
       : { ...seen, facts };
   if (known.installer?.writtenIn !== undefined && request.facts.includes('isUpgradeBoot'))
-    facts.isUpgradeBoot = await readIsUpgradeBoot(reader.looks.since(startedAt, spec.name)?.session, signal);
+    facts.isUpgradeBoot = await readIsUpgradeBoot(reader.recentReads.since(startedAt, spec.name)?.session, signal);
   const wanted = request.facts.includes('nodeDrift') ? listedSpec(reader, spec) : undefined;
   if (wanted === undefined) return { ...seen, facts };
   const own = reader.reach.secureSessionOf(spec.name);
-  const session = own && (reader.looks.since(startedAt, spec.name)?.session ?? own);
+  const session = own && (reader.recentReads.since(startedAt, spec.name)?.session ?? own);
   const node = reader.kubernetes.nodeNamed(known.name);
   return { ...seen, facts: { ...facts, nodeDrift: await readNodeDrift(wanted, session, node, signal) } };
 }
@@ -205,8 +205,8 @@ async function observeKubernetes(
   return reader.kubernetes.read(addresses, signal);
 }
 
-function listedSpec({ parts }: Reader, spec: MachineSpec): NodeSpec | undefined {
-  return parts.cluster.nodes.find((node) => node.name === spec.name);
+function listedSpec({ deps }: Reader, spec: MachineSpec): NodeSpec | undefined {
+  return deps.cluster.nodes.find((node) => node.name === spec.name);
 }
 
 /** The inputs for one observation of one node. */
@@ -245,7 +245,7 @@ async function withInstall({ reader, spec, signal }: NodeReadContext, seen: Node
 
 async function observeNode(visit: NodeReadContext): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
-  const recent = request.recentWillDo === true ? reader.looks.recent(spec.name) : undefined;
+  const recent = request.recentWillDo === true ? reader.recentReads.recent(spec.name) : undefined;
   // Reuse the recent connection only if its session is still open.
   if (recent !== undefined && reader.reach.secureSessionOf(spec.name) !== undefined) return readThrough(visit, recent);
   const connection = await reader.reach.reach(spec.name, request.effort ?? 'quick', signal);
@@ -259,7 +259,7 @@ async function observeMachine({
   request,
   signal,
 }: NodeReadContext): Promise<NodeFacts['virtualMachine']> {
-  const { machines } = reader.parts;
+  const { machines } = reader.deps;
   if (!request.facts.includes('virtualMachine')) return unread(NOT_ASKED);
   const node = spec.proxmox?.api === undefined ? undefined : listedSpec(reader, spec);
   if (machines === undefined || node === undefined) return read(null, 'the spec');
@@ -306,7 +306,7 @@ async function probePorts(
     places.map(async (address) => ({
       address,
       port: TALOS_API_PORT,
-      state: await reader.parts.probe.look(address, TALOS_API_PORT, signal, PORT_PROBE_TIMEOUT_MS),
+      state: await reader.deps.probe.look(address, TALOS_API_PORT, signal, PORT_PROBE_TIMEOUT_MS),
     })),
   );
   signal.throwIfAborted();
@@ -319,13 +319,16 @@ async function readAndCache(visit: NodeReadContext, connection: OpenConnection):
   const seen = await readThrough(visit, remembering);
   const { facts } = visit.request;
   if (connection.reached.kind === 'secure')
-    visit.reader.looks.keep(visit.spec.name, { connection: remembering, isWhole: facts.length === ALL_FACTS.length });
+    visit.reader.recentReads.keep(visit.spec.name, {
+      connection: remembering,
+      isWhole: facts.length === ALL_FACTS.length,
+    });
   return seen;
 }
 
 async function readThrough(visit: NodeReadContext, connection: OpenConnection): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
-  const { rendered, digest } = reader.parts;
+  const { rendered, digest } = reader.deps;
   const wantedConfig = rendered.get(spec.name);
   const needsKeys = request.facts.includes('nodeDrift') && connection.reached.kind === 'secure';
   const { reached } = connection;
@@ -340,8 +343,8 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
         digest,
         options: { signal: own },
         askApiServer,
-        bundle: reader.parts.bundle,
-        secretChanges: reader.parts.rotation?.changes,
+        bundle: reader.deps.bundle,
+        secretChanges: reader.deps.rotation?.changes,
         wanted: request.facts,
       }),
       // Prefetch into the session's cache, failures included. Otherwise all nodes would be asked at once after the Nodes are read.

@@ -15,19 +15,19 @@ export function createCniReader(
   sources: Pick<AddonSources, 'readRepository'> | undefined,
 ): ReadCniInGit {
   let known: Promise<CniInGit | undefined> | undefined;
-  const look = async (signal: AbortSignal): Promise<CniInGit | undefined> => {
+  const readCni = async (signal: AbortSignal): Promise<CniInGit | undefined> => {
     const both = cniAndRepository(cluster);
     const files = both === undefined ? undefined : await sources?.readRepository(both.repository, signal);
     return files === undefined ? undefined : findCni(cluster, files);
   };
-  return (signal) => (known ??= look(signal));
+  return (signal) => (known ??= readCni(signal));
 }
 
-export function cniInGitPass(look: ReadCniInGit): ObservationPass {
+export function cniInGitPass(readCni: ReadCniInGit): ObservationPass {
   return async (seen, { request, signal }) => {
     if (!isFullObservation(request) || hasCni(seen)) return seen;
     try {
-      const found = await look(signal);
+      const found = await readCni(signal);
       if (found === undefined) return seen;
       if (found.kind === 'unclear') return { ...seen, cniInGit: unread(found.why) };
       return { ...seen, cniInGit: read(found.kind === 'held' ? found.summary : null, 'the GitOps repository') };

@@ -10,7 +10,7 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 import type { PortProbe } from '../discovery/tcp-probe.ts';
 import { hasEtcd } from '../facts/node-state.ts';
 
-export interface EndpointParts {
+export interface EndpointDeps {
   readonly cluster: Cluster;
   readonly kubernetes: KubernetesConnector;
   readonly kubernetesCredentials: KubernetesCredentials;
@@ -22,9 +22,9 @@ export interface EndpointParts {
 /** A long timeout, used only if the port is open, so that a slow API server does not count as missing. */
 const ANSWER_MS = 10_000;
 
-export function endpointPass(parts: EndpointParts): ObservationPass {
+export function endpointPass(deps: EndpointDeps): ObservationPass {
   return async (seen, { request, signal }) => {
-    return isFullObservation(request) && isWithoutEtcd(seen) ? observeEndpoint(parts, seen, signal) : seen;
+    return isFullObservation(request) && isWithoutEtcd(seen) ? observeEndpoint(deps, seen, signal) : seen;
   };
 }
 
@@ -32,13 +32,13 @@ function isWithoutEtcd({ nodes, kubernetes }: Observation): boolean {
   return kubernetes.kind === 'unread' && !nodes.some(hasEtcd);
 }
 
-async function observeEndpoint(parts: EndpointParts, seen: Observation, signal: AbortSignal): Promise<Observation> {
-  const { cluster, probe } = parts;
+async function observeEndpoint(deps: EndpointDeps, seen: Observation, signal: AbortSignal): Promise<Observation> {
+  const { cluster, probe } = deps;
   const { host, port } = cluster.endpoint;
   // Probe the port first, which is enough for a VIP that does not exist yet.
   const state = await probe.look(host, port, signal);
   signal.throwIfAborted();
-  const answer = state === 'open' ? await askCluster(parts, signal) : undefined;
+  const answer = state === 'open' ? await askCluster(deps, signal) : undefined;
   if (answer !== undefined) return withKubernetes(cluster, seen, answer);
   // Talos announces a VIP only once etcd exists, so an answer means that another machine has the address. Do not report that if the nodes
   // belong to another cluster, which then owns the VIP too.
@@ -55,9 +55,9 @@ function refusesAll({ nodes }: Observation): boolean {
 }
 
 /** Undefined if no machine with this cluster's certificates answers. */
-async function askCluster(parts: EndpointParts, signal: AbortSignal): Promise<KubernetesObservation | undefined> {
-  const { host, port } = parts.cluster.endpoint;
-  const session = parts.kubernetes.connect({ host, port }, parts.kubernetesCredentials);
+async function askCluster(deps: EndpointDeps, signal: AbortSignal): Promise<KubernetesObservation | undefined> {
+  const { host, port } = deps.cluster.endpoint;
+  const session = deps.kubernetes.connect({ host, port }, deps.kubernetesCredentials);
   try {
     return await ask(session, signal);
   } catch {

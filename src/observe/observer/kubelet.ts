@@ -19,23 +19,23 @@ const LOG_LINES = 500;
 /** The cache lifetime. The answer changes only when the kubelet starts or joins, and a hundred nodes may be polled at once. */
 const FRESH_MS = 2_000;
 
-export interface KubeletReaderParts {
+export interface KubeletReaderDeps {
   readonly reach: NodeSessions;
   readonly kubernetes: KubernetesReader;
   readonly clock: Clock;
 }
 
 export class KubeletReader {
-  readonly #parts: KubeletReaderParts;
+  readonly #deps: KubeletReaderDeps;
   readonly #latest = new Map<string, { readonly at: number; readonly answer: Promise<Fact<KubeletObservation>> }>();
 
-  constructor(parts: KubeletReaderParts) {
-    this.#parts = parts;
+  constructor(deps: KubeletReaderDeps) {
+    this.#deps = deps;
   }
 
   /** The node must be reachable and configured. */
   read(node: string, signal: AbortSignal): Promise<Fact<KubeletObservation>> {
-    const now = monotonic(this.#parts.clock);
+    const now = monotonic(this.#deps.clock);
     const latest = this.#latest.get(node);
     if (latest !== undefined && now - latest.at < FRESH_MS) return latest.answer;
     const answer = this.#readAnew(node, signal);
@@ -44,7 +44,7 @@ export class KubeletReader {
   }
 
   async #readAnew(node: string, signal: AbortSignal): Promise<Fact<KubeletObservation>> {
-    const { reach, kubernetes } = this.#parts;
+    const { reach, kubernetes } = this.#deps;
     try {
       const connection = await reach.reach(node, 'quick', signal);
       if (connection.kind === 'closed' || connection.reached.kind !== 'secure')

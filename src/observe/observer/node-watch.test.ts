@@ -54,7 +54,7 @@ function createNode(): {
 
 function nextSign(watch: NodeWatch, node: string): Promise<void> {
   return new Promise((resolve) => {
-    watch.onSign(node, resolve);
+    watch.onNextEvent(node, resolve);
   });
 }
 
@@ -121,7 +121,7 @@ describe('NodeWatch', () => {
     );
     const watch = new NodeWatch({ clock: createManualClock(), sessionOf: () => session });
     let told = 0;
-    watch.onSign(worker.name, () => {
+    watch.onNextEvent(worker.name, () => {
       told += 1;
     });
 
@@ -142,7 +142,7 @@ describe('NodeWatch', () => {
 
     const watch = new NodeWatch({ clock, sessionOf: () => node.session });
     let told = 0;
-    watch.onSign(worker.name, () => {
+    watch.onNextEvent(worker.name, () => {
       told += 1;
     })();
     watch.follow(worker);

@@ -16,7 +16,7 @@ function keyOf({ namespace, type }: ResourceQuery, id: string): Followable {
   return { namespace, type, id };
 }
 
-export interface WatchParts {
+export interface NodeWatchDeps {
   readonly clock: Clock;
   /**
    * The current session to a configured node. Never a maintenance session: an open stream there delays the switch to the cluster's
@@ -31,7 +31,7 @@ interface Followed {
   readonly startedAt: number;
   readonly stop: AbortController;
   /** All streams are open: no change that they cover is missed. */
-  isHeard: boolean;
+  isStreaming: boolean;
 }
 
 /** A node whose streams end as soon as they begin is left to polling for this long. */
@@ -40,33 +40,33 @@ const SHORT_LIVED_MS = 5_000;
 type Followable = ResourceQuery & { readonly id: string };
 
 export class NodeWatch {
-  readonly #parts: WatchParts;
+  readonly #deps: NodeWatchDeps;
   readonly #followed = new Map<string, Followed>();
   readonly #notBefore = new Map<string, number>();
   readonly #waiting = new Map<string, Set<() => void>>();
   #isClosed = false;
 
-  constructor(parts: WatchParts) {
-    this.#parts = parts;
+  constructor(deps: NodeWatchDeps) {
+    this.#deps = deps;
   }
 
   /** Starts watching the node, if possible. Returns whether every change of its stage will be reported from now on. */
   follow(node: MachineSpec): boolean {
-    const session = this.#isClosed ? undefined : this.#parts.sessionOf(node.name);
+    const session = this.#isClosed ? undefined : this.#deps.sessionOf(node.name);
     const before = this.#followed.get(node.name);
-    if (before?.session === session && before !== undefined) return before.isHeard;
+    if (before?.session === session && before !== undefined) return before.isStreaming;
     before?.stop.abort(REPLACED);
     this.#followed.delete(node.name);
-    const startedAt = monotonic(this.#parts.clock);
+    const startedAt = monotonic(this.#deps.clock);
     if (session === undefined || startedAt < (this.#notBefore.get(node.name) ?? 0)) return false;
-    const followed: Followed = { session, startedAt, stop: new AbortController(), isHeard: false };
+    const followed: Followed = { session, startedAt, stop: new AbortController(), isStreaming: false };
     this.#followed.set(node.name, followed);
     void this.#listen(node, followed);
     return false;
   }
 
   /** Calls the listener once, at the node's next event. Returns a function that unsubscribes. */
-  onSign(node: string, listener: () => void): () => void {
+  onNextEvent(node: string, listener: () => void): () => void {
     const listeners = this.#waiting.get(node) ?? new Set();
     this.#waiting.set(node, listeners.add(listener));
     return () => listeners.delete(listener);
@@ -83,7 +83,7 @@ export class NodeWatch {
     let silent = what.length;
     const onFirst = (): void => {
       silent -= 1;
-      followed.isHeard = silent === 0;
+      followed.isStreaming = silent === 0;
     };
     await Promise.race(what.map((resource) => this.#read(node.name, followed, resource, onFirst)));
     // When one stream ends, stop the others too. The waiting steps then poll, and the watch is restarted.
@@ -92,7 +92,7 @@ export class NodeWatch {
     const retryAt = followed.startedAt + SHORT_LIVED_MS;
     this.#notBefore.set(node.name, retryAt);
     // Notify only if the streams were ever open.
-    if (followed.isHeard) this.tell(node.name);
+    if (followed.isStreaming) this.emit(node.name);
   }
 
   /** Reads until the stream ends, for any reason. */
@@ -103,7 +103,7 @@ export class NodeWatch {
         count += 1;
         if (count === 1) onFirst();
         // Notify on the initial event too, since the state may have changed since the last observation.
-        this.tell(node);
+        this.emit(node);
       }
     } catch {
       // The next observation finds the cause: a reboot, a lost connection, or a Talos version without this resource type.
@@ -111,7 +111,7 @@ export class NodeWatch {
   }
 
   /** Notifies the node's listeners of an event. */
-  tell(node: string): void {
+  emit(node: string): void {
     const listeners = this.#waiting.get(node);
     this.#waiting.delete(node);
     for (const listener of listeners ?? []) listener();

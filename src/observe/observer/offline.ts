@@ -48,7 +48,7 @@ export async function readRedactedConfigs(
   };
 }
 
-export interface OfflineParts {
+export interface OfflineDeps {
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   readonly digest: Digest;
   /** The running configs were rendered with the same made-up secrets as the wanted ones: every value can be compared. */
@@ -59,18 +59,18 @@ export interface OfflineParts {
 export async function recompareConfigs(
   observation: Observation,
   configs: SeenConfigs,
-  parts: OfflineParts,
+  deps: OfflineDeps,
 ): Promise<Observation> {
   return {
     ...observation,
-    nodes: await Promise.all(observation.nodes.map((node) => withConfig(node, configs, parts))),
+    nodes: await Promise.all(observation.nodes.map((node) => withConfig(node, configs, deps))),
   };
 }
 
 async function withConfig(
   seen: NodeObservation,
   { configs, rewritten = {} }: SeenConfigs,
-  { rendered, digest, areWhole = false }: OfflineParts,
+  { rendered, digest, areWhole = false }: OfflineDeps,
 ): Promise<NodeObservation> {
   const running = configs[seen.node];
   const wanted = rendered.get(seen.node);

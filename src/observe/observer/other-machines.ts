@@ -21,17 +21,17 @@ import {
   type OtherMachine,
 } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
-import type { EndpointParts } from './existing-etcd.ts';
+import type { EndpointDeps } from './existing-etcd.ts';
 
-interface Search extends NodeSessionsOptions, Pick<EndpointParts, 'secretsMade'> {
+interface Search extends NodeSessionsOptions, Pick<EndpointDeps, 'secretsMade'> {
   readonly reach: NodeSessions;
   readonly signal: AbortSignal;
 }
 
-export function otherMachinesPass(parts: Omit<Search, 'reach' | 'signal'>): ObservationPass {
+export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (!isFullObservation(request)) return seen;
-    const search = { ...parts, reach: observer.reach, signal };
+    const search = { ...deps, reach: observer.reach, signal };
     const others = [
       ...(await unaskedMembers(seen, search)),
       ...(await etcdHolders(seen, search)),
@@ -54,8 +54,8 @@ async function unaskedMembers({ nodes }: Observation, search: Search): Promise<r
   const via = { node: voter.node, host: voter.reached.address, port: TALOS_API_PORT };
   const find = async ({ id, hostname: name, peerUrls }: EtcdMember): Promise<readonly OtherMachine[]> => {
     for (const address of peerUrls.map(hostOfUrl)) {
-      const meeting = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
-      const machine = meeting.kind === 'closed' ? undefined : await describe(meeting, signal);
+      const attempt = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
+      const machine = attempt.kind === 'closed' ? undefined : await describe(attempt, signal);
       // An etcd that does not report its id may be this member.
       if (machine?.etcd?.kind === 'silent' || (machine?.etcd?.kind === 'member' && machine.etcd.self.id === id))
         return [{ ...machine, memberId: id }];
@@ -79,9 +79,9 @@ async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): 
   // No machine can run with secrets that are still being made.
   if (isWorking || search.secretsMade !== undefined) return [];
   const found = await Promise.all(
-    (await search.reach.strangers(search.signal)).map(async (meeting) => {
-      if (meeting.kind === 'met') return describe(meeting, search.signal);
-      const { reached } = meeting;
+    (await search.reach.strangers(search.signal)).map(async (attempt) => {
+      if (attempt.kind === 'met') return describe(attempt, search.signal);
+      const { reached } = attempt;
       const address = reached.kind === 'unreachable' ? reached.tried.join(', ') : reached.address;
       const why = `a machine with this cluster's certificates, found by a search, no longer answers: ${address}: ${reached.why}`;
       return { address, etcd: silent(why) };
@@ -99,18 +99,21 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
   // Connect only if there is a reason: a new cluster's addresses are all unused, and each attempt would take seconds.
   const isSuspect = search.at?.has(name) === true || search.reach.hasSeenConfigAt(address);
   if (reached.kind !== 'mistaken' && !(reached.kind === 'maintenance' && isSuspect)) return [];
-  const meeting = await connectToMachine({ connector, credentials, name, address }, signal);
-  if (meeting.kind === 'closed') return [];
-  if (meeting.mode === 'secure' && compareIdentity(spec, meeting.identity).kind === 'other')
-    return [{ ...(await describe(meeting, signal)), placeOf: name }];
-  meeting.session.close();
+  const attempt = await connectToMachine({ connector, credentials, name, address }, signal);
+  if (attempt.kind === 'closed') return [];
+  if (attempt.mode === 'secure' && compareIdentity(spec, attempt.identity).kind === 'other')
+    return [{ ...(await describe(attempt, signal)), placeOf: name }];
+  attempt.session.close();
   return [];
 }
 
 /** Closes the session. */
-async function describe(met: ConnectResult & { readonly kind: 'met' }, signal: AbortSignal): Promise<OtherMachine> {
-  const etcd = await askForEtcd(met.session, signal).finally(() => met.session.close());
-  return { address: met.address, ...optional('hostname', met.identity.hostname), etcd };
+async function describe(
+  connection: ConnectResult & { readonly kind: 'met' },
+  signal: AbortSignal,
+): Promise<OtherMachine> {
+  const etcd = await askForEtcd(connection.session, signal).finally(() => connection.session.close());
+  return { address: connection.address, ...optional('hostname', connection.identity.hostname), etcd };
 }
 
 async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promise<EtcdObservation> {

@@ -8,10 +8,10 @@ export type ObservationPass = (
   call: { readonly observer: LiveObserver; readonly request: ObserveRequest; readonly signal: AbortSignal },
 ) => Promise<Observation>;
 
-export function withPasses(observer: LiveObserver, looks: readonly ObservationPass[]): LiveObserver {
+export function withPasses(observer: LiveObserver, passes: readonly ObservationPass[]): LiveObserver {
   const observe: LiveObserver['observe'] = async (request, signal) => {
     let seen = await observer.observe(request, signal);
-    for (const look of looks) seen = await look(seen, { observer, request, signal });
+    for (const pass of passes) seen = await pass(seen, { observer, request, signal });
     return seen;
   };
   return { ...observer, observe };

@@ -14,23 +14,23 @@ import { read, unread, type Fact, type PlatformObservation } from '../facts/obse
 import type { Digest } from '../machine-config/digest.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 
-export interface PlatformParts {
+export interface PlatformDeps {
   readonly cluster: Cluster;
   readonly digest: Digest;
   readonly addons: AddonInstaller | undefined;
   isAdopted(addon: string): boolean;
 }
 
-export function platformPass(parts: PlatformParts): ObservationPass {
+export function platformPass(deps: PlatformDeps): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (request.platform !== true && !isFullObservation(request)) return seen;
     if (seen.kubernetes.kind === 'unread') return { ...seen, platform: unread(seen.kubernetes.why) };
-    const look = async (): Promise<Fact<PlatformObservation>> => {
+    const observePlatform = async (): Promise<Fact<PlatformObservation>> => {
       const session = observer.kubernetes.session();
       if (session === undefined) return unread('no API server has answered yet');
       try {
         return read(
-          await readPlatform(parts, session, isFullObservation(request), signal),
+          await readPlatform(deps, session, isFullObservation(request), signal),
           `Kubernetes API at ${session.target.host}`,
         );
       } catch (reason) {
@@ -39,20 +39,23 @@ export function platformPass(parts: PlatformParts): ObservationPass {
         return unread(messageOf(reason));
       }
     };
-    const first = await look();
+    const first = await observePlatform();
     // Retry once, so that a transient failure does not put installed add-ons into the plan.
-    return { ...seen, platform: first.kind === 'unread' && isFullObservation(request) ? await look() : first };
+    return {
+      ...seen,
+      platform: first.kind === 'unread' && isFullObservation(request) ? await observePlatform() : first,
+    };
   };
 }
 
 /** For a plan, pending changes are also tried by dry runs. */
 export async function readPlatform(
-  parts: PlatformParts,
+  deps: PlatformDeps,
   session: KubernetesSession,
   isForPlan: boolean,
   signal: AbortSignal,
 ): Promise<PlatformObservation> {
-  const { cluster, digest, addons } = parts;
+  const { cluster, digest, addons } = deps;
   const { objects: server } = session;
   const [workloads, installed] = await Promise.all([
     listWorkloads(server, { signal }),
@@ -74,7 +77,7 @@ export async function readPlatform(
         return { own, foreign };
       const isChanged =
         own !== undefined && own.digest?.startsWith(FROM_GIT) !== true && own.digest !== digest(recipeText(recipe));
-      if (foreign === undefined ? !isChanged : !parts.isAdopted(addon.name)) return { own, foreign };
+      if (foreign === undefined ? !isChanged : !deps.isAdopted(addon.name)) return { own, foreign };
       const preview = await addons.preview(recipe, addon, session, signal);
       return { own: own && { ...own, preview }, foreign: foreign && { ...foreign, preview } };
     }),

@@ -21,40 +21,41 @@ interface Kept extends NodeRead {
 
 export class RecentReads {
   readonly #clock: Clock;
-  readonly #looks = new Map<string, Kept>();
+  readonly #entries = new Map<string, Kept>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  keep(node: string, look: NodeRead): void {
+  keep(node: string, entry: NodeRead): void {
     const at = monotonic(this.#clock);
-    this.#looks.set(node, { ...look, at, goodUntil: at + HEALTH_REUSE_MS });
+    this.#entries.set(node, { ...entry, at, goodUntil: at + HEALTH_REUSE_MS });
   }
 
   /** The node's connection, if it was observed within `POLL_REUSE_MS`. */
   recent(node: string): OpenConnection | undefined {
-    const look = this.#looks.get(node);
-    return look !== undefined && monotonic(this.#clock) - look.at < POLL_REUSE_MS ? look.connection : undefined;
+    const entry = this.#entries.get(node);
+    return entry !== undefined && monotonic(this.#clock) - entry.at < POLL_REUSE_MS ? entry.connection : undefined;
   }
 
   /** The node's connection, if it was observed at or after `at`. */
   since(at: number, node: string): OpenConnection | undefined {
-    const look = this.#looks.get(node);
-    return look !== undefined && look.at >= at ? look.connection : undefined;
+    const entry = this.#entries.get(node);
+    return entry !== undefined && entry.at >= at ? entry.connection : undefined;
   }
 
   /** Marks the end of the observation that began at `startedAt`, and restarts its entries' lifetime. */
   endRun(startedAt: number): void {
     const goodUntil = monotonic(this.#clock) + HEALTH_REUSE_MS;
-    for (const [node, look] of this.#looks) if (look.at >= startedAt) this.#looks.set(node, { ...look, goodUntil });
+    for (const [node, entry] of this.#entries)
+      if (entry.at >= startedAt) this.#entries.set(node, { ...entry, goodUntil });
   }
 
   /** Hands out the last full observation once, while it is fresh. A caller that asks again wants new data. */
   takeWhole(node: string): OpenConnection | undefined {
-    const look = this.#looks.get(node);
-    if (look?.isWhole !== true || monotonic(this.#clock) >= look.goodUntil) return undefined;
-    this.#looks.delete(node);
-    return look.connection;
+    const entry = this.#entries.get(node);
+    if (entry?.isWhole !== true || monotonic(this.#clock) >= entry.goodUntil) return undefined;
+    this.#entries.delete(node);
+    return entry.connection;
   }
 }

@@ -6,40 +6,40 @@ import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { etcdClusters } from '../facts/etcd-clusters.ts';
 import type { NodeObservation, ServedCluster } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
-import type { EndpointParts } from './existing-etcd.ts';
+import type { EndpointDeps } from './existing-etcd.ts';
 
 const ANSWER_MS = 5_000;
 /** Ask the endpoint several times, since a load balancer may spread connections over both clusters. */
 const ENDPOINT_SAMPLES = 4;
 
-export function separateEtcdsPass(parts: EndpointParts): ObservationPass {
+export function separateEtcdsPass(deps: EndpointDeps): ObservationPass {
   return async (seen, { request, signal }) => {
     const clusters = isFullObservation(request) ? etcdClusters(seen.nodes) : [];
     if (clusters.length < 2) return seen;
-    const { host, port } = parts.cluster.endpoint;
+    const { host, port } = deps.cluster.endpoint;
     const served = await Promise.all([
-      ...Array.from({ length: ENDPOINT_SAMPLES }, () => readServedCluster(parts, { host, port }, signal)),
-      ...clusters.map((nodes) => servedBy(parts, nodes, signal)),
+      ...Array.from({ length: ENDPOINT_SAMPLES }, () => readServedCluster(deps, { host, port }, signal)),
+      ...clusters.map((nodes) => servedBy(deps, nodes, signal)),
     ]);
     return { ...seen, served: served.filter((one) => one !== undefined) };
   };
 }
 
 async function servedBy(
-  parts: EndpointParts,
+  deps: EndpointDeps,
   nodes: readonly NodeObservation[],
   signal: AbortSignal,
 ): Promise<ServedCluster | undefined> {
   for (const { node, reached } of nodes) {
     if (reached.kind !== 'secure') continue;
-    const served = await readServedCluster(parts, { host: reached.address, port: KUBERNETES_API_PORT }, signal);
+    const served = await readServedCluster(deps, { host: reached.address, port: KUBERNETES_API_PORT }, signal);
     if (served !== undefined) return { ...served, by: node };
   }
   return undefined;
 }
 
 async function readServedCluster(
-  { kubernetes, kubernetesCredentials }: EndpointParts,
+  { kubernetes, kubernetesCredentials }: EndpointDeps,
   target: { readonly host: string; readonly port: number },
   signal: AbortSignal,
 ): Promise<ServedCluster | undefined> {

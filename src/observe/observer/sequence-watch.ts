@@ -15,11 +15,11 @@ export class SequenceWatch {
   readonly #followed = new Map<string, Followed>();
   /** Keyed by node and sequence. */
   readonly #failures = new Map<string, string>();
-  readonly #onNews: (node: string) => void;
+  readonly #onEvent: (node: string) => void;
 
-  /** `onNews` is called when a sequence fails. */
-  constructor(onNews: (node: string) => void) {
-    this.#onNews = onNews;
+  /** `onEvent` is called when a sequence fails. */
+  constructor(onEvent: (node: string) => void) {
+    this.#onEvent = onEvent;
   }
 
   /** The stream replays all events since boot, so it can start at any time. */
@@ -54,7 +54,7 @@ export class SequenceWatch {
         if (payload.error === undefined) this.#failures.delete(key);
         if (payload.error?.code !== 'fatal') continue;
         this.#failures.set(key, reasonOf(payload.error.message, states));
-        this.#onNews(node);
+        this.#onEvent(node);
       }
     } catch {
       // The node is rebooting, or the session was closed. Recorded failures are kept.

@@ -61,7 +61,9 @@ export function quoted(text: string): string {
 
 /** Removes the escapes of Go's `%q` and of JSON. */
 export function unescaped(text: string): string {
-  return text.replaceAll(/\\(.)/g, (_, sign: string) => (sign === 'n' || sign === 't' ? ' ' : sign));
+  return text.replaceAll(/\\(.)/g, (_, character: string) =>
+    character === 'n' || character === 't' ? ' ' : character,
+  );
 }
 
 /** Replaces the placeholder NODE in a hint with the node's name. */

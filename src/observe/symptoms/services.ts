@@ -45,7 +45,7 @@ function supersedesPullError(line: string, service: string, image: string): bool
     `pulling image ${image}: downloading`,
     `pulling image ${image}: extracting`,
     `${service} is waiting to join the cluster`,
-  ].some((sign) => line.includes(sign));
+  ].some((marker) => line.includes(marker));
 }
 
 export function readServiceProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {

@@ -73,6 +73,6 @@ async function lastLines(source: ProblemSource, pod: string): Promise<readonly s
   if (ended === undefined) return [];
   const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 300 });
   // Strip the timestamp and stream name that the container runtime puts before each line.
-  const said = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
-  return said.filter((line) => quoted(line) !== '');
+  const messages = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
+  return messages.filter((line) => quoted(line) !== '');
 }

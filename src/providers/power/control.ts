@@ -159,8 +159,8 @@ export class PowerControl {
     const failure: unknown = await send?.(signal).catch((reason: unknown) => reason);
     signal.throwIfAborted();
     const mayHaveArrived = failure === undefined || (failure instanceof IchorError && failure.code === 'unreachable');
-    const isSo = (): Promise<boolean> => read(signal).then(isDone, () => false);
-    if (await eventually(this.#clock, mayHaveArrived ? ms : 0, signal, isSo)) return undefined;
+    const hasTakenEffect = (): Promise<boolean> => read(signal).then(isDone, () => false);
+    if (await eventually(this.#clock, mayHaveArrived ? ms : 0, signal, hasTakenEffect)) return undefined;
     if (failure !== undefined) throw failure;
     throw new IchorError(
       'failed',

@@ -71,15 +71,15 @@ export async function callWithDeadline<T>(
   }
 }
 
-/** Polls until `isSo` is true, for at most `ms`: every second at first, then every five seconds. */
+/** Polls until `condition` is true, for at most `ms`: every second at first, then every five seconds. */
 export async function eventually(
   clock: Clock,
   ms: number,
   signal: AbortSignal,
-  isSo: () => Promise<boolean>,
+  condition: () => Promise<boolean>,
 ): Promise<boolean> {
   const start = monotonic(clock);
-  while (!(await isSo())) {
+  while (!(await condition())) {
     const spent = monotonic(clock) - start;
     if (spent >= ms) return false;
     await sleep(clock, spent < 15_000 ? 1_000 : 5_000, signal);

@@ -40,19 +40,19 @@ export interface MachinePower {
 /** Returns a node's power control, cached per node. */
 export type PowerLookup = (node: NodeSpec) => MachinePower;
 
-export function createPowerLookup(parts: PowerDependencies): PowerLookup {
+export function createPowerLookup(deps: PowerDependencies): PowerLookup {
   const known = new Map<string, MachinePower>();
   return (node) => {
-    const power = known.get(node.name) ?? machinePower(parts, node);
+    const power = known.get(node.name) ?? machinePower(deps, node);
     known.set(node.name, power);
     return power;
   };
 }
 
-function machinePower(parts: PowerDependencies, node: NodeSpec): MachinePower {
+function machinePower(deps: PowerDependencies, node: NodeSpec): MachinePower {
   const { offMs, bootMs } = node.power ?? DEFAULT_POWER;
-  const server = parts.bootServer(node.name);
-  const control = new PowerControl(methodsOf(parts, node, server), { clock: parts.clock, offMs });
+  const server = deps.bootServer(node.name);
+  const control = new PowerControl(methodsOf(deps, node, server), { clock: deps.clock, offMs });
   return {
     control,
     nextBoot: new NextBoot({ control, server, forMs: offMs + bootMs }),
@@ -60,11 +60,11 @@ function machinePower(parts: PowerDependencies, node: NodeSpec): MachinePower {
   };
 }
 
-function methodsOf(parts: PowerDependencies, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
-  const { cluster, machines, secret } = parts;
+function methodsOf(deps: PowerDependencies, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
+  const { cluster, machines, secret } = deps;
   const { redfish, ipmi, amt, pikvm, command, wol, shelly, tasmota, netboot, offMs } = node.power ?? DEFAULT_POWER;
   const { macs } = node.identity;
-  const access = (kind: DeviceKind, device: Device): DeviceAccess => accessOf(parts, kind, device);
+  const access = (kind: DeviceKind, device: Device): DeviceAccess => accessOf(deps, kind, device);
   const secrets = async (): Promise<Record<string, string>> =>
     Object.fromEntries(
       await Promise.all(Object.entries(command?.env ?? {}).map(async ([name, one]) => [name, await secret(one)])),
@@ -76,9 +76,9 @@ function methodsOf(parts: PowerDependencies, node: NodeSpec, server: BootServer)
     amt && createAmt(amt, access('amt', amt)),
     pikvm && createPikvm(pikvm, access('pikvm', pikvm)),
     command &&
-      createCommands(command, { ...parts, secrets, env: { ICHOR_CLUSTER: cluster.name, ICHOR_NODE: node.name } }),
+      createCommands(command, { ...deps, secrets, env: { ICHOR_CLUSTER: cluster.name, ICHOR_NODE: node.name } }),
     wol && macs.length > 0
-      ? createWakeOnLan({ macs, broadcast: wol.broadcast ?? broadcastOf(cluster, node) }, parts)
+      ? createWakeOnLan({ macs, broadcast: wol.broadcast ?? broadcastOf(cluster, node) }, deps)
       : undefined,
     shelly && createShelly(shelly, access('shelly', shelly), offMs),
     tasmota && createTasmota(tasmota, access('tasmota', tasmota), offMs),

@@ -33,13 +33,13 @@ export function createNetboot(server: BootServer): PowerMethod {
 }
 
 export class NextBoot {
-  readonly #parts: NextBootOptions;
+  readonly #options: NextBootOptions;
   readonly #armed = new Set<PowerMethod>();
   readonly #inserted = new Set<PowerMethod>();
   #isOrdered = false;
 
-  constructor(parts: NextBootOptions) {
-    this.#parts = parts;
+  constructor(options: NextBootOptions) {
+    this.#options = options;
   }
 
   /** Resolves with the method that set the boot source; undefined if the user must choose it in the boot menu. */
@@ -51,9 +51,9 @@ export class NextBoot {
     // Place a boot order, or the boot server would send an installed machine to its disk. With a BMC, another boot server may be in use, so
     // the order need not be picked up.
     this.#isOrdered = true;
-    const isTaken = await this.#parts.server.order(
+    const isTaken = await this.#options.server.order(
       wipes ? 'wipe' : isNetwork ? 'talos' : 'disk',
-      this.#parts.forMs,
+      this.#options.forMs,
       call.signal,
     );
     if (isTaken || !(wipes || by?.name === 'netboot')) return by;
@@ -64,7 +64,7 @@ export class NextBoot {
 
   /** Sets only the firmware's boot override, without the boot server. Safe to repeat. */
   async override(choice: BootChoice, call: PowerCall): Promise<PowerMethod | undefined> {
-    const { control } = this.#parts;
+    const { control } = this.#options;
     const { source, url } = choice;
     const able = (await control.survey(call)).filter(({ seen }) => seen.boots.includes(source));
     return control.first(able, call, async ({ method }) => {
@@ -91,7 +91,7 @@ export class NextBoot {
     const attempt = (what: string, work: Promise<void> | undefined): Promise<unknown> | undefined =>
       work?.catch((reason: unknown) => problems.push(`${what} (${messageOf(reason)})`));
     if (this.#isOrdered)
-      await attempt('the boot server keeps the boot request until it expires', this.#parts.server.withdraw());
+      await attempt('the boot server keeps the boot request until it expires', this.#options.server.withdraw());
     for (const method of this.#armed) await attempt('the boot override may still be set', this.#clear(method, signal));
     for (const method of this.#inserted) await attempt('the ISO may still be inserted', method.boot?.eject?.(signal));
     this.#isOrdered = false;
@@ -105,6 +105,6 @@ export class NextBoot {
     if (isReadBack !== true) return clear?.(signal);
     if ((await method.read?.(signal))?.nextBoot === undefined) return undefined;
     const isDone = ({ nextBoot = 'disk' }): boolean => nextBoot === 'disk';
-    return this.#parts.control.perform(method, { signal }, { send: clear, isDone, ms: READ_BACK_MS });
+    return this.#options.control.perform(method, { signal }, { send: clear, isDone, ms: READ_BACK_MS });
   }
 }

@@ -19,11 +19,12 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
     void (await device.json({ method: 'POST', path: `/api/${path}` }, signal));
   const press = (action: string) => (signal: AbortSignal) => post(`atx/power?action=${action}&wait=1`, signal);
   const connect = async (isConnected: boolean, signal: AbortSignal): Promise<void> => {
-    const isSo = async (): Promise<boolean> =>
+    const hasTakenEffect = async (): Promise<boolean> =>
       (fieldsOf((await get('msd', signal))['drive'])['connected'] === true) === isConnected;
-    if (await isSo()) return;
+    if (await hasTakenEffect()) return;
     await post(`msd/set_connected?connected=${Number(isConnected)}`, signal);
-    if (!(await isSo())) throw device.error('failed', `its drive did not ${isConnected ? 'connect' : 'disconnect'}`);
+    if (!(await hasTakenEffect()))
+      throw device.error('failed', `its drive did not ${isConnected ? 'connect' : 'disconnect'}`);
   };
   const insert = async (url: string, signal: AbortSignal): Promise<void> => {
     const image = `ichor-${createHash('sha256').update(url).digest('hex').slice(0, 12)}.iso`;

@@ -91,14 +91,14 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
   );
 }
 
-interface PlugParts {
+interface PlugOptions {
   readonly name: 'shelly' | 'tasmota';
   readonly plug: Plug;
   readonly device: HttpDevice;
   readonly offMs: number;
 }
 
-function createPlugMethod({ name, plug, device, offMs }: PlugParts, outlet: Outlet): PowerMethod {
+function createPlugMethod({ name, plug, device, offMs }: PlugOptions, outlet: Outlet): PowerMethod {
   const read = async (signal: AbortSignal): Promise<PowerReading> => {
     const { isOn, watts, mac } = await outlet.read(signal);
     const own = typeof mac === 'string' ? mac.replaceAll(':', '').toLowerCase() : 'unknown';

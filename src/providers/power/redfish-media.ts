@@ -13,12 +13,12 @@ export interface VirtualMediaContext {
 }
 
 /** Whatever is in the drive is ejected first: iDRAC reports an image for a while after it is gone. */
-export async function insertMedia(parts: VirtualMediaContext, url: string): Promise<void> {
-  const { client, signal } = parts;
-  const drive = await eject(parts, await findDrive(parts));
+export async function insertMedia(context: VirtualMediaContext, url: string): Promise<void> {
+  const { client, signal } = context;
+  const drive = await eject(context, await findDrive(context));
   const action = actionOf(drive, 'InsertMedia');
   const protocol = { TransferProtocolType: url.startsWith('https') ? 'HTTPS' : 'HTTP' };
-  const wishes: Readonly<Record<string, Fields>> = {
+  const optionalFields: Readonly<Record<string, Fields>> = {
     TransferProtocolType: protocol,
     TransferMethod: { TransferMethod: 'Stream' },
     UserName: { UserName: 'none', Password: 'none' },
@@ -28,28 +28,30 @@ export async function insertMedia(parts: VirtualMediaContext, url: string): Prom
     const reply = await (action === undefined
       ? client.patch(drive, { ...body, ...protocol, Inserted: true, WriteProtected: true }, signal)
       : client.post(action, body, signal));
-    const wish = Object.keys(wishes).find((name) => !(name in body) && reply.body.includes(name));
-    return isAccepted(reply) || wish === undefined ? reply : send({ ...body, ...wishes[wish] });
+    const requiredField = Object.keys(optionalFields).find((name) => !(name in body) && reply.body.includes(name));
+    return isAccepted(reply) || requiredField === undefined
+      ? reply
+      : send({ ...body, ...optionalFields[requiredField] });
   };
   const reply = await send({ Image: url });
   if (!isAccepted(reply)) throw client.refusal('to insert the image', reply);
-  await awaitDrive(parts, drive, true);
+  await awaitDrive(context, drive, true);
 }
 
-export async function ejectMedia(parts: VirtualMediaContext): Promise<void> {
-  await eject(parts, await findDrive(parts));
+export async function ejectMedia(context: VirtualMediaContext): Promise<void> {
+  await eject(context, await findDrive(context));
 }
 
 /** Resolves with the drive as it is afterwards. */
-async function eject(parts: VirtualMediaContext, drive: Resource): Promise<Resource> {
-  const { client, signal } = parts;
+async function eject(context: VirtualMediaContext, drive: Resource): Promise<Resource> {
+  const { client, signal } = context;
   if (drive.fields['Inserted'] !== true) return drive;
   const action = actionOf(drive, 'EjectMedia');
   // Ignore the response: iLO reports an error but still ejects.
   await (action === undefined
     ? client.patch(drive, { Image: null, Inserted: false }, signal)
     : client.post(action, {}, signal));
-  return awaitDrive(parts, drive, false);
+  return awaitDrive(context, drive, false);
 }
 
 async function awaitDrive(
@@ -58,11 +60,11 @@ async function awaitDrive(
   isInserted: boolean,
 ): Promise<Resource> {
   let now = drive;
-  const isSo = async (): Promise<boolean> => {
+  const hasTakenEffect = async (): Promise<boolean> => {
     now = await client.get(drive.path, signal);
     return (now.fields['Inserted'] === true) === isInserted;
   };
-  if (await eventually(clock, COMMAND_TIMEOUT_MS, signal, isSo)) return now;
+  if (await eventually(clock, COMMAND_TIMEOUT_MS, signal, hasTakenEffect)) return now;
   throw client.error(
     'failed',
     isInserted ? 'its virtual drive stays empty' : 'its virtual drive does not eject the image',

@@ -19,12 +19,12 @@ const LEAST_BYTES = 50_000_000;
 
 /** The volume's id, `local:iso/ichor-….iso`. */
 export async function provideImage(
-  parts: { readonly session: ProxmoxSession; readonly clock: Clock; readonly report: (message: string) => void },
-  wish: ImageRequest,
+  deps: { readonly session: ProxmoxSession; readonly clock: Clock; readonly report: (message: string) => void },
+  request: ImageRequest,
   signal: AbortSignal,
 ): Promise<string> {
-  const { session, clock, report } = parts;
-  const { host, storage, content, url } = wish;
+  const { session, clock, report } = deps;
+  const { host, storage, content, url } = request;
   const fileName = imageName(url);
   const find = async (): Promise<Volume | undefined> =>
     (await session.volumes(host, storage, content, { signal })).find(({ id }) => id.endsWith(`/${fileName}`));
@@ -48,7 +48,7 @@ export async function provideImage(
   if (loaded === undefined)
     throw failure ?? new IchorError('failed', `Proxmox: ${fileName} was downloaded, but is not on ${storage}`);
   // Keep the minimum size, in case the factory reports the size of a bad download.
-  return checked(loaded, Math.max(LEAST_BYTES, await sizeOf(parts, wish, signal)));
+  return checked(loaded, Math.max(LEAST_BYTES, await sizeOf(deps, request, signal)));
 }
 
 /** The name includes schematic and version, so its content never has to change. */

@@ -61,8 +61,8 @@ export function isTaken(reply: ProxmoxReply): boolean {
 export function textOf({ reason, body }: ProxmoxReply): string {
   const { errors, message } = fieldsOf(body);
   const faults = Object.entries(fieldsOf(errors)).map(([name, fault]) => `${name}: ${String(fault).trim()}`);
-  const said = reason.trim() === '' && typeof message === 'string' ? message.trim() : reason.trim();
-  return [said || '(no text)', ...faults].join('; ');
+  const description = reason.trim() === '' && typeof message === 'string' ? message.trim() : reason.trim();
+  return [description || '(no text)', ...faults].join('; ');
 }
 
 /** Temporary errors: a held lock, a slow fork, a busy cluster file system, or a config that changed since it was read. */

@@ -64,18 +64,18 @@ export interface NodeMachines {
   changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: Guest): Promise<VmOutcome>;
 }
 
-export function createNodeMachines(parts: NodeMachinesOptions): NodeMachines {
+export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
   const sessions = new Map<string, Promise<ProxmoxSession>>();
   const images = new Map<string, Promise<string>>();
   const workOn = async (node: NodeSpec, caller: Caller): Promise<VmContext> => {
-    const { cluster, clock } = parts;
+    const { cluster, clock } = options;
     const { proxmox: vm } = node;
     // Validation has already checked that these fields are set.
     if (vm?.api === undefined || vm.host === undefined || vm.vmid === undefined)
       throw new IchorError('internal', `the virtual machine of ${node.name} is not managed by Ichor`);
     const { api, isoStorage: storage = DEFAULTS.isoStorage } = vm;
-    const session = await cacheUnlessFailed(sessions, JSON.stringify(api), () => parts.open(api));
-    const { iso: url, hasGuestAgent } = parts.imageOf(node);
+    const session = await cacheUnlessFailed(sessions, JSON.stringify(api), () => options.open(api));
+    const { iso: url, hasGuestAgent } = options.imageOf(node);
     const { signal } = caller;
     const report = (message: string): void => caller.report(message);
     const content = vm.source === 'qcow2' ? 'import' : 'iso';

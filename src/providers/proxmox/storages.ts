@@ -35,7 +35,7 @@ export async function checkStorages(
       'failed',
       `Proxmox: the storage ${name} (\`proxmox.${key}\`) on ${host} ${problem.why} ${what}`,
       {
-        hint: `${others}.${problem.cure === undefined ? '' : ` Or run on that host: pvesm set ${name} --content ${problem.cure}`}`,
+        hint: `${others}.${problem.fixedContent === undefined ? '' : ` Or run on that host: pvesm set ${name} --content ${problem.fixedContent}`}`,
       },
     );
   }
@@ -52,9 +52,12 @@ async function checkImport(session: ProxmoxSession, signal: AbortSignal): Promis
 function problemOf(
   storage: Storage | undefined,
   content: string,
-): { readonly why: string; readonly cure?: string } | undefined {
+): { readonly why: string; readonly fixedContent?: string } | undefined {
   if (storage === undefined) return { why: 'is missing or hidden from the token, but is needed for' };
   if (!storage.content.includes(content))
-    return { why: 'does not accept', cure: [...storage.content.filter((known) => known !== ''), content].join(',') };
+    return {
+      why: 'does not accept',
+      fixedContent: [...storage.content.filter((known) => known !== ''), content].join(','),
+    };
   return storage.isActive ? undefined : { why: 'is not active, but is needed for' };
 }

@@ -43,8 +43,8 @@ export async function followTask(following: TaskWait, task: TaskId, signal: Abor
 
 async function untilEnded({ session, clock }: TaskWait, task: TaskId, signal: AbortSignal): Promise<TaskState> {
   let failures = 0;
-  for (let look = 0; ; look += 1) {
-    await sleep(clock, PAUSES_MS[Math.min(look, PAUSES_MS.length - 1)] ?? 0, signal);
+  for (let poll = 0; ; poll += 1) {
+    await sleep(clock, PAUSES_MS[Math.min(poll, PAUSES_MS.length - 1)] ?? 0, signal);
     try {
       const state = await session.task(task, { signal });
       if (state.kind !== 'running') return state;

@@ -15,13 +15,13 @@ function legacyInterface(link: DesiredLink): Fragment {
   const { type, choice } = link;
   const isShared = link.vlans.length > 0 || link.masterName !== undefined;
   const found = deviceSelector(choice, isShared);
-  const who =
+  const linkIdentity =
     found === undefined
       ? { interface: type === 'physical' ? link.name : requireLinkName(link) }
       : { deviceSelector: found };
-  if (link.isIgnored) return { ...who, ignore: true };
+  if (link.isIgnored) return { ...linkIdentity, ignore: true };
   return compact({
-    ...who,
+    ...linkIdentity,
     ...addressing(link),
     bond: type === 'bond' ? bond(link) : undefined,
     bridge: type === 'bridge' ? bridge(link) : undefined,
@@ -65,8 +65,10 @@ function legacyRoute({ destination, gateway, rest }: DesiredRoute): Fragment {
 }
 
 function bond(link: DesiredLink): Fragment {
-  const words = Object.fromEntries(Object.entries(RENAMED_BOND_KEYS).map(([legacy, document]) => [document, legacy]));
-  const options = renamed(link.options, words);
+  const legacyKeys = Object.fromEntries(
+    Object.entries(RENAMED_BOND_KEYS).map(([legacy, document]) => [document, legacy]),
+  );
+  const options = renamed(link.options, legacyKeys);
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
   const selectors = link.ports.flatMap(({ choice }) => deviceSelector(choice, true) ?? []);
   if (names.length > 0 && selectors.length > 0)
@@ -92,9 +94,9 @@ function bridge(link: DesiredLink): Fragment {
 
 /** A bridge can list ports only by name, so a link selected by MAC must name its bridge itself. */
 function master(link: DesiredLink, isFound: boolean): Fragment | undefined {
-  const said =
+  const parentBridge =
     link.master ?? (isFound && link.masterName !== undefined && link.isBridgePort ? link.masterName : undefined);
-  return said === undefined ? undefined : { master: said };
+  return parentBridge === undefined ? undefined : { master: parentBridge };
 }
 
 function portInterfaces(link: DesiredLink): readonly Fragment[] {

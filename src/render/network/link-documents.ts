@@ -121,11 +121,11 @@ export const RENAMED_BOND_KEYS = {
 } as const;
 
 function bondOptions({ name, options }: DesiredLink): Fragment {
-  for (const word of ['primary', 'adActorSystem']) {
-    if (options[word] === undefined) continue;
+  for (const optionKey of ['primary', 'adActorSystem']) {
+    if (options[optionKey] === undefined) continue;
     throw new IchorError(
       'invalid-input',
-      `bond ${name}: \`${word}\` is not supported by BondConfig, which Talos 1.12 and later use`,
+      `bond ${name}: \`${optionKey}\` is not supported by BondConfig, which Talos 1.12 and later use`,
       {
         hint: 'Remove that key from the bond.',
       },
@@ -140,6 +140,6 @@ function bridgeOptions(options: Fragment): Fragment {
   return isRecord(vlan) ? { ...options, vlan: renamed(vlan, { vlanFiltering: 'filtering' }) } : options;
 }
 
-export function renamed(fragment: Fragment, words: Readonly<Record<string, string>>): Fragment {
-  return Object.fromEntries(Object.entries(fragment).map(([key, value]) => [words[key] ?? key, value]));
+export function renamed(fragment: Fragment, keyMap: Readonly<Record<string, string>>): Fragment {
+  return Object.fromEntries(Object.entries(fragment).map(([key, value]) => [keyMap[key] ?? key, value]));
 }

@@ -25,7 +25,7 @@ export function featureSettings(
   minor: TalosMinor,
 ): readonly Setting[] {
   const own = featuresOf(cluster, node, features);
-  const isLast = ({ definition }: (typeof own)[number]): boolean => definition.hasLastWord === true;
+  const isLast = ({ definition }: (typeof own)[number]): boolean => definition.mergesLast === true;
   const ordered = [...own.filter((feature) => !isLast(feature)), ...own.filter(isLast)];
   const configured = ordered.map(({ feature, definition, use }) => {
     const config = definition.config?.(use) ?? {};

@@ -28,12 +28,12 @@ export async function wrapKey(
 /** The error says which keys would fit and where keys were looked for. */
 export async function unwrapKey(metadata: SopsMetadata, file: string, identities: Identities): Promise<Uint8Array> {
   const { groups, threshold } = metadata.keyGroups ?? { groups: [metadata.age], threshold: 1 };
-  const parts = (await Promise.all(groups.map((group) => openFirst(group, identities)))).filter(
-    (part) => part !== undefined,
+  const shares = (await Promise.all(groups.map((group) => openFirst(group, identities)))).filter(
+    (share) => share !== undefined,
   );
-  const [first] = parts;
-  if (first !== undefined && parts.length >= threshold)
-    return metadata.keyGroups === undefined ? first : combineShares(parts);
+  const [first] = shares;
+  if (first !== undefined && shares.length >= threshold)
+    return metadata.keyGroups === undefined ? first : combineShares(shares);
   const fitting = [
     ...metadata.age.map((entry) => entry.recipient),
     ...metadata.otherKeys.map((kind) => `a ${kind} key (not supported)`),
@@ -41,7 +41,7 @@ export async function unwrapKey(metadata: SopsMetadata, file: string, identities
   const need =
     metadata.keyGroups === undefined
       ? `no key to decrypt ${file}`
-      : `${file} needs keys from ${threshold} of its ${groups.length} key groups, but keys were found for only ${parts.length}`;
+      : `${file} needs keys from ${threshold} of its ${groups.length} key groups, but keys were found for only ${shares.length}`;
   throw new IchorError('secret-unavailable', `${need}; it is encrypted for ${fitting.join(', ')}`, {
     hint: `Looked in: ${identities.looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with the private key of one of these recipients.`,
   });

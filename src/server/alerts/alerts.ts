@@ -7,13 +7,13 @@ import { ClusterAlerts, type AlertOptions } from './cluster-alerts.ts';
 type Watched = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
 
 /** Returns a function that stops alerting. */
-export function raiseAlerts(watch: Watched, parts: AlertOptions): () => Promise<void> {
+export function raiseAlerts(watch: Watched, options: AlertOptions): () => Promise<void> {
   const ofClusters = new Map<string, ClusterAlerts>();
   const running = new Map<ClusterAlerts, string>();
   const open = (name: string): ClusterAlerts => {
     // Stop the old instance if the cluster was removed and added again.
     for (const [other, cluster] of running) if (cluster === name) other.stop();
-    const alerts = new ClusterAlerts(parts, name);
+    const alerts = new ClusterAlerts(options, name);
     ofClusters.set(name, alerts);
     running.set(alerts, name);
     void alerts.ended.then(() => running.delete(alerts));

@@ -28,12 +28,12 @@ const FIRST_RETRY_MS = 5_000;
 const LAST_RETRY_MS = 5 * 60_000;
 
 export class ClusterAlerts {
-  readonly #parts: AlertOptions;
+  readonly #options: AlertOptions;
   readonly #cluster: string;
   readonly #stop = new AbortController();
-  readonly #bells: InterruptibleSleep[] = [];
+  readonly #sleepers: InterruptibleSleep[] = [];
   readonly #loaded: Promise<readonly Alerts[]>;
-  #standing: AlertState = { pending: new Map(), firing: new Map() };
+  #alertState: AlertState = { pending: new Map(), firing: new Map() };
   #isRemoved = false;
   /** Pending "applied" notifications, per webhook. */
   readonly #applied = new Map<Webhook, Applied>();
@@ -41,26 +41,26 @@ export class ClusterAlerts {
   /** Resolves after `stop`, or once a removed cluster's last notifications are sent. */
   readonly ended: Promise<unknown>;
 
-  constructor(parts: AlertOptions, cluster: string) {
-    this.#parts = parts;
+  constructor(options: AlertOptions, cluster: string) {
+    this.#options = options;
     this.#cluster = cluster;
-    this.#loaded = Promise.all(parts.webhooks.map((webhook) => this.#load(webhook))).then((told) => {
-      this.#standing = { pending: new Map(), firing: new Map(told.flatMap((alerts) => [...alerts])) };
-      return told;
+    this.#loaded = Promise.all(options.webhooks.map((webhook) => this.#load(webhook))).then((delivered) => {
+      this.#alertState = { pending: new Map(), firing: new Map(delivered.flatMap((alerts) => [...alerts])) };
+      return delivered;
     });
-    this.ended = this.#loaded.then((told) =>
-      Promise.all(parts.webhooks.map((webhook, index) => this.#deliver(webhook, told[index] ?? new Map()))),
+    this.ended = this.#loaded.then((delivered) =>
+      Promise.all(options.webhooks.map((webhook, index) => this.#deliver(webhook, delivered[index] ?? new Map()))),
     );
   }
 
   update(state: ClusterState, problems: readonly Problem[]): void {
     const { apply } = state;
     if (apply?.hasRun === true && this.#apply?.hasRun !== true)
-      for (const webhook of this.#parts.webhooks.filter(({ kind }) => kind !== 'alertmanager'))
+      for (const webhook of this.#options.webhooks.filter(({ kind }) => kind !== 'alertmanager'))
         this.#applied.set(webhook, { revision: apply.revision, summary: apply.message });
     this.#apply = apply;
-    const look = { state, problems, now: this.#parts.clock.now(), afterMs: this.#parts.afterMs };
-    void this.#loaded.then(() => this.#set(nextAlertState(this.#standing, look)));
+    const input = { state, problems, now: this.#options.clock.now(), afterMs: this.#options.afterMs };
+    void this.#loaded.then(() => this.#set(nextAlertState(this.#alertState, input)));
   }
 
   /** Tells the receivers that the cluster is no longer watched, and ends. Alertmanager can only be told that the alerts are over. */
@@ -76,25 +76,25 @@ export class ClusterAlerts {
     this.#stop.abort();
   }
 
-  #set(standing: AlertState): void {
-    const { log } = this.#parts;
-    const [before, cluster] = [this.#standing.firing, this.#cluster];
-    this.#standing = standing;
-    for (const { name, summary, since: _, ...more } of without(standing.firing, before))
+  #set(alertState: AlertState): void {
+    const { log } = this.#options;
+    const [before, cluster] = [this.#alertState.firing, this.#cluster];
+    this.#alertState = alertState;
+    for (const { name, summary, since: _, ...more } of without(alertState.firing, before))
       log.warn({ event: 'alert-firing', cluster, alert: name, ...more }, summary);
-    for (const { name, summary, node, subject } of this.#isRemoved ? [] : without(before, standing.firing))
+    for (const { name, summary, node, subject } of this.#isRemoved ? [] : without(before, alertState.firing))
       log.info({ event: 'alert-resolved', cluster, alert: name, node, subject }, `Resolved: ${summary}`);
-    for (const bell of this.#bells) bell.ring();
+    for (const sleeper of this.#sleepers) sleeper.wake();
   }
 
   async #deliver(webhook: Webhook, first: Alerts): Promise<void> {
-    const { clock, wallTime, log, onAttempt } = this.#parts;
-    const [bell, cluster, { signal }] = [new InterruptibleSleep(), this.#cluster, this.#stop];
-    this.#bells.push(bell);
-    let [told, sentAt, failures] = [first, -Infinity, 0];
+    const { clock, wallTime, log, onAttempt } = this.#options;
+    const [sleeper, cluster, { signal }] = [new InterruptibleSleep(), this.#cluster, this.#stop];
+    this.#sleepers.push(sleeper);
+    let [delivered, sentAt, failures] = [first, -Infinity, 0];
     while (!signal.aborted) {
-      const [{ firing }, isRemoved] = [this.#standing, this.#isRemoved];
-      const [started, resolved] = [without(firing, told), without(told, firing)];
+      const [{ firing }, isRemoved] = [this.#alertState, this.#isRemoved];
+      const [started, resolved] = [without(firing, delivered), without(delivered, firing)];
       const applied = this.#applied.get(webhook);
       const isChange =
         started.length + resolved.length > 0 || applied !== undefined || (isRemoved && webhook.kind !== 'alertmanager');
@@ -102,7 +102,7 @@ export class ClusterAlerts {
         webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - monotonic(clock) : Infinity;
       if (!isChange && resendInMs > 0) {
         if (isRemoved) return;
-        await bell.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
+        await sleeper.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
         continue;
       }
       const refusal = await webhook.send({
@@ -116,9 +116,9 @@ export class ClusterAlerts {
       });
       onAttempt(webhook.name, refusal === undefined);
       if (refusal === undefined) {
-        [told, sentAt, failures] = [firing, monotonic(clock), 0];
+        [delivered, sentAt, failures] = [firing, monotonic(clock), 0];
         if (this.#applied.get(webhook) === applied) this.#applied.delete(webhook);
-        if (isChange) await this.#save(webhook, told);
+        if (isChange) await this.#save(webhook, delivered);
         if (isRemoved) return;
         continue;
       }
@@ -126,8 +126,8 @@ export class ClusterAlerts {
       const asked = Math.min(refusal.retryAfterMs ?? 0, 3_600_000);
       const retryInMs = Math.max(Math.min(FIRST_RETRY_MS * 2 ** failures, longest), asked);
       failures += 1;
-      const about = { event: 'webhook-failed', cluster, webhook: webhook.name, retryInMs };
-      log.warn(about, `The ${webhook.name} webhook failed: ${refusal.why}.`);
+      const logFields = { event: 'webhook-failed', cluster, webhook: webhook.name, retryInMs };
+      log.warn(logFields, `The ${webhook.name} webhook failed: ${refusal.why}.`);
       await sleep(clock, retryInMs, signal).catch(() => undefined);
     }
   }
@@ -135,18 +135,18 @@ export class ClusterAlerts {
   /** Returns no alerts if the store is unreachable, since a duplicate alert is better than a lost one. */
   async #load({ id }: Webhook): Promise<Alerts> {
     return storedAlerts(
-      await this.#parts.records.read(this.#cluster, `webhook-${id}`).catch((reason) => this.#warn(reason)),
+      await this.#options.records.read(this.#cluster, `webhook-${id}`).catch((reason) => this.#warn(reason)),
     );
   }
 
-  async #save({ id }: Webhook, told: Alerts): Promise<void> {
-    await this.#parts.records
-      .update(this.#cluster, `webhook-${id}`, () => (told.size === 0 ? undefined : [...told.values()]))
+  async #save({ id }: Webhook, delivered: Alerts): Promise<void> {
+    await this.#options.records
+      .update(this.#cluster, `webhook-${id}`, () => (delivered.size === 0 ? undefined : [...delivered.values()]))
       .catch((reason) => this.#warn(reason));
   }
 
   #warn(reason: unknown): void {
     const text = `A restart may repeat alerts, since the store cannot be used: ${messageOf(reason)}`;
-    this.#parts.log.warn({ event: 'store-failed', cluster: this.#cluster }, text);
+    this.#options.log.warn({ event: 'store-failed', cluster: this.#cluster }, text);
   }
 }

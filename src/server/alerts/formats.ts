@@ -125,9 +125,10 @@ function withOneDrift(alerts: readonly Alert[]): readonly Alert[] {
 
 function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): string {
   if (isRemoved === true) return `${visibleText(cluster)}: no longer watched`;
-  const news = started.length === 0 ? [] : `${started.length} new ${plural(started.length, 'problem', 'problems')}`;
+  const startedText =
+    started.length === 0 ? [] : `${started.length} new ${plural(started.length, 'problem', 'problems')}`;
   const good = [resolved.length === 0 ? [] : `${resolved.length} resolved`, applied === undefined ? [] : 'applied'];
-  return `${visibleText(cluster)}: ${[news, ...good].flat().join(', ')}`;
+  return `${visibleText(cluster)}: ${[startedText, ...good].flat().join(', ')}`;
 }
 
 /** Lists critical alerts first, since long messages are truncated. */

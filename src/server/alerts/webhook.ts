@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Host } from '../../app/environment/host.ts';
-import { webFetch } from '../../app/environment/surroundings.ts';
+import { webFetch } from '../../app/environment/environment.ts';
 import { IchorError } from '../../base/errors.ts';
 import { describeFileError } from '../../base/file-trouble.ts';
 import { timeoutSignal } from '../../base/system.ts';

@@ -25,7 +25,7 @@ function pollMetric(
   labels: readonly string[],
   samples: (result: PollResult) => readonly Sample[],
 ): ClusterMetric {
-  return { help, labels, samples: ({ sight: result }) => (result === undefined ? [] : samples(result)) };
+  return { help, labels, samples: ({ poll: result }) => (result === undefined ? [] : samples(result)) };
 }
 
 function clusterMetric(help: string, value: (result: PollResult) => Sample[0]): ClusterMetric {
@@ -61,8 +61,8 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     help: '0 while the cluster file has errors, and the last good one is watched.',
     samples: ({ fileError }) => [[fileError === undefined]],
   },
-  ichor_looks_total: { help: 'Polls of the cluster.', samples: ({ looks }) => [[looks]] },
-  ichor_look_failures_total: { help: 'Polls that failed.', samples: ({ failedLooks }) => [[failedLooks]] },
+  ichor_looks_total: { help: 'Polls of the cluster.', samples: ({ polls }) => [[polls]] },
+  ichor_look_failures_total: { help: 'Polls that failed.', samples: ({ failedPolls }) => [[failedPolls]] },
   ichor_look_timestamp_seconds: clusterMetric('When the last successful poll ended.', (one) =>
     seconds(one.startedAt + one.tookMs),
   ),

@@ -13,12 +13,12 @@ interface Service {
   readonly version: string;
   /** The webhook names. */
   readonly webhooks: readonly string[];
-  readonly isStoreAway?: () => boolean;
+  readonly isStoreDown?: () => boolean;
 }
 
 export function createMetrics(
   watch: Pick<Watch, 'states' | 'sourceError'>,
-  { version, webhooks, isStoreAway }: Service,
+  { version, webhooks, isStoreDown }: Service,
 ): Metrics {
   const registry = new Registry();
   const add = (name: string, help: string, labelNames: readonly string[], samples: () => readonly Sample[]): void => {
@@ -42,7 +42,7 @@ export function createMetrics(
   add('ichor_source_readable', '0 while the folders or the repository of the files cannot be read.', [], () => [
     [watch.sourceError === undefined],
   ]);
-  add('ichor_store_reachable', '0 while a shared store cannot be used.', [], () => [[isStoreAway?.() !== true]]);
+  add('ichor_store_reachable', '0 while a shared store cannot be used.', [], () => [[isStoreDown?.() !== true]]);
   add(
     'ichor_cluster_watched',
     '1 if this replica watches the cluster. If 0, the replica exports no other series for it.',

@@ -4,7 +4,7 @@ import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } fr
 import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
 import { createRedactors } from '../../app/watch/redactors.ts';
 import type { Host } from '../../app/environment/host.ts';
-import type { Surroundings } from '../../app/environment/surroundings.ts';
+import type { Environment } from '../../app/environment/environment.ts';
 import { bounded } from '../../app/watch/bounded.ts';
 import type { Opened } from '../../app/watch/session.ts';
 import { troubleOf, type ClusterState, type PollResult } from '../../app/watch/state.ts';
@@ -22,7 +22,7 @@ import {
   stalenessNotes,
   protectionView,
   reportedNotes,
-  troubleNote,
+  errorNote,
 } from './cluster-view.ts';
 import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
@@ -36,8 +36,8 @@ import { ViewHistory } from './history.ts';
 import { nodesToQueryForLoad, podsView, usageView } from './usage-view.ts';
 
 export interface ViewSources {
-  readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'look' | 'sourceError' | 'subscribe'>;
-  readonly surroundings: Pick<Surroundings, 'clock' | 'store' | 'simulated'>;
+  readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'poll' | 'sourceError' | 'subscribe'>;
+  readonly environment: Pick<Environment, 'clock' | 'store' | 'simulated'>;
   /** The real clock. A simulation's clock runs faster. */
   readonly wall: Clock;
   readonly version: string;
@@ -56,7 +56,7 @@ const FLEET_TIMEOUT_MS = 2_000;
 export class ViewApi {
   readonly #sources: ViewSources;
   readonly #runs: RunReader;
-  readonly #looks: ExpiringCache<unknown>;
+  readonly #polls: ExpiringCache<unknown>;
   readonly #details: ExpiringCache<MachineDetails>;
   readonly #logs: ExpiringCache<LogTail>;
   readonly #boots: ExpiringCache<model.BootsView>;
@@ -65,50 +65,51 @@ export class ViewApi {
   readonly #pods: ExpiringCache<model.PodsView>;
   readonly #history: ViewHistory;
   readonly #redactors: ReturnType<typeof createRedactors>;
-  readonly #askedAt = new Map<string, number>();
+  readonly #polledAt = new Map<string, number>();
   readonly #configs = perObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
 
   constructor(sources: ViewSources) {
-    const { surroundings, wall } = sources;
+    const { environment, wall } = sources;
     this.#sources = sources;
-    this.#runs = new RunReader(surroundings, wall);
+    this.#runs = new RunReader(environment, wall);
     this.#redactors = createRedactors(wall);
-    this.#looks = new ExpiringCache(wall);
+    this.#polls = new ExpiringCache(wall);
     this.#details = new ExpiringCache(wall);
     this.#logs = new ExpiringCache(wall);
     this.#boots = new ExpiringCache(wall);
     this.#diagnoses = new ExpiringCache(wall);
     this.#loads = new ExpiringCache(wall);
     this.#pods = new ExpiringCache(wall);
-    this.#history = new ViewHistory(surroundings.clock);
-    sources.watch.subscribe((event) => this.#history.note(event));
+    this.#history = new ViewHistory(environment.clock);
+    sources.watch.subscribe((event) => this.#history.record(event));
   }
 
   async fleet(): Promise<model.FleetView> {
-    const { watch, surroundings, version } = this.#sources;
+    const { watch, environment, version } = this.#sources;
     const clusters = this.#states().map(async (state) => {
-      const summary = clusterSummary(state, await this.#soon(() => this.#runs.current(state.name)));
+      const summary = clusterSummary(state, await this.#withFleetTimeout(() => this.#runs.current(state.name)));
       return (
-        (await this.#soon(() => this.redacted(state.name, summary))) ??
+        (await this.#withFleetTimeout(() => this.redacted(state.name, summary))) ??
         clusterSummary(withoutObservation(state), undefined)
       );
     });
     const notes =
-      watch.sourceError === undefined ? [] : [troubleNote(watch.sourceError, 'The files may be out of date: ')];
-    return { version, isSimulated: surroundings.simulated !== undefined, clusters: await Promise.all(clusters), notes };
+      watch.sourceError === undefined ? [] : [errorNote(watch.sourceError, 'The files may be out of date: ')];
+    return { version, isSimulated: environment.simulated !== undefined, clusters: await Promise.all(clusters), notes };
   }
 
   async nodes(): Promise<model.NodesView> {
     const lists = this.#states().map(
       async (state) =>
-        (await this.#soon(() => this.redacted(state.name, nodesOf(state)))) ?? nodesOf(withoutObservation(state)),
+        (await this.#withFleetTimeout(() => this.redacted(state.name, nodesOf(state)))) ??
+        nodesOf(withoutObservation(state)),
     );
     return { nodes: (await Promise.all(lists)).flat() };
   }
 
   async cluster(name: string): Promise<model.ClusterView> {
-    const { state, sight } = await this.#seen(name);
-    const view = clusterView(state, sight);
+    const { state, poll } = await this.#requirePoll(name);
+    const view = clusterView(state, poll);
     const nodes = view.nodes.map((node) =>
       node.macs.length > 0 ? node : { ...node, macs: this.#history.macs(name, node.name) },
     );
@@ -120,44 +121,46 @@ export class ViewApi {
   }
 
   async usage(name: string): Promise<model.UsageView> {
-    const { opened, sight } = await this.#seen(name);
+    const { opened, poll } = await this.#requirePoll(name);
     const loads = await this.#loads.get([name], USAGE_MS, () =>
-      this.#ask(opened, `reading the load of ${name}`, (host) =>
-        readLoads(host, opened, sight.observation, nodesToQueryForLoad(sight)),
+      this.#withRequestTimeout(opened, `reading the load of ${name}`, (host) =>
+        readLoads(host, opened, poll.observation, nodesToQueryForLoad(poll)),
       ),
     );
-    return usageView(sight, loads);
+    return usageView(poll, loads);
   }
 
   async pods(name: string, node: string): Promise<model.PodsView> {
-    const { opened, sight } = await this.#seen(name);
-    return this.#pods.get([name, nodeOf(sight, node).node], NODE_MS, async () => {
-      const pods = await this.#ask(opened, `listing the pods of ${node}`, (host) =>
-        readNodePods(host, opened, sight.observation, node),
+    const { opened, poll } = await this.#requirePoll(name);
+    return this.#pods.get([name, nodeOf(poll, node).node], NODE_MS, async () => {
+      const pods = await this.#withRequestTimeout(opened, `listing the pods of ${node}`, (host) =>
+        readNodePods(host, opened, poll.observation, node),
       );
-      return podsView(pods, opened.surroundings.clock.now());
+      return podsView(pods, opened.environment.clock.now());
     });
   }
 
   async plan(name: string): Promise<model.PlanView> {
-    const { state, sight } = await this.#seen(name);
-    const view = planView(sight);
+    const { state, poll } = await this.#requirePoll(name);
+    const view = planView(poll);
     return { ...view, notes: [...stalenessNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
   }
 
   async protection(name: string): Promise<model.ProtectionView> {
-    return protectionView((await this.#seen(name)).sight);
+    return protectionView((await this.#requirePoll(name)).poll);
   }
 
   async doctor(name: string): Promise<model.DoctorView> {
-    const { opened, sight } = await this.#seen(name);
+    const { opened, poll } = await this.#requirePoll(name);
     // Include the failures in the cache key, so that a change reruns the doctor at once.
-    const failing = sight.conditions.flatMap((one) => (one.state === 'failed' ? one.name : []));
-    const away = sight.observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
+    const failing = poll.conditions.flatMap((one) => (one.state === 'failed' ? one.name : []));
+    const away = poll.observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
     return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
-      const evidence = await this.#ask(opened, `examining ${name}`, (host) => examine(host, opened, opened.bundle));
-      return doctorView(opened.surroundings.clock.now(), diagnose(evidence), [
+      const evidence = await this.#withRequestTimeout(opened, `examining ${name}`, (host) =>
+        examine(host, opened, opened.bundle),
+      );
+      return doctorView(opened.environment.clock.now(), diagnose(evidence), [
         ...evidence.unread,
         ...notExamined(evidence.sources),
       ]);
@@ -165,24 +168,26 @@ export class ViewApi {
   }
 
   async node(name: string, node: string): Promise<model.NodeView> {
-    const { opened, sight } = await this.#seen(name);
-    const seen = nodeOf(sight, node);
+    const { opened, poll } = await this.#requirePoll(name);
+    const seen = nodeOf(poll, node);
     const read = (): Promise<MachineDetails> =>
-      this.#ask(opened, `asking ${node}`, (host) => readMachineDetails(host, pinToObservedAddress(opened, seen), node));
+      this.#withRequestTimeout(opened, `asking ${node}`, (host) =>
+        readMachineDetails(host, pinToObservedAddress(opened, seen), node),
+      );
     const details = isReachable(seen)
       ? await this.#details
           .get([name, node], NODE_MS, read)
           .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
       : { unread: [] };
-    return nodeView(sight, seen, details);
+    return nodeView(poll, seen, details);
   }
 
   async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {
-    const { opened, sight } = await this.#seen(name);
-    const seen = nodeOf(sight, node);
+    const { opened, poll } = await this.#requirePoll(name);
+    const seen = nodeOf(poll, node);
     if (!isReachable(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
     const tail = await this.#logs.get([name, node, log], NODE_MS, () =>
-      this.#ask(opened, `reading the log of ${node}`, (host) =>
+      this.#withRequestTimeout(opened, `reading the log of ${node}`, (host) =>
         readLogTail(host, pinToObservedAddress(opened, seen), node, log),
       ),
     );
@@ -190,10 +195,10 @@ export class ViewApi {
   }
 
   async config(name: string, node: string): Promise<model.ConfigView> {
-    const { opened, sight } = await this.#seen(name);
-    const { facts } = nodeOf(sight, node);
-    const [known, spec] = [this.#configs(sight.spec), sight.spec.nodes.find((one) => one.name === node)];
-    if (spec !== undefined && !known.has(node)) known.set(node, shownConfig(opened.host, sight.spec, spec));
+    const { opened, poll } = await this.#requirePoll(name);
+    const { facts } = nodeOf(poll, node);
+    const [known, spec] = [this.#configs(poll.spec), poll.spec.nodes.find((one) => one.name === node)];
+    if (spec !== undefined && !known.has(node)) known.set(node, shownConfig(opened.host, poll.spec, spec));
     return {
       lines: ((await known.get(node)) ?? []).map(({ text, origin }) => ({ text, origin })),
       differences: (valueOf(facts.config)?.differences ?? [])
@@ -211,7 +216,7 @@ export class ViewApi {
   }
 
   boots(name: string): Promise<model.BootsView> {
-    const { store, clock } = this.#sources.surroundings;
+    const { store, clock } = this.#sources.environment;
     return this.#boots.get([this.#state(name).name], NODE_MS / 2, async () =>
       bootsView(await readBootTimelines(store, name), clock.now()),
     );
@@ -228,7 +233,7 @@ export class ViewApi {
   }
 
   /** Gives up after a short timeout, so that a slow store or secret provider cannot block the fleet pages. */
-  #soon<T>(answer: () => Promise<T>): Promise<T | undefined> {
+  #withFleetTimeout<T>(answer: () => Promise<T>): Promise<T | undefined> {
     const bound = {
       clock: this.#sources.wall,
       ms: FLEET_TIMEOUT_MS,
@@ -241,7 +246,7 @@ export class ViewApi {
   #states(): readonly ClusterState[] {
     const { watch, wall } = this.#sources;
     const isRecent = ({ name }: ClusterState): boolean =>
-      monotonic(wall) - (this.#askedAt.get(name) ?? -Infinity) < FORGET_MS;
+      monotonic(wall) - (this.#polledAt.get(name) ?? -Infinity) < FORGET_MS;
     return watch.states().map((state) => (state.isMine || isRecent(state) ? state : withoutObservation(state)));
   }
 
@@ -249,33 +254,33 @@ export class ViewApi {
   #state(name: string): ClusterState {
     const state = this.#sources.watch.state(name);
     if (state === undefined) throw new IchorError('not-found', `no file describes a cluster ${name}`);
-    if (!state.isMine) this.#look(name).catch(() => undefined);
+    if (!state.isMine) this.#poll(name).catch(() => undefined);
     return state;
   }
 
-  #look(name: string): Promise<unknown> {
+  #poll(name: string): Promise<unknown> {
     const { watch, wall } = this.#sources;
-    return this.#looks.get([name], OTHER_REPLICA_POLL_MS, async () => {
-      await watch.look(name);
-      this.#askedAt.set(name, monotonic(wall));
+    return this.#polls.get([name], OTHER_REPLICA_POLL_MS, async () => {
+      await watch.poll(name);
+      this.#polledAt.set(name, monotonic(wall));
     });
   }
 
-  async #seen(
+  async #requirePoll(
     name: string,
-  ): Promise<{ readonly state: ClusterState; readonly sight: PollResult; readonly opened: Opened }> {
+  ): Promise<{ readonly state: ClusterState; readonly poll: PollResult; readonly opened: Opened }> {
     const current = (): ClusterState | undefined => this.#states().find((one) => one.name === name);
     const known = this.#state(name);
-    if (current()?.sight === undefined && (known.error === undefined || !known.isMine)) await this.#look(name);
+    if (current()?.poll === undefined && (known.error === undefined || !known.isMine)) await this.#poll(name);
     const state = current() ?? known;
-    const { sight, error, fileError } = state;
+    const { poll, error, fileError } = state;
     const opened = this.#sources.watch.opened(name);
-    if (sight !== undefined && opened !== undefined) return { state, sight, opened };
+    if (poll !== undefined && opened !== undefined) return { state, poll, opened };
     const { code, message, ...more } = error ?? fileError ?? troubleOf(`${name} has not been observed yet`);
     throw new IchorError(code, message, more);
   }
 
-  #ask<T>({ host }: Opened, what: string, task: (own: Host) => Promise<T>): Promise<T> {
+  #withRequestTimeout<T>({ host }: Opened, what: string, task: (own: Host) => Promise<T>): Promise<T> {
     const bound = { clock: this.#sources.wall, ms: REQUEST_TIMEOUT_MS, signal: host.signal, what };
     return bounded(bound, (signal) => task({ ...host, signal, say() {} }));
   }
@@ -283,7 +288,7 @@ export class ViewApi {
 
 /** Strips all observed data from the state. */
 function withoutObservation(state: ClusterState): ClusterState {
-  return { ...state, sight: undefined, error: undefined, reports: {}, apply: undefined };
+  return { ...state, poll: undefined, error: undefined, reports: {}, apply: undefined };
 }
 
 function nodeOf({ observation, spec }: PollResult, node: string): NodeObservation {

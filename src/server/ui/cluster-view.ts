@@ -30,7 +30,7 @@ function healthViewInput({ spec, observation, conditions, causes }: PollResult):
   return { cluster: spec, observation, conditions, causes };
 }
 
-const seenNodes = perObject((result: PollResult): readonly NodeSummary[] => {
+const observedNodes = perObject((result: PollResult): readonly NodeSummary[] => {
   const specs = new Map(result.spec.nodes.map((one) => [one.name, one]));
   const seen = new Map(result.observation.nodes.map((one) => [one.node, one]));
   return nodeRows(healthViewInput(result), result.observation.nodes).map(
@@ -58,8 +58,8 @@ function addressAndMacs(spec: NodeSpec | undefined, seen?: NodeObservation): Pic
 }
 
 /** Lists the observed nodes, or the file's nodes if there is no observation. */
-export function nodesOf({ name: cluster, spec, sight: result }: ClusterState): readonly NodeSummary[] {
-  if (result !== undefined) return seenNodes(result);
+export function nodesOf({ name: cluster, spec, poll: result }: ClusterState): readonly NodeSummary[] {
+  if (result !== undefined) return observedNodes(result);
   const unknown = {
     word: 'not observed',
     tone: 'idle',
@@ -81,7 +81,7 @@ export function causeNote({ severity, summary, remedy }: Cause): Note {
   return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
 }
 
-const seenNotes = perObject((result: PollResult): readonly Note[] => [
+const observedNotes = perObject((result: PollResult): readonly Note[] => [
   ...listedCauses(result.causes).map(causeNote),
   ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({
     tone: CHECKS[one.state].tone,
@@ -90,7 +90,7 @@ const seenNotes = perObject((result: PollResult): readonly Note[] => [
   })),
 ]);
 
-export function troubleNote(trouble: Trouble, lead = ''): Note {
+export function errorNote(trouble: Trouble, lead = ''): Note {
   return { tone: 'bad', text: `${lead}${troubleText(trouble)}`, hint: trouble.hint };
 }
 
@@ -99,8 +99,8 @@ export function stalenessNotes({ spec, fileError, error }: ClusterState): readon
   return [
     ...(fileError === undefined
       ? []
-      : [troubleNote(fileError, spec === undefined ? '' : 'The last valid file is shown: ')]),
-    ...(error === undefined ? [] : [troubleNote(error, 'Ichor could not observe the cluster: ')]),
+      : [errorNote(fileError, spec === undefined ? '' : 'The last valid file is shown: ')]),
+    ...(error === undefined ? [] : [errorNote(error, 'Ichor could not observe the cluster: ')]),
   ];
 }
 
@@ -135,14 +135,14 @@ function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout']
 function notesOf(state: ClusterState): readonly Note[] {
   const all = [
     ...stalenessNotes(state),
-    ...(state.sight === undefined ? [] : seenNotes(state.sight)),
+    ...(state.poll === undefined ? [] : observedNotes(state.poll)),
     ...reportedNotes(state),
   ];
   return all.toSorted((left, right) => Number(right.tone === 'bad') - Number(left.tone === 'bad'));
 }
 
 export function clusterSummary(state: ClusterState, run: RunSummary | undefined): ClusterSummary {
-  const { name, file, sight: result, isMine } = state;
+  const { name, file, poll: result, isMine } = state;
   const nodes = nodesOf(state);
   const having = (tone: Badge['tone']): number => nodes.filter((node) => node.tone === tone).length;
   const versions = (part: 'talos' | 'kubernetes'): readonly string[] =>
@@ -189,7 +189,7 @@ const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
 
 export function clusterView(state: ClusterState, result: PollResult): ClusterView {
   const { spec, observation, conditions } = result;
-  const nodes = seenNodes(result);
+  const nodes = observedNodes(result);
   const { vip } = spec.network;
   const endpoint = conditions.find(({ name }) => name === 'endpoint');
   const answers = observation.kubernetes.kind === 'read';

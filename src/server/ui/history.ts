@@ -25,7 +25,7 @@ export class ViewHistory {
     this.#clock = clock;
   }
 
-  note(event: WatchEvent): void {
+  record(event: WatchEvent): void {
     if (event.kind === 'removed') this.#clusters.delete(event.state.name);
     else if (event.kind === 'looked') this.#update(event.state);
   }
@@ -79,7 +79,7 @@ export class ViewHistory {
       afterMs: KEPT_AFTER_MS,
     });
     const ended = [...without(before.firing, firing).map((alert) => ({ ...alert, endedAt: now })), ...before.ended];
-    const macs = state.sight?.observation.nodes.map(
+    const macs = state.poll?.observation.nodes.map(
       ({ node, facts }) => [node, valueOf(facts.identity)?.macs ?? before.macs.get(node)] as const,
     );
     this.#clusters.set(state.name, {

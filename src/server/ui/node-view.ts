@@ -93,11 +93,12 @@ function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDeta
       description: [model, transport, serial].filter(Boolean).join(' · '),
       sizeBytes,
       isSystem: valueOf(facts.systemDisk)?.devPath === devPath,
-      parts: (own.length > 0 ? own : whole).map((part) => {
-        const volume = volumes.find(({ location }) => location === part.devPath);
-        const label = volume?.id ?? (part.partitionLabel || part.label || part.content || part.name);
+      parts: (own.length > 0 ? own : whole).map((partition) => {
+        const volume = volumes.find(({ location }) => location === partition.devPath);
+        const label =
+          volume?.id ?? (partition.partitionLabel || partition.label || partition.content || partition.name);
         const mount = mounts.find(
-          ({ filesystem, mountedOn }) => filesystem === part.devPath || mountedOn === volume?.mountedAt,
+          ({ filesystem, mountedOn }) => filesystem === partition.devPath || mountedOn === volume?.mountedAt,
         );
         return {
           label,
@@ -109,7 +110,7 @@ function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDeta
                 : volume === undefined
                   ? 'other'
                   : 'volume',
-          sizeBytes: part.sizeBytes,
+          sizeBytes: partition.sizeBytes,
           usedBytes: mount && mount.sizeBytes - mount.availableBytes,
           mountedAt: mount?.mountedOn,
         };

@@ -14,7 +14,7 @@ export interface RunBounds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
   /** The time of the last new event on the reader's clock, which may differ from the run's. */
-  readonly heardAt: number;
+  readonly lastActivityAt: number;
   /** The offset from the run's clock to the reader's. */
   readonly shiftMs: number;
   readonly finished: (RunEvent & { readonly kind: 'run-finished' }) | undefined;
@@ -32,7 +32,7 @@ const ENDINGS: Readonly<Partial<Record<RunExit, Badge>>> = {
 
 /** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */
 export function runSummary(
-  { first, last, finished, heardAt, shiftMs }: RunBounds,
+  { first, last, finished, lastActivityAt, shiftMs }: RunBounds,
   now: number,
   isNewest: boolean,
 ): RunSummary {
@@ -49,7 +49,7 @@ export function runSummary(
       endedAt: finished.time + shiftMs,
       message: finished.message,
     };
-  if (isNewest && now - heardAt < SILENCE_MS)
+  if (isNewest && now - lastActivityAt < SILENCE_MS)
     return { ...head, word: 'running', tone: 'busy', endedAt: undefined, message: '' };
   const message = isNewest ? 'The run was killed, or is waiting for an answer at its terminal.' : 'The run was killed.';
   return { ...head, word: 'no end recorded', tone: 'idle', endedAt: last.time + shiftMs, message };
@@ -62,7 +62,7 @@ const STEPS: Readonly<Record<StepProgress['state'], Badge>> = {
   failed: { word: 'failed', tone: 'bad' },
   blocked: { word: 'not run', tone: 'idle' },
 };
-const MOST_EVENTS = 5_000;
+const MAX_EVENTS = 5_000;
 
 /** Builds a run's view incrementally from a growing journal. */
 export class RunViewBuilder {
@@ -71,7 +71,7 @@ export class RunViewBuilder {
   #seq = 0;
 
   /** Skips events that were already processed. */
-  take(events: readonly RunEvent[]): void {
+  addEvents(events: readonly RunEvent[]): void {
     for (const event of events) {
       if (event.seq <= this.#seq) continue;
       this.#seq = event.seq;
@@ -116,7 +116,7 @@ export class RunViewBuilder {
         spans: (steps.get(name) ?? []).map(spanOf),
       })),
       events: this.#lines
-        .slice(-MOST_EVENTS)
+        .slice(-MAX_EVENTS)
         .map((line) => ({ ...line, at: line.at + shiftMs }))
         .toReversed(),
     };
@@ -138,11 +138,11 @@ export function bootsView(timelines: Timelines, now: number): BootsView {
     if (last === undefined) return [];
     const stuck = stuckMachine(timeline, now);
     // A step without a deadline, such as an unanswered boot request, has no next step.
-    const goesOn = stuckMachine(timeline, Infinity) !== undefined;
+    const expectsNextStep = stuckMachine(timeline, Infinity) !== undefined;
     const badge: Badge =
       stuck !== undefined
         ? { word: 'stuck', tone: 'bad' }
-        : (FINAL_STEP_BADGES[last.step] ?? (goesOn ? STEPS.working : STEPS.waiting));
+        : (FINAL_STEP_BADGES[last.step] ?? (expectsNextStep ? STEPS.working : STEPS.waiting));
     const symptom = stuck?.symptom === undefined ? '' : `; see \`ichor doctor netboot ${stuck.symptom}\``;
     const spans = steps.map(({ step, time, detail }, index): Span => ({
       ...(index === steps.length - 1 ? badge : STEPS.done),

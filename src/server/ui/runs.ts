@@ -1,5 +1,5 @@
 /** Reads the runs of all processes from the journal. Summaries of finished runs are cached. */
-import type { Surroundings } from '../../app/environment/surroundings.ts';
+import type { Environment } from '../../app/environment/environment.ts';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
@@ -10,11 +10,11 @@ import type { RunSummary, RunsView, RunView } from './model.ts';
 import { ExpiringCache } from './recent.ts';
 import { RunViewBuilder, runSummary, type RunBounds } from './run-view.ts';
 
-const MOST_RUNS = 100;
+const MAX_RUNS = 100;
 const FRESH_MS = 700;
 /** Interval for rereading a run that seems dead, since it may only be waiting at a prompt. */
 const SILENT_MS = 10_000;
-const MOST_FOLDS = 8;
+const MAX_BUILDERS = 8;
 
 export class RunReader {
   readonly #journal: Journal;
@@ -24,11 +24,11 @@ export class RunReader {
   readonly #events: ExpiringCache<readonly RunEvent[]>;
   readonly #silent: ExpiringCache<readonly RunEvent[]>;
   /** Keyed by cluster, then run id. Null marks records that are not a run, such as a boot server's. */
-  readonly #ends = new Map<string, Map<string, RunBounds | null>>();
-  readonly #folds = new Map<string, { readonly fold: RunViewBuilder; isWhole: boolean }>();
+  readonly #bounds = new Map<string, Map<string, RunBounds | null>>();
+  readonly #builders = new Map<string, { readonly builder: RunViewBuilder; isComplete: boolean }>();
 
   /** `wall` is the real clock, even in a simulation. */
-  constructor({ store, clock, simulated }: Pick<Surroundings, 'store' | 'clock' | 'simulated'>, wall: Clock) {
+  constructor({ store, clock, simulated }: Pick<Environment, 'store' | 'clock' | 'simulated'>, wall: Clock) {
     this.#journal = store.journal;
     this.#isSimulated = simulated !== undefined;
     this.#clock = clock;
@@ -42,10 +42,10 @@ export class RunReader {
     return newest?.endedAt === undefined ? newest : undefined;
   }
 
-  async list(cluster: string, most = MOST_RUNS): Promise<RunsView> {
+  async list(cluster: string, most = MAX_RUNS): Promise<RunsView> {
     const runs: RunSummary[] = [];
     for (const id of await this.#idsOf(cluster)) {
-      const ends = await this.#endsOf(cluster, id, runs.length === 0);
+      const ends = await this.#boundsOf(cluster, id, runs.length === 0);
       if (ends === null) continue;
       if (runs.length === most) return { runs, hasOlder: true };
       runs.push(runSummary(ends, this.#clock.now(), runs.length === 0));
@@ -56,34 +56,36 @@ export class RunReader {
 
   async run(cluster: string, id: string): Promise<RunView> {
     const [newest] = (await this.list(cluster, 1)).runs;
-    const ends = (await this.#idsOf(cluster)).includes(id) ? await this.#endsOf(cluster, id, newest?.id === id) : null;
+    const ends = (await this.#idsOf(cluster)).includes(id)
+      ? await this.#boundsOf(cluster, id, newest?.id === id)
+      : null;
     if (ends === null) throw new IchorError('not-found', `the journal of ${cluster} has no run ${id}`);
     const key = `${cluster} ${id}`;
-    const kept = this.#folds.get(key) ?? { fold: new RunViewBuilder(), isWhole: false };
-    this.#folds.delete(key);
-    this.#folds.set(key, kept);
-    if (this.#folds.size > MOST_FOLDS) this.#folds.delete(this.#folds.keys().next().value ?? '');
-    if (!kept.isWhole) {
+    const kept = this.#builders.get(key) ?? { builder: new RunViewBuilder(), isComplete: false };
+    this.#builders.delete(key);
+    this.#builders.set(key, kept);
+    if (this.#builders.size > MAX_BUILDERS) this.#builders.delete(this.#builders.keys().next().value ?? '');
+    if (!kept.isComplete) {
       const events = await this.#read(cluster, id);
-      kept.fold.take(events);
-      kept.isWhole = events.some(({ kind }) => kind === 'run-finished');
+      kept.builder.addEvents(events);
+      kept.isComplete = events.some(({ kind }) => kind === 'run-finished');
     }
-    return kept.fold.view(runSummary(ends, this.#clock.now(), newest?.id === id), ends.finished?.hint);
+    return kept.builder.view(runSummary(ends, this.#clock.now(), newest?.id === id), ends.finished?.hint);
   }
 
   /** Newest first. */
   #idsOf(cluster: string): Promise<readonly string[]> {
     return this.#ids.get([cluster], FRESH_MS, async () => {
       const ids = (await this.#journal.runs(cluster)).map(({ runId }) => runId);
-      const [known, kept] = [this.#ends.get(cluster), new Set(ids)];
+      const [known, kept] = [this.#bounds.get(cluster), new Set(ids)];
       for (const id of known?.keys() ?? []) if (!kept.has(id)) known?.delete(id);
       return ids;
     });
   }
 
-  async #endsOf(cluster: string, id: string, isNewest: boolean): Promise<RunBounds | null> {
-    const known = this.#ends.get(cluster) ?? new Map<string, RunBounds | null>();
-    this.#ends.set(cluster, known);
+  async #boundsOf(cluster: string, id: string, isNewest: boolean): Promise<RunBounds | null> {
+    const known = this.#bounds.get(cluster) ?? new Map<string, RunBounds | null>();
+    this.#bounds.set(cluster, known);
     const before = known.get(id);
     if (before === null || before?.finished !== undefined) return before;
     const isSilent = before !== undefined && runSummary(before, this.#clock.now(), isNewest).endedAt !== undefined;
@@ -108,10 +110,10 @@ export class RunReader {
     // The clock of each process of a simulation starts at the real time, and then runs faster.
     if (before === undefined)
       return this.#isSimulated && isOpen
-        ? { last, heardAt: now, shiftMs: now - time }
-        : { last, heardAt: time, shiftMs: 0 };
-    if (seq <= before.last.seq) return { last, heardAt: before.heardAt, shiftMs: before.shiftMs };
-    return { last, heardAt: now, shiftMs: this.#isSimulated ? Math.min(before.shiftMs, now - time) : 0 };
+        ? { last, lastActivityAt: now, shiftMs: now - time }
+        : { last, lastActivityAt: time, shiftMs: 0 };
+    if (seq <= before.last.seq) return { last, lastActivityAt: before.lastActivityAt, shiftMs: before.shiftMs };
+    return { last, lastActivityAt: now, shiftMs: this.#isSimulated ? Math.min(before.shiftMs, now - time) : 0 };
   }
 
   #read(cluster: string, id: string): Promise<readonly RunEvent[]> {

@@ -7,7 +7,7 @@ import { troubleOf } from '../../app/watch/state.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { withEscapes } from '../../base/visible-text.ts';
 import { ViewApi, type ViewSources } from './answers.ts';
-import { troubleNote } from './cluster-view.ts';
+import { errorNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
 
@@ -54,7 +54,7 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     // The page renders text safely, but bidirectional control characters still need escaping.
     const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
-    const headers = { etag, 'ichor-time': String(Math.round(sources.surroundings.clock.now())) };
+    const headers = { etag, 'ichor-time': String(Math.round(sources.environment.clock.now())) };
     if (status === 200 && context.req.header('if-none-match')?.endsWith(etag)) return context.body(null, 304, headers);
     return context.body(body, status, { ...headers, 'content-type': 'application/json' });
   };
@@ -89,5 +89,5 @@ async function outcomeOf(answer: () => unknown): Promise<Outcome> {
 function failureOf(reason: unknown): Outcome {
   const trouble = troubleOf(reason);
   const { http } = ERROR_CODES[trouble.code];
-  return [http === 200 || http === 499 ? 503 : http, troubleNote(trouble)];
+  return [http === 200 || http === 499 ? 503 : http, errorNote(trouble)];
 }

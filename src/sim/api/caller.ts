@@ -25,17 +25,17 @@ export type CertificateVerdict =
 interface TrustContext {
   readonly authorities: readonly string[];
   readonly nowMs: number;
-  readonly book: CertificateCache;
+  readonly certificateCache: CertificateCache;
 }
 
 /** Checks a client certificate as a configured node does. */
 export function verifyClientCertificate(
   pem: string | undefined,
-  { authorities, nowMs, book }: TrustContext,
+  { authorities, nowMs, certificateCache }: TrustContext,
 ): CertificateVerdict {
   if (pem === undefined) return { kind: 'refused', alert: 'certificate required' };
-  const certificate = book.read(pem);
-  const isKnown = authorities.some((authority) => book.isIssuedBy(pem, authority));
+  const certificate = certificateCache.read(pem);
+  const isKnown = authorities.some((authority) => certificateCache.isIssuedBy(pem, authority));
   if (!isKnown) return { kind: 'refused', alert: 'unknown certificate authority' };
   if (nowMs > Date.parse(certificate.validTo) || nowMs < Date.parse(certificate.validFrom) - 1_000)
     return { kind: 'refused', alert: 'expired certificate' };

@@ -9,7 +9,7 @@ const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 export class CertificateCache {
   readonly #read = new Map<string, X509Certificate>();
   readonly #issued = new Map<string, Map<string, boolean>>();
-  readonly #held = new Map<string, Map<string, boolean>>();
+  readonly #contained = new Map<string, Map<string, boolean>>();
 
   /** Rejects invalid certificates as `X509Certificate` does. */
   read(pem: string): X509Certificate {
@@ -22,7 +22,7 @@ export class CertificateCache {
 
   /** Checks the issuer's name and signature, following any intermediate certificates in `pem`. */
   isIssuedBy(pem: string, authority: string): boolean {
-    return once(this.#issued, [pem, authority], () => {
+    return memoized(this.#issued, [pem, authority], () => {
       const chain = (pem.match(BLOCK) ?? []).map((block) => this.read(block));
       const signs = (issuer: X509Certificate | undefined, certificate: X509Certificate): boolean =>
         issuer !== undefined && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
@@ -35,8 +35,8 @@ export class CertificateCache {
   }
 
   /** Whether the PEM bundle `trusted` contains the authority. */
-  holds(trusted: string, authority: string): boolean {
-    return once(this.#held, [trusted, authority], () => {
+  bundleContains(trusted: string, authority: string): boolean {
+    return memoized(this.#contained, [trusted, authority], () => {
       const wanted = this.read(authority).fingerprint256;
       return (trusted.match(BLOCK) ?? []).some((block) => this.read(block).fingerprint256 === wanted);
     });
@@ -44,7 +44,7 @@ export class CertificateCache {
 }
 
 /** Memoizes in nested maps, because a combined key of several kilobytes would be built and hashed on every call. */
-function once(
+function memoized(
   verdicts: Map<string, Map<string, boolean>>,
   [pem, authority]: readonly [string, string],
   answer: () => boolean,

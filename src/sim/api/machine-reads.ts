@@ -175,8 +175,9 @@ export function runningPods({ run, network }: RunningView): readonly PodContaine
     .filter(([, state]) => state !== 'pulling')
     .map(([name, state]) => {
       const pod = `kube-system/${name}-${network.hostname}`;
-      const part = COMPONENTS.find((component) => component === name);
-      const problem = state === 'crashing' && part && run.config ? startProblem(run.config.facts, part) : undefined;
+      const podComponent = COMPONENTS.find((component) => component === name);
+      const problem =
+        state === 'crashing' && podComponent && run.config ? startProblem(run.config.facts, podComponent) : undefined;
       return {
         name,
         pod,

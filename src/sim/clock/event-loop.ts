@@ -10,20 +10,20 @@ export interface EventLoopWatch {
   /** Resolves when all ready work has run, to true if any I/O occurred since the last call. */
   settle(): Promise<boolean>;
   /** Excludes the message just read from the I/O count, because it belongs to the clock protocol. */
-  leaveOut(): void;
+  ignoreEvent(): void;
 }
 
 export function watchEventLoop(): EventLoopWatch {
   let seen = countEvents();
-  let leftOut = 0;
+  let ignoredEvents = 0;
   /** Requests that have been open for too long. */
-  let ignored = 0;
+  let ignoredRequests = 0;
 
-  const hasNews = (): boolean => {
+  const hasNewEvents = (): boolean => {
     const now = countEvents();
-    const isNew = now - seen > leftOut;
+    const isNew = now - seen > ignoredEvents;
     seen = now;
-    leftOut = 0;
+    ignoredEvents = 0;
     return isNew;
   };
 
@@ -32,10 +32,10 @@ export function watchEventLoop(): EventLoopWatch {
     const startedAt = monotonic(wallClock);
     // Count as rarely as possible, because counting requests is slow in a process with many sockets.
     let open = countRequests();
-    ignored = Math.min(ignored, open);
-    if (open === ignored) return false;
-    while (open > ignored) {
-      if (monotonic(wallClock) - startedAt > LONGEST_REQUEST_MS) ignored = open;
+    ignoredRequests = Math.min(ignoredRequests, open);
+    if (open === ignoredRequests) return false;
+    while (open > ignoredRequests) {
+      if (monotonic(wallClock) - startedAt > LONGEST_REQUEST_MS) ignoredRequests = open;
       else {
         await new Promise((resolve) => setTimeout(resolve, 1));
         open = countRequests();
@@ -45,18 +45,18 @@ export function watchEventLoop(): EventLoopWatch {
   };
 
   return {
-    leaveOut() {
-      leftOut += 1;
+    ignoreEvent() {
+      ignoredEvents += 1;
     },
     async settle() {
-      let hadNews = false;
+      let hadNewEvents = false;
       for (let quiet = 0; quiet < QUIET_TURNS; quiet += 1) {
         await new Promise((resolve) => setImmediate(resolve));
-        if (!hasNews() && !(quiet === QUIET_TURNS - 1 && (await waitForRequests()))) continue;
-        hadNews = true;
+        if (!hasNewEvents() && !(quiet === QUIET_TURNS - 1 && (await waitForRequests()))) continue;
+        hadNewEvents = true;
         quiet = -1;
       }
-      return hadNews;
+      return hadNewEvents;
     },
   };
 }

@@ -37,7 +37,7 @@ class FollowingTime implements Clock {
   readonly #watch: EventLoopWatch = watchEventLoop();
   readonly #timers = new Timers<ScheduledTimer>();
   /** Timers set between polls. They start at the next poll, which supplies the current time. */
-  readonly #unplaced = new Set<PendingTimer>();
+  readonly #unscheduled = new Set<PendingTimer>();
   #now: number = wallClock.now();
   /** The simulation's time minus this clock's time. */
   #offset: number | undefined;
@@ -49,7 +49,7 @@ class FollowingTime implements Clock {
     this.#speed = speed;
     this.#socket = connect({ ...address, noDelay: true });
     this.#socket.on('error', () => this.#socket.destroy());
-    this.#socket.once('close', () => this.#goOnAlone());
+    this.#socket.once('close', () => this.#fallBackToWallClock());
     this.#socket.once('close', onEnd);
     readLines(this.#socket, this.#watch, ({ now }) => {
       if (typeof now === 'number') void this.#answer(now);
@@ -64,11 +64,11 @@ class FollowingTime implements Clock {
   setTimer(ms: number, callback: () => void): () => void {
     if (this.#wall !== undefined) return this.#wall.setTimer(ms, callback);
     const waiting: PendingTimer = { ms: Math.ceil(Math.max(0, ms)), callback, cancel: () => undefined };
-    if (this.#isAsked) this.#place(waiting);
+    if (this.#isAsked) this.#schedule(waiting);
     else {
-      if (this.#unplaced.size === 0) this.#say({ wake: true });
-      this.#unplaced.add(waiting);
-      waiting.cancel = () => this.#unplaced.delete(waiting);
+      if (this.#unscheduled.size === 0) this.#send({ wake: true });
+      this.#unscheduled.add(waiting);
+      waiting.cancel = () => this.#unscheduled.delete(waiting);
     }
     this.#keepAlive();
     return () => {
@@ -77,7 +77,7 @@ class FollowingTime implements Clock {
     };
   }
 
-  #place(waiting: PendingTimer): void {
+  #schedule(waiting: PendingTimer): void {
     const { ms, callback } = waiting;
     waiting.cancel = this.#timers.add({ at: this.#now + ms, callback, waiting });
   }
@@ -86,33 +86,33 @@ class FollowingTime implements Clock {
     this.#offset ??= worldNow - this.#now;
     this.#now = Math.max(this.#now, worldNow - this.#offset);
     this.#isAsked = true;
-    for (const waiting of this.#unplaced) this.#place(waiting);
-    this.#unplaced.clear();
+    for (const waiting of this.#unscheduled) this.#schedule(waiting);
+    this.#unscheduled.clear();
     for (let due = this.#timers.takeDue(this.#now); due !== undefined; due = this.#timers.takeDue(this.#now))
       due.callback();
     this.#keepAlive();
     const wasBusy = await this.#watch.settle();
     this.#isAsked = false;
     const next = this.#timers.next();
-    this.#say({ wasBusy, ...(next === undefined ? {} : { next: next.at + this.#offset }) });
+    this.#send({ wasBusy, ...(next === undefined ? {} : { next: next.at + this.#offset }) });
   }
 
-  #say(message: object): void {
+  #send(message: object): void {
     if (!this.#socket.destroyed) this.#socket.write(`${JSON.stringify(message)}\n`);
   }
 
   /** As with any clock, a timer that is set keeps the process alive. */
   #keepAlive(): void {
-    if (this.#timers.size + this.#unplaced.size > 0) this.#socket.ref();
+    if (this.#timers.size + this.#unscheduled.size > 0) this.#socket.ref();
     else this.#socket.unref();
   }
 
-  #goOnAlone(): void {
+  #fallBackToWallClock(): void {
     const wall = createScaledClock(this.#speed, this.#now);
     this.#wall = wall;
-    for (const waiting of this.#unplaced) waiting.cancel = wall.setTimer(waiting.ms, waiting.callback);
+    for (const waiting of this.#unscheduled) waiting.cancel = wall.setTimer(waiting.ms, waiting.callback);
     for (const { at, callback, waiting } of this.#timers.takeAll())
       waiting.cancel = wall.setTimer(at - this.#now, callback);
-    this.#unplaced.clear();
+    this.#unscheduled.clear();
   }
 }

@@ -5,14 +5,14 @@ import type { EventLoopWatch } from './event-loop.ts';
 export function readLines(
   socket: Socket,
   watch: EventLoopWatch,
-  take: (message: Readonly<Record<string, unknown>>) => void,
+  onMessage: (message: Readonly<Record<string, unknown>>) => void,
 ): void {
   let rest = '';
   socket.setEncoding('utf8');
   socket.on('data', (text: string) => {
-    watch.leaveOut();
+    watch.ignoreEvent();
     const lines = `${rest}${text}`.split('\n');
     rest = lines.pop() ?? '';
-    for (const line of lines) take(JSON.parse(line));
+    for (const line of lines) onMessage(JSON.parse(line));
   });
 }

@@ -51,7 +51,7 @@ class PacedTime implements PacedClock {
   #wallStart = monotonic(wallClock);
   readonly #start: number = this.#now;
   /** Set while all processes are idle and time is passing. */
-  #rest: { readonly until: number; end(): void } | undefined;
+  #sleep: { readonly until: number; end(): void } | undefined;
   #isClosed = false;
   #isDriven = false;
 
@@ -82,12 +82,12 @@ class PacedTime implements PacedClock {
   }
 
   wake(): void {
-    const rest = this.#rest;
-    if (rest === undefined) return;
-    this.#rest = undefined;
+    const currentSleep = this.#sleep;
+    if (currentSleep === undefined) return;
+    this.#sleep = undefined;
     const passed = Math.floor(this.#start + (monotonic(wallClock) - this.#wallStart) * this.#speed);
-    this.#now = Math.max(this.#now, Math.min(passed, rest.until));
-    rest.end();
+    this.#now = Math.max(this.#now, Math.min(passed, currentSleep.until));
+    currentSleep.end();
   }
 
   close(): void {
@@ -109,7 +109,7 @@ class PacedTime implements PacedClock {
       const next = await this.#settle();
       const waitMs = next === undefined ? Number.POSITIVE_INFINITY : this.#wallUntil(next);
       if (next === undefined || waitMs > SHORTEST_WAIT_MS) {
-        await this.#restUntil(next ?? Number.POSITIVE_INFINITY, waitMs);
+        await this.#sleepUntil(next ?? Number.POSITIVE_INFINITY, waitMs);
         continue;
       }
       this.#now = Math.max(this.#now, next);
@@ -142,10 +142,10 @@ class PacedTime implements PacedClock {
     return waitMs;
   }
 
-  #restUntil(until: number, waitMs: number): Promise<void> {
+  #sleepUntil(until: number, waitMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = Number.isFinite(waitMs) ? setTimeout(() => this.wake(), Math.min(waitMs, 2 ** 31 - 1)) : undefined;
-      this.#rest = {
+      this.#sleep = {
         until,
         end: () => {
           clearTimeout(timer);

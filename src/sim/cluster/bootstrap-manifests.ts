@@ -25,12 +25,12 @@ const known = new WeakMap<ConfigFacts, Map<string, readonly BootstrapManifest[]>
 export function bootstrapManifests(facts: ConfigFacts, version: TalosVersion): readonly BootstrapManifest[] {
   const byVersion = known.get(facts) ?? new Map<string, readonly BootstrapManifest[]>();
   known.set(facts, byVersion);
-  const manifests = byVersion.get(version.text) ?? make(facts, version);
+  const manifests = byVersion.get(version.text) ?? buildManifests(facts, version);
   byVersion.set(version.text, manifests);
   return manifests;
 }
 
-function make(facts: ConfigFacts, { minor }: TalosVersion): readonly BootstrapManifest[] {
+function buildManifests(facts: ConfigFacts, { minor }: TalosVersion): readonly BootstrapManifest[] {
   const { flannel, coreDns } = VERSIONS[minor] ?? VERSIONS[14] ?? { flannel: '', coreDns: '' };
   return [
     ...(facts.cni === 'flannel' ? [{ id: '05-flannel', objects: flannelObjects(facts, flannel) }] : []),
@@ -103,13 +103,13 @@ function coreDnsObjects({ dnsDomain }: ConfigFacts, version: string): readonly T
   ];
 }
 
-interface DaemonPart {
+interface DaemonSetOptions {
   readonly image: string;
   readonly command?: readonly string[];
   readonly volumes?: readonly Tree[];
 }
 
-function daemonSet(name: string, app: string, { image, command, volumes }: DaemonPart): Tree {
+function daemonSet(name: string, app: string, { image, command, volumes }: DaemonSetOptions): Tree {
   const labels = { 'k8s-app': app, tier: 'node' };
   const container = { name, image, ...(command === undefined ? {} : { command }) };
   return {

@@ -15,7 +15,7 @@ function eventsOf(node: KubernetesNode, snapshot: ClusterSnapshot): readonly Kub
   const machine = snapshot.world.machines[node.machine];
   const load = machine?.imageLoad;
   if (machine === undefined || load === undefined) return [];
-  const isPressed = isUnderPressure(node, snapshot);
+  const hasDiskPressure = isUnderPressure(node, snapshot);
   const { sizeBytes, usedBytes } = imageSpace(machine);
   const used = `${Math.round((usedBytes / sizeBytes) * 100)}% of ${(sizeBytes / 2 ** 30).toFixed(1)} GiB used`;
   const about = { kind: 'Node', name: node.name };
@@ -29,10 +29,10 @@ function eventsOf(node: KubernetesNode, snapshot: ClusterSnapshot): readonly Kub
             about: { kind: 'Pod', name: 'workload', namespace: 'default' },
             reason: 'Pulling',
             message: `Pulling image "${load.pulling.image}"`,
-            count: isPressed ? 3 : 1,
+            count: hasDiskPressure ? 3 : 1,
           }),
         ]),
-    ...(isPressed
+    ...(hasDiskPressure
       ? [
           event({
             about,

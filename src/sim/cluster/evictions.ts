@@ -79,12 +79,12 @@ function expectedPods(
 }
 
 function desiredHealthyPods(budget: KubernetesObject, expected: number): number {
-  const partOf = (value: string): number =>
+  const resolveIntOrPercent = (value: string): number =>
     value.endsWith('%') ? Math.ceil((expected * Number(value.slice(0, -1))) / 100) : Number(value);
-  const atLeast = textAt(budget, 'spec', 'minAvailable');
-  if (atLeast !== undefined) return partOf(atLeast);
-  const away = textAt(budget, 'spec', 'maxUnavailable');
-  return away === undefined ? 0 : Math.max(0, expected - partOf(away));
+  const minAvailable = textAt(budget, 'spec', 'minAvailable');
+  if (minAvailable !== undefined) return resolveIntOrPercent(minAvailable);
+  const maxUnavailable = textAt(budget, 'spec', 'maxUnavailable');
+  return maxUnavailable === undefined ? 0 : Math.max(0, expected - resolveIntOrPercent(maxUnavailable));
 }
 
 /** An empty selector matches every pod in the namespace. A missing selector matches none. */
@@ -142,9 +142,10 @@ export function evictionRefusal(snapshot: ClusterSnapshot, pod: KubernetesObject
     numberAt(budget, 'status', 'currentHealthy'),
     numberAt(budget, 'status', 'desiredHealthy'),
   ];
-  const isSpared =
+  const bypassesBudget =
     textAt(budget, 'spec', 'unhealthyPodEvictionPolicy') === 'AlwaysAllow' || (current >= desired && desired > 0);
-  if ((!isReadyPod(pod) && isSpared) || (numberAt(budget, 'status', 'disruptionsAllowed') ?? 0) > 0) return undefined;
+  if ((!isReadyPod(pod) && bypassesBudget) || (numberAt(budget, 'status', 'disruptionsAllowed') ?? 0) > 0)
+    return undefined;
   const [condition] = listAt(budget, 'status', 'conditions');
   const { name } = budget.metadata;
   return {

@@ -64,18 +64,18 @@ const DEFAULTS: Readonly<Record<string, string>> = { protocol: 'TCP' };
 /** The value at a path, as JSON; undefined where there is none. */
 export function valueAt(object: Tree, field: FieldPath): string | undefined {
   let current: unknown = object;
-  for (const part of partsOf(field)) current = child(current, part);
+  for (const segment of segmentsOf(field)) current = child(current, segment);
   return current === undefined ? undefined : JSON.stringify(current);
 }
 
-function child(value: unknown, part: string): unknown {
-  if (part.startsWith('f:')) return isRecord(value) ? value[part.slice(2)] : undefined;
-  return Array.isArray(value) ? value.find((item) => isItem(item, part)) : undefined;
+function child(value: unknown, segment: string): unknown {
+  if (segment.startsWith('f:')) return isRecord(value) ? value[segment.slice(2)] : undefined;
+  return Array.isArray(value) ? value.find((item) => isItem(item, segment)) : undefined;
 }
 
-function isItem(item: unknown, part: string): boolean {
-  const keys = Object.keys(JSON.parse(part.slice(2)));
-  return itemKey(item, keys) === part;
+function isItem(item: unknown, segment: string): boolean {
+  const keys = Object.keys(JSON.parse(segment.slice(2)));
+  return itemKey(item, keys) === segment;
 }
 
 /** Merges maps recursively and keyed lists by key. All other values are replaced. */
@@ -99,34 +99,34 @@ export function mergeFields(base: unknown, over: unknown, field = ''): unknown {
 
 /** Removes a field, and any parents that become empty. */
 export function withoutField(object: Tree, field: FieldPath): Tree {
-  const left = without(object, partsOf(field));
+  const left = without(object, segmentsOf(field));
   return isRecord(left) ? left : {};
 }
 
-function without(value: unknown, [part, ...rest]: readonly string[]): unknown {
-  if (part === undefined) return undefined;
-  const below = child(value, part);
+function without(value: unknown, [segment, ...rest]: readonly string[]): unknown {
+  if (segment === undefined) return undefined;
+  const below = child(value, segment);
   if (below === undefined) return value;
   const left = without(below, rest);
   const isGone = left === undefined || (isRecord(left) && Object.keys(left).length === 0);
   if (Array.isArray(value)) {
     // Removing a list item's key removes the whole item.
     const items = value.flatMap((item) =>
-      isItem(item, part) ? (isGone || !isItem(left, part) ? [] : [left]) : [item],
+      isItem(item, segment) ? (isGone || !isItem(left, segment) ? [] : [left]) : [item],
     );
     return items.length === 0 ? undefined : items;
   }
   if (!isRecord(value)) return value;
-  const { [part.slice(2)]: _, ...others } = value;
-  return isGone ? others : { ...value, [part.slice(2)]: left };
+  const { [segment.slice(2)]: _, ...others } = value;
+  return isGone ? others : { ...value, [segment.slice(2)]: left };
 }
 
 /** Formats a field path, such as `.spec.replicas` or `.spec.containers[name="web"].image`. */
 export function fieldText(field: FieldPath): string {
-  return partsOf(field)
-    .map((part) => {
-      if (part.startsWith('f:')) return `.${part.slice(2)}`;
-      const keys = Object.entries(JSON.parse(part.slice(2)));
+  return segmentsOf(field)
+    .map((segment) => {
+      if (segment.startsWith('f:')) return `.${segment.slice(2)}`;
+      const keys = Object.entries(JSON.parse(segment.slice(2)));
       return `[${keys.map(([key, value]) => `${key}=${JSON.stringify(value)}`).join(',')}]`;
     })
     .join('');
@@ -135,22 +135,22 @@ export function fieldText(field: FieldPath): string {
 /** Converts field paths to the `fieldsV1` format. */
 export function toTree(fields: Iterable<FieldPath>): Tree {
   let tree: Tree = {};
-  for (const field of fields) tree = graft(tree, partsOf(field));
+  for (const field of fields) tree = graft(tree, segmentsOf(field));
   return tree;
 }
 
-function graft(tree: Tree, [part, ...rest]: readonly string[]): Tree {
-  if (part === undefined) return tree;
-  const below = tree[part];
-  return { ...tree, [part]: graft(isRecord(below) ? below : {}, rest) };
+function graft(tree: Tree, [segment, ...rest]: readonly string[]): Tree {
+  if (segment === undefined) return tree;
+  const below = tree[segment];
+  return { ...tree, [segment]: graft(isRecord(below) ? below : {}, rest) };
 }
 
 export function fromTree(tree: unknown, path: readonly string[] = []): readonly FieldPath[] {
   if (!isRecord(tree) || Object.keys(tree).length === 0) return path.length === 0 ? [] : [JSON.stringify(path)];
-  return Object.entries(tree).flatMap(([part, below]) => fromTree(below, [...path, part]));
+  return Object.entries(tree).flatMap(([segment, below]) => fromTree(below, [...path, segment]));
 }
 
-function partsOf(field: FieldPath): readonly string[] {
-  const parts: unknown = JSON.parse(field);
-  return Array.isArray(parts) ? parts.map(String) : [];
+function segmentsOf(field: FieldPath): readonly string[] {
+  const segments: unknown = JSON.parse(field);
+  return Array.isArray(segments) ? segments.map(String) : [];
 }

@@ -32,12 +32,12 @@ export function longhornNodes(snapshot: ClusterSnapshot): readonly KubernetesObj
 }
 
 function longhornNode(snapshot: ClusterSnapshot, node: KubernetesNode, namespace: string): KubernetesObject {
-  const trouble = notReadyReason(snapshot, node);
+  const notReady = notReadyReason(snapshot, node);
   const condition = (type: string, reason = '', message = ''): Readonly<Record<string, string>> => ({
     type,
-    status: trouble === undefined ? 'True' : 'False',
-    reason: trouble === undefined ? '' : reason,
-    message: trouble === undefined ? '' : message,
+    status: notReady === undefined ? 'True' : 'False',
+    reason: notReady === undefined ? '' : reason,
+    message: notReady === undefined ? '' : message,
   });
   const disks = disksOf(snapshot, node).map((path, index) => {
     const name = `default-disk-${index + 1}`;
@@ -53,7 +53,7 @@ function longhornNode(snapshot: ClusterSnapshot, node: KubernetesNode, namespace
     kind: 'Node',
     metadata: { name: node.name, namespace },
     status: {
-      conditions: [condition('Ready', trouble?.reason, trouble?.message)],
+      conditions: [condition('Ready', notReady?.reason, notReady?.message)],
       diskStatus: Object.fromEntries(disks),
     },
   };

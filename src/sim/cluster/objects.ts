@@ -38,8 +38,8 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
     pods: world.machines[node.machine]?.run?.following['kubelet']?.maxPods ?? '110',
     ...devicesOf(snapshot, node),
   };
-  const isPressed = definition !== undefined && isUnderPressure(node, snapshot);
-  const taints = taintsOf(node, readiness, isPressed);
+  const hasDiskPressure = definition !== undefined && isUnderPressure(node, snapshot);
+  const taints = taintsOf(node, readiness, hasDiskPressure);
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -65,7 +65,7 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
       ],
       capacity: resources,
       allocatable: resources,
-      conditions: nodeConditions(node, { readiness, isPressed, now }),
+      conditions: nodeConditions(node, { readiness, hasDiskPressure, now }),
       nodeInfo: nodeInfo(node, snapshot),
     },
   };
@@ -119,9 +119,9 @@ function nodeConditions(
   node: KubernetesNode,
   {
     readiness,
-    isPressed,
+    hasDiskPressure,
     now,
-  }: { readonly readiness: NodeReadiness; readonly isPressed: boolean; readonly now: number },
+  }: { readonly readiness: NodeReadiness; readonly hasDiskPressure: boolean; readonly now: number },
 ): readonly Readonly<Record<string, string>>[] {
   const times = {
     lastHeartbeatTime: timeText(node.isKubeletUp ? now : node.heardAt),
@@ -142,7 +142,7 @@ function nodeConditions(
   });
   return [
     condition('MemoryPressure', pressure, 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
-    isPressed
+    hasDiskPressure
       ? condition('DiskPressure', 'True', 'KubeletHasDiskPressure', 'kubelet has disk pressure')
       : condition('DiskPressure', pressure, 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
     condition('PIDPressure', pressure, 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
@@ -188,7 +188,7 @@ function readyCondition(
 function taintsOf(
   node: KubernetesNode,
   readiness: NodeReadiness,
-  isPressed: boolean,
+  hasDiskPressure: boolean,
 ): readonly Readonly<Record<string, string>>[] {
   const own = node.taints.map((taint) => ({
     key: taint.key,
@@ -205,7 +205,7 @@ function taintsOf(
             effect: 'NoSchedule',
           },
         ];
-  const pressure = isPressed ? [{ key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' }] : [];
+  const pressure = hasDiskPressure ? [{ key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' }] : [];
   return [...own, ...cordon, ...unready, ...pressure];
 }
 

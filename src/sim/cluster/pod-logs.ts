@@ -39,14 +39,14 @@ export function logFile(snapshot: ClusterSnapshot, node: string, path: string): 
   });
   const time = new Date(snapshot.now).toISOString();
   const entries = (line: string): readonly string[] =>
-    (line.match(PART) ?? ['']).map(
-      (part, index, all) => `${time} stdout ${index === all.length - 1 ? 'F' : 'P'} ${part}\n`,
+    (line.match(CHUNK) ?? ['']).map(
+      (chunk, index, all) => `${time} stdout ${index === all.length - 1 ? 'F' : 'P'} ${chunk}\n`,
     );
   return pod && linesOf(pod).flatMap(entries).join('');
 }
 
 /** containerd splits lines at 16 KiB. The limit is lower here, so that the short stand-in logs are split too. */
-const PART = /.{1,128}/g;
+const CHUNK = /.{1,128}/g;
 
 /** A kubelet that requests its serving certificate from the cluster has none until an approver runs, which needs the pod network. */
 function hasServingCertificate(snapshot: ClusterSnapshot, machine: string): boolean {

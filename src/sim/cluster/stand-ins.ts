@@ -82,12 +82,13 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
 
 /** No StorageClass is included, because Longhorn's driver creates it. */
 function longhorn(namespace: string, values: Tree): readonly unknown[] {
-  const placeOf = (part: string): Tree => placementFromValues({ ...treeAt(values, 'global'), ...treeAt(values, part) });
+  const placementOf = (valuesKey: string): Tree =>
+    placementFromValues({ ...treeAt(values, 'global'), ...treeAt(values, valuesKey) });
   const settings = { metadata: { name: 'longhorn-storageclass', namespace }, data: { 'storageclass.yaml': '' } };
   return [
     definition('longhorn.io/v1beta2', 'Setting'),
-    daemonSet('longhorn-manager', namespace, placeOf('longhornManager')),
-    deployment('longhorn-driver-deployer', namespace, undefined, placeOf('longhornDriver')),
+    daemonSet('longhorn-manager', namespace, placementOf('longhornManager')),
+    deployment('longhorn-driver-deployer', namespace, undefined, placementOf('longhornDriver')),
     { apiVersion: 'v1', kind: 'ConfigMap', ...settings },
   ];
 }

@@ -7,7 +7,7 @@ export interface DhcpPort {
   /** Broadcasts the message, or sends it to port 4011 of `server`. */
   send(message: Buffer, server?: string): void;
   /** Subscribes to the replies for a transaction id. Returns the unsubscribe function. */
-  hear(xid: number, listener: (reply: DhcpReply) => void): () => void;
+  onReply(xid: number, listener: (reply: DhcpReply) => void): () => void;
   close(): void;
 }
 
@@ -40,7 +40,7 @@ export async function openDhcpPort(address: string): Promise<DhcpPort> {
     return {
       send: (message, server) =>
         server === undefined ? speaker.send(message, 67, '255.255.255.255') : speaker.send(message, 4011, server),
-      hear(xid, listener) {
+      onReply(xid, listener) {
         listeners.set(xid, listener);
         return () => listeners.delete(xid);
       },

@@ -23,7 +23,7 @@ export type IpxeOutcome =
       readonly fetched: readonly string[];
       readonly content: Buffer;
     }
-  | { readonly kind: 'local'; readonly said: readonly string[] }
+  | { readonly kind: 'local'; readonly printed: readonly string[] }
   /** Back to the firmware: `exit` with that status. */
   | { readonly kind: 'exit'; readonly status: number };
 
@@ -36,7 +36,7 @@ interface Kernel {
 interface Run {
   readonly machine: IpxeMachine;
   readonly settings: Record<string, string>;
-  readonly said: string[];
+  readonly printed: string[];
   readonly fetched: string[];
   kernel: Kernel | undefined;
   initrds: Record<string, string>;
@@ -56,7 +56,7 @@ export async function runIpxe(url: string, machine: IpxeMachine): Promise<IpxeOu
   const run: Run = {
     machine,
     settings: { ...machine.settings },
-    said: [],
+    printed: [],
     fetched: [],
     kernel: undefined,
     initrds: {},
@@ -128,7 +128,7 @@ async function runCommand(run: Run, [name = '', ...words]: readonly string[], de
       run.initrds = {};
       return { kind: 'ok' };
     case 'echo':
-      run.said.push(words.join(' '));
+      run.printed.push(words.join(' '));
       return { kind: 'ok' };
     case 'ifconf': {
       const settings = await (run.machine.configure?.() ?? {});
@@ -166,7 +166,7 @@ async function runCommand(run: Run, [name = '', ...words]: readonly string[], de
       return words.includes('--replace') ? { kind: 'replace', text } : runScript(run, text, depth + 1);
     }
     case 'sanboot':
-      return { kind: 'local', said: run.said };
+      return { kind: 'local', printed: run.printed };
     case 'exit':
       return { kind: 'exit', status: Number(words[0] ?? 0) };
     default:

@@ -44,51 +44,52 @@ export interface NetworkBootDependencies {
 const WAITS_MS = [4_000, 8_000, 16_000, 32_000];
 
 export async function bootFromNetwork(
-  parts: NetworkBootDependencies,
+  deps: NetworkBootDependencies,
   hardware: BootingHardware,
   signal: AbortSignal,
 ): Promise<NetworkBoot> {
-  const choice = await askDhcp(parts, hardware, false, signal);
+  const choice = await requestDhcp(deps, hardware, false, signal);
   if (choice === undefined) return { kind: 'next', why: 'PXE-E16: No valid offer received.' };
   const { lease, from } = choice;
   if (from.isLocalBoot) return { kind: 'next', why: 'PXE-E21: Remote boot cancelled.' };
   if (from.file === '') return { kind: 'next', why: 'PXE-E53: No boot filename received.' };
-  const own = ownAddress(parts, lease);
-  const { clock } = parts;
+  const own = ownAddress(deps, lease);
+  const { clock } = deps;
   const server = from.next === '' ? from.server : from.next;
   const content = await fetchTftp({ server, file: from.file, from: own, clock, signal });
-  parts.print(`NBP filename is ${from.file}, ${content.length} bytes`);
+  deps.print(`NBP filename is ${from.file}, ${content.length} bytes`);
   const signed = identifyAsset(content);
   if (signed !== undefined) return { kind: 'image', talos: signed.talos, schematic: signed.schematicId, lease };
   // Any other file from this server is iPXE.
-  return runLoadedIpxe(parts, hardware, signal);
+  return runLoadedIpxe(deps, hardware, signal);
 }
 
 async function runLoadedIpxe(
-  parts: NetworkBootDependencies,
+  deps: NetworkBootDependencies,
   hardware: BootingHardware,
   signal: AbortSignal,
 ): Promise<NetworkBoot> {
-  const choice = await askDhcp(parts, hardware, true, signal);
+  const choice = await requestDhcp(deps, hardware, true, signal);
   if (choice === undefined) return { kind: 'next', why: 'iPXE: No configuration methods succeeded' };
   const { lease } = choice;
   const from = preferredByIpxe(choice);
   // iPXE accepts a file name only together with a server address (dhcp.c, dhcp_has_pxeopts).
   if (!from.file.startsWith('http://') || from.next === '')
     return { kind: 'next', why: `iPXE: nothing to boot from (${from.file || 'no file'})` };
-  const own = ownAddress(parts, lease);
+  const own = ownAddress(deps, lease);
   const { mac, uuid, serial, manufacturer, product } = hardware;
   const outcome = await runIpxe(from.file, {
     settings: { 'netX/mac': mac, 'net0/mac': mac, uuid, serial, manufacturer, product },
     fetch: (url) => fetchFrom(own, url, signal),
-    wait: (ms) => sleep(parts.clock, ms, signal),
+    wait: (ms) => sleep(deps.clock, ms, signal),
     async configure() {
-      const again = await askDhcp(parts, hardware, true, signal);
+      const again = await requestDhcp(deps, hardware, true, signal);
       return again && { 'proxydhcp/filename': again.from === again.lease ? '' : again.from.file };
     },
   });
   signal.throwIfAborted();
-  if (outcome.kind === 'local') return { kind: 'next', why: `iPXE: ${outcome.said.at(-1) ?? 'booting from the disk'}` };
+  if (outcome.kind === 'local')
+    return { kind: 'next', why: `iPXE: ${outcome.printed.at(-1) ?? 'booting from the disk'}` };
   if (outcome.kind === 'exit') return { kind: 'next', why: `iPXE ended with status ${outcome.status}` };
   const image = identifyAsset(outcome.content);
   if (image === undefined) return { kind: 'next', why: `${outcome.kernel} is not a kernel that can be simulated` };
@@ -100,27 +101,27 @@ function preferredByIpxe({ lease, from }: BootChoice): DhcpReply {
   return lease.file !== '' && from.priority <= lease.priority ? lease : from;
 }
 
-async function askDhcp(
-  parts: NetworkBootDependencies,
+async function requestDhcp(
+  deps: NetworkBootDependencies,
   hardware: Hardware,
   isIpxe: boolean,
   signal: AbortSignal,
 ): Promise<BootChoice | undefined> {
   // Retries resend the same packet (Dhcp4Io.c), so a late reply to an earlier attempt still counts.
-  const xid = parts.nextXid();
+  const xid = deps.nextXid();
   const message = encodeDhcpRequest({ ...hardware, xid, isIpxe });
   for (const ms of WAITS_MS) {
-    const offers = await replies(parts, { xid, message, type: 2, ms }, signal);
+    const offers = await replies(deps, { xid, message, type: 2, ms }, signal);
     const choice = chooseBoot(offers);
     if (choice === undefined) continue;
     const { address = '', server } = choice.lease;
     const accepts = { address, server };
     const request = encodeDhcpRequest({ ...hardware, xid, isIpxe, accepts });
-    const acks = await replies(parts, { xid, message: request, type: 5, ms }, signal);
+    const acks = await replies(deps, { xid, message: request, type: 5, ms }, signal);
     if (acks.length === 0) continue;
     if (choice.kind === 'file') return choice;
     const to = choice.from.next === '' ? choice.from.server : choice.from.next;
-    const [named] = await replies(parts, { xid, message: request, type: 5, ms, to }, signal);
+    const [named] = await replies(deps, { xid, message: request, type: 5, ms, to }, signal);
     return named === undefined ? undefined : { kind: 'file', lease: choice.lease, from: named };
   }
   return undefined;
@@ -142,18 +143,18 @@ async function replies(
   { xid, message, type, ms, to }: Exchange,
   signal: AbortSignal,
 ): Promise<readonly DhcpReply[]> {
-  const heard: DhcpReply[] = [];
+  const received: DhcpReply[] = [];
   const enough = new AbortController();
-  const end = port.hear(xid, (reply) => {
+  const end = port.onReply(xid, (reply) => {
     if (reply.type !== type) return;
-    heard.push(reply);
-    if (type !== 2 || chooseBoot(heard)?.from.control !== undefined) enough.abort();
+    received.push(reply);
+    if (type !== 2 || chooseBoot(received)?.from.control !== undefined) enough.abort();
   });
   try {
     port.send(message, to);
     await sleep(clock, ms, AbortSignal.any([signal, enough.signal])).catch(() => undefined);
     signal.throwIfAborted();
-    return heard;
+    return received;
   } finally {
     end();
   }

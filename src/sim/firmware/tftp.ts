@@ -21,11 +21,11 @@ const PLAIN = { blockBytes: 512, window: 1 };
 const IDLE_TIMEOUT_MS = 4_000;
 
 /** Rejects with the firmware's error text. */
-export async function fetchTftp(errand: TftpFetchOptions): Promise<Buffer> {
-  const size = await ask(errand, ['tsize', '0'], probeSize);
-  const content = await ask(errand, [], receiveBlocks);
+export async function fetchTftp(fetchOptions: TftpFetchOptions): Promise<Buffer> {
+  const size = await ask(fetchOptions, ['tsize', '0'], probeSize);
+  const content = await ask(fetchOptions, [], receiveBlocks);
   if (content.length === size) return content;
-  throw new Error(`PXE-E23: ${errand.file} has ${content.length} bytes, but the server announced ${size}`);
+  throw new Error(`PXE-E23: ${fetchOptions.file} has ${content.length} bytes, but the server announced ${size}`);
 }
 
 type PacketHandler<T> = (packet: Buffer, answer: (packet: Buffer) => void) => T | undefined;

@@ -42,7 +42,7 @@ export function loadDownloadedConfig(turn: Turn, text: string, validator: Config
     return verdict.message;
   }
   updateRun(turn, { isFetchingConfig: false });
-  if (!take(turn, text)) afterPlatform(turn);
+  if (!loadConfigText(turn, text)) afterPlatform(turn);
   return undefined;
 }
 
@@ -71,7 +71,7 @@ function waitForMaintenance(turn: Turn): void {
 function loadInlineConfig(turn: Turn, key: string): boolean {
   try {
     const text = inlineConfigOf(commandLineOf(turn), key);
-    return text !== undefined && take(turn, text);
+    return text !== undefined && loadConfigText(turn, text);
   } catch (reason) {
     // Talos retries forever, and only this event reveals the error.
     emit(turn, { kind: 'config-error', error: `${key}: ${messageOf(reason)}`, phase: 'load' });
@@ -80,7 +80,7 @@ function loadInlineConfig(turn: Turn, key: string): boolean {
 }
 
 /** Loads a config and returns whether it is complete. An incomplete one applies until the next source replaces it. */
-function take(turn: Turn, text: string): boolean {
+function loadConfigText(turn: Turn, text: string): boolean {
   const facts = turn.read(text);
   if (!facts.isComplete) {
     updateRun(turn, { config: { text, facts } });

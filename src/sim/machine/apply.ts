@@ -56,7 +56,7 @@ export function applyConfiguration(
   const mode = effectiveMode(request.mode, isMaintenance, run);
   if (typeof mode === 'object') return mode;
   const verdict = validator(request.text, { version: run.version, mode: validationMode(turn) });
-  const refusal = judge(verdict, run, { isMaintenance, text: request.text });
+  const refusal = refusalFor(verdict, run, { isMaintenance, text: request.text });
   if (refusal !== undefined || verdict.kind !== 'valid')
     return refusal ?? refuse('InvalidArgument', 'config not found');
   const resolved = isMaintenance ? mode : resolveMode(mode, request.text, run);
@@ -70,7 +70,7 @@ export function applyConfiguration(
       warnings: [],
     };
   }
-  return carryOut(turn, { request, resolved, how, verdict });
+  return applyDecision(turn, { request, resolved, how, verdict });
 }
 
 interface Decision {
@@ -80,7 +80,7 @@ interface Decision {
   readonly verdict: Extract<Verdict, { kind: 'valid' }>;
 }
 
-function carryOut(turn: Turn, { request, resolved, how, verdict }: Decision): ApplyReply {
+function applyDecision(turn: Turn, { request, resolved, how, verdict }: Decision): ApplyReply {
   const { warnings, facts } = verdict;
   const reply = (details: string): ApplyReply => ({ kind: 'applied', mode: resolved, details, warnings });
   switch (resolved) {
@@ -153,7 +153,7 @@ function applyOnLegacyMaintenanceServer(
     );
   }
   const verdict = validator(request.text, { version: run.version, mode: validationMode(turn) });
-  const refusal = judge(verdict, run, { isMaintenance: true, text: request.text });
+  const refusal = refusalFor(verdict, run, { isMaintenance: true, text: request.text });
   if (refusal !== undefined || verdict.kind !== 'valid')
     return refusal ?? refuse('InvalidArgument', 'config not found');
   if (request.isDryRun) {
@@ -174,7 +174,7 @@ interface ApplyContext {
   readonly text: string;
 }
 
-function judge(verdict: Verdict, run: Run, { isMaintenance, text }: ApplyContext): Refusal | undefined {
+function refusalFor(verdict: Verdict, run: Run, { isMaintenance, text }: ApplyContext): Refusal | undefined {
   const isSmallServer = isMaintenance && !maintenanceIsFullApi(run.version);
   if (verdict.kind === 'unreadable') {
     return isSmallServer && !maintenanceParseErrorIsInvalidArgument(run.version)

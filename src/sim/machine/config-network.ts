@@ -178,8 +178,10 @@ function routesOf(link: unknown, destinationKey: string): Pick<DesiredLink, 'gat
     gateways: all.filter(isDefault).map(({ gateway }) => gateway),
     metrics: Object.fromEntries(
       listAt(link, 'routes').flatMap((route, index) => {
-        const [metric, wish] = [Number(at(route, 'metric')), all[index]];
-        return metric > 0 && wish !== undefined && isDefault(wish) ? [[wish.gateway, metric] as const] : [];
+        const [metric, desiredRoute] = [Number(at(route, 'metric')), all[index]];
+        return metric > 0 && desiredRoute !== undefined && isDefault(desiredRoute)
+          ? [[desiredRoute.gateway, metric] as const]
+          : [];
       }),
     ),
     routes: all.filter((route) => !isDefault(route)),

@@ -35,8 +35,8 @@ const USER_MIN = 100 * MIB;
 
 /** The volumes in provisioning order: by wave, then non-growing first, then smaller maximum, then id (volumes.CompareVolumeConfigs). */
 export function desiredVolumes(documents: readonly Tree[]): readonly DesiredVolume[] {
-  const wishes = [state(documents), ephemeral(documents), ...documents.flatMap(volumesFromDocument)];
-  return wishes.toSorted(
+  const declared = [state(documents), ephemeral(documents), ...documents.flatMap(volumesFromDocument)];
+  return declared.toSorted(
     (left, right) =>
       left.wave - right.wave ||
       Number(left.grow) - Number(right.grow) ||

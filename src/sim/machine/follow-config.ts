@@ -39,19 +39,22 @@ export type TrackedComponents = Readonly<Record<string, TrackedComponent>>;
 export function reconcileComponentConfigs(turn: Turn): void {
   recordDesiredVersions(turn);
   if (runOf(turn).kubelet !== 'down')
-    for (const part of [NODE_IP, CERTIFICATE_NAMES])
-      if (runOf(turn).following[part]?.started === undefined) noteStart(turn, part);
-  const late = outdatedComponents(turn);
-  if (late.some((part) => !isPod(part)) && !hasJob(turn, 'follow-config')) startJob(turn, 'follow-config', FOLLOW_MS);
-  if (late.some(isPod) && !hasJob(turn, 'follow-pods')) startJob(turn, 'follow-pods', turn.latencies.podSync);
+    for (const componentId of [NODE_IP, CERTIFICATE_NAMES])
+      if (runOf(turn).following[componentId]?.started === undefined) recordStart(turn, componentId);
+  const outdated = outdatedComponents(turn);
+  if (outdated.some((componentId) => !isPod(componentId)) && !hasJob(turn, 'follow-config'))
+    startJob(turn, 'follow-config', FOLLOW_MS);
+  if (outdated.some(isPod) && !hasJob(turn, 'follow-pods')) startJob(turn, 'follow-pods', turn.latencies.podSync);
 }
 
 function outdatedComponents(turn: Turn): readonly string[] {
-  return Object.entries(runOf(turn).following).flatMap(([part, { isBehind }]) => (isBehind === true ? part : []));
+  return Object.entries(runOf(turn).following).flatMap(([componentId, { isBehind }]) =>
+    isBehind === true ? componentId : [],
+  );
 }
 
-function isPod(part: string): boolean {
-  return COMPONENTS.some((name) => name === part);
+function isPod(componentId: string): boolean {
+  return COMPONENTS.some((name) => name === componentId);
 }
 
 export function replaceChangedPods(turn: Turn): void {
@@ -62,22 +65,22 @@ function recordDesiredVersions(turn: Turn): void {
   const { config, following } = runOf(turn);
   if (config === undefined) return;
   const all = { ...desiredVersions(config.facts), ...desiredNodeIdentity(turn, following[CERTIFICATE_NAMES]?.wanted) };
-  const changed = Object.entries(all).filter(([part, wanted]) => following[part]?.wanted !== wanted);
+  const changed = Object.entries(all).filter(([componentId, wanted]) => following[componentId]?.wanted !== wanted);
   if (changed.length === 0) return;
   const wantedAt = machineNow(turn);
-  const parts = changed.map(([part, wanted]) => {
-    const own = following[part];
-    return [part, { ...own, wanted, wantedAt, isBehind: own?.started !== undefined }] as const;
+  const updates = changed.map(([componentId, wanted]) => {
+    const own = following[componentId];
+    return [componentId, { ...own, wanted, wantedAt, isBehind: own?.started !== undefined }] as const;
   });
-  updateRun(turn, { following: { ...following, ...Object.fromEntries(parts) } });
+  updateRun(turn, { following: { ...following, ...Object.fromEntries(updates) } });
 }
 
-export function noteStart(turn: Turn, part: string): void {
+export function recordStart(turn: Turn, componentId: string): void {
   recordDesiredVersions(turn);
   const { following, config } = runOf(turn);
-  const own = following[part];
+  const own = following[componentId];
   if (own === undefined) return;
-  const image = config === undefined ? undefined : imageOf(config.facts, part);
+  const image = config === undefined ? undefined : imageOf(config.facts, componentId);
   const started = {
     ...own,
     started: own.wanted,
@@ -85,28 +88,28 @@ export function noteStart(turn: Turn, part: string): void {
     firstStartedAt: own.firstStartedAt ?? machineNow(turn),
     isBehind: false,
     ...(image === undefined ? {} : { image }),
-    ...(part === 'kube-apiserver' && config !== undefined ? { secrets: config.facts.secrets.kubernetes } : {}),
-    ...(part === 'kubelet' && config !== undefined ? { maxPods: maxPodsOf(config.facts) } : {}),
+    ...(componentId === 'kube-apiserver' && config !== undefined ? { secrets: config.facts.secrets.kubernetes } : {}),
+    ...(componentId === 'kubelet' && config !== undefined ? { maxPods: maxPodsOf(config.facts) } : {}),
   };
-  updateRun(turn, { following: { ...following, [part]: started } });
+  updateRun(turn, { following: { ...following, [componentId]: started } });
 }
 
 export function restartChanged(turn: Turn): void {
-  for (const part of outdatedComponents(turn)) {
-    if (part === 'kubelet') restartKubelet(turn);
-    else if (part === NODE_IP) {
-      noteStart(turn, part);
+  for (const componentId of outdatedComponents(turn)) {
+    if (componentId === 'kubelet') restartKubelet(turn);
+    else if (componentId === NODE_IP) {
+      recordStart(turn, componentId);
       restartKubelet(turn);
-    } else if (part === CERTIFICATE_NAMES) {
-      noteStart(turn, part);
+    } else if (componentId === CERTIFICATE_NAMES) {
+      recordStart(turn, componentId);
       for (const pod of COMPONENTS) if (runOf(turn).staticPods[pod] !== undefined) restartPod(turn, pod);
-    } else if (part.startsWith('ext-')) restartExtension(turn, part);
+    } else if (componentId.startsWith('ext-')) restartExtension(turn, componentId);
   }
 }
 
-function imageOf(facts: ConfigFacts, part: string): string | undefined {
-  if (part === 'kubelet') return facts.images.kubelet;
-  const component = COMPONENTS.find((name) => name === part);
+function imageOf(facts: ConfigFacts, componentId: string): string | undefined {
+  if (componentId === 'kubelet') return facts.images.kubelet;
+  const component = COMPONENTS.find((name) => name === componentId);
   return component === undefined ? undefined : componentImage(facts, component);
 }
 
@@ -125,15 +128,15 @@ function restartKubelet(turn: Turn): void {
   setService(turn, 'kubelet', 'Stopping', 'Sending SIGTERM to task kubelet (PID 201, container kubelet)');
   setService(turn, 'kubelet', 'Running', 'Started task kubelet (PID 2077) for container kubelet');
   updateRun(turn, { kubelet: 'running', hasRegistered: false });
-  noteStart(turn, 'kubelet');
+  recordStart(turn, 'kubelet');
   startJob(turn, 'kubelet', turn.latencies.kubelet);
 }
 
 function restartExtension(turn: Turn, id: string): void {
-  if (runOf(turn).services[id]?.state !== 'Running') return noteStart(turn, id);
+  if (runOf(turn).services[id]?.state !== 'Running') return recordStart(turn, id);
   setService(turn, id, 'Stopping', `Sending SIGTERM to task ${id}`);
   setService(turn, id, 'Running', `Started task ${id} (PID 2078) for container ${id}`);
-  noteStart(turn, id);
+  recordStart(turn, id);
 }
 
 /** Stops the pod. `reconcile` starts it again. */
@@ -160,10 +163,10 @@ function desiredVersions(facts: ConfigFacts): Readonly<Record<string, string>> {
 
 /** The version of the API server's config files includes the scheduler's (k8s/render_config_static_pods.go). */
 function podVersion(facts: ConfigFacts, pod: Component): string {
-  const parts = pod === 'kube-apiserver' ? [pod, 'kube-scheduler' as const] : [pod];
+  const versionedPods = pod === 'kube-apiserver' ? [pod, 'kube-scheduler' as const] : [pod];
   // All three pods carry the version of the Kubernetes secrets (k8s/control_plane_static_pod.go).
   const secrets = seededHex('secrets', JSON.stringify(facts.secrets.kubernetes), 4);
-  return [...parts.map((part) => componentVersion(facts, part)), secrets].join('/');
+  return [...versionedPods.map((componentId) => componentVersion(facts, componentId)), secrets].join('/');
 }
 
 /** The version of the component's own config with which a static pod was started. */

@@ -21,16 +21,18 @@ function readFrame(frame: Buffer): Buffer {
   const isSingle = (descriptor & 0x20) !== 0;
   const sizeBytes = SIZE_BYTES[descriptor >> 6] ?? 0;
   let place = 5 + (isSingle ? 0 : 1) + (DICTIONARY_BYTES[descriptor & 3] ?? 0) + (sizeBytes || (isSingle ? 1 : 0));
-  const parts: Buffer[] = [];
+  const blocks: Buffer[] = [];
   for (;;) {
     const head = frame.readUIntLE(place, 3);
     const [isLast, kind, size] = [(head & 1) === 1, (head >> 1) & 3, head >> 3];
     place += 3;
     if (kind > 1) return decompress(frame);
     const isRepeated = kind === 1;
-    parts.push(isRepeated ? Buffer.alloc(size, frame.subarray(place, place + 1)) : frame.subarray(place, place + size));
+    blocks.push(
+      isRepeated ? Buffer.alloc(size, frame.subarray(place, place + 1)) : frame.subarray(place, place + size),
+    );
     place += isRepeated ? 1 : size;
-    if (isLast) return Buffer.concat(parts);
+    if (isLast) return Buffer.concat(blocks);
   }
 }
 

@@ -192,10 +192,10 @@ export function freshSystemDisk(turn: Turn, disk: string, image: BootImage): Dis
   const definition = presentDisks(machineOf(turn)).find(({ name }) => name === disk);
   const encryptsState = runOf(turn).config?.facts.volumes.some(({ id, isEncrypted }) => id === 'STATE' && isEncrypted);
   let content: DiskContent = BLANK;
-  for (const part of systemLayout(image.talos)) {
-    const uuid = seededUuid(turn.world.seed, `${turn.name}/${disk}/${part.label}/${machineOf(turn).boots}`);
-    const format = part.label === 'STATE' && encryptsState === true ? 'luks' : part.content;
-    content = allocate(definition?.sizeBytes ?? 0, content, { ...part, content: format, uuid }) ?? content;
+  for (const layoutEntry of systemLayout(image.talos)) {
+    const uuid = seededUuid(turn.world.seed, `${turn.name}/${disk}/${layoutEntry.label}/${machineOf(turn).boots}`);
+    const format = layoutEntry.label === 'STATE' && encryptsState === true ? 'luks' : layoutEntry.content;
+    content = allocate(definition?.sizeBytes ?? 0, content, { ...layoutEntry, content: format, uuid }) ?? content;
   }
   return content;
 }

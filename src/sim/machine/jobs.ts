@@ -15,7 +15,7 @@ import {
   joinEtcd,
   promoteLearner,
 } from './etcd.ts';
-import { noteStart, replaceChangedPods, restartChanged } from './follow-config.ts';
+import { recordStart, replaceChangedPods, restartChanged } from './follow-config.ts';
 import { finishInstall, installerFailed } from './install.ts';
 import {
   bootInstalled,
@@ -90,7 +90,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     keepImage(turn, runOf(turn).config?.facts.images.kubelet ?? 'kubelet');
     setService(turn, 'kubelet', 'Running', 'Started task kubelet (PID 201) for container kubelet');
     updateRun(turn, { kubelet: 'running' });
-    noteStart(turn, 'kubelet');
+    recordStart(turn, 'kubelet');
     startJob(turn, 'kubelet', turn.latencies.kubelet);
   },
   'follow-config': restartChanged,

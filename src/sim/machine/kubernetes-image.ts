@@ -4,7 +4,7 @@ import { kubernetesRange } from '../../catalog/versions.ts';
 import { DEFAULT_TAG, type ConfigFacts } from './config.ts';
 
 export function kubernetesImageErrors({ role, images }: ConfigFacts, talos: string): readonly string[] {
-  const parts = [
+  const components = [
     ['kubelet', images.kubelet],
     ...(role === 'controlplane'
       ? [
@@ -14,7 +14,7 @@ export function kubernetesImageErrors({ role, images }: ConfigFacts, talos: stri
         ]
       : []),
   ] as const;
-  return parts.flatMap(([name, image = '']) => {
+  return components.flatMap(([name, image = '']) => {
     const problem = imageError(image, talos);
     return problem === undefined ? [] : [`${name} image is not valid: ${problem}`];
   });

@@ -64,32 +64,40 @@ interface CachedNetwork {
   readonly definition: Machine['definition'];
   readonly surroundings: Machine['surroundings'];
   readonly meta: string | undefined;
-  readonly wishes: DesiredNetwork | undefined;
+  readonly desiredNetwork: DesiredNetwork | undefined;
   readonly seed: string;
   readonly network: EffectiveNetwork;
 }
 
-export function networkOf(machine: Machine, wishes: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
+export function networkOf(
+  machine: Machine,
+  desiredNetwork: DesiredNetwork | undefined,
+  seed: string,
+): EffectiveNetwork {
   const { definition, leases, surroundings } = machine;
   const meta = machine.meta[NETWORK_ID];
   const before = networkCache.get(leases);
   if (
     before?.definition === definition &&
-    before.wishes === wishes &&
+    before.desiredNetwork === desiredNetwork &&
     before.seed === seed &&
     before.meta === meta &&
     before.surroundings === surroundings
   )
     return before.network;
-  const network = effectiveNetwork(machine, wishes, seed);
-  networkCache.set(leases, { definition, surroundings, meta, wishes, seed, network });
+  const network = effectiveNetwork(machine, desiredNetwork, seed);
+  networkCache.set(leases, { definition, surroundings, meta, desiredNetwork, seed, network });
   return network;
 }
 
-function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
+function effectiveNetwork(
+  machine: Machine,
+  desiredNetwork: DesiredNetwork | undefined,
+  seed: string,
+): EffectiveNetwork {
   const physical = machine.definition.links;
   const slaves = new Map(
-    (wishes?.links ?? [])
+    (desiredNetwork?.links ?? [])
       .filter((desired) => desired.kind === 'bond' || desired.kind === 'bridge')
       .flatMap((desired) => desired.members.map((member) => [member, desired.name ?? ''])),
   );
@@ -97,16 +105,16 @@ function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, 
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
   for (const link of physical) {
-    const own = (wishes?.links ?? []).filter((desired) => appliesToLink(desired, link, wishes));
+    const own = (desiredNetwork?.links ?? []).filter((desired) => appliesToLink(desired, link, desiredNetwork));
     const master = slaves.get(link.name);
-    const runsDhcp = master === undefined && doesDhcp(own, wishes);
-    links.push(effectiveLink(link, own, { master, runsDhcp, wishes }));
+    const runsDhcp = master === undefined && doesDhcp(own, desiredNetwork);
+    links.push(effectiveLink(link, own, { master, runsDhcp, desiredNetwork }));
     if (link.carrier === false) continue;
     addStatic(link.name, own, addresses, gateways);
     if (master === undefined)
       addInitial(link, initialAddresses(machine), runsDhcp, { addresses, gateways, isFirst: link === physical[0] });
   }
-  for (const desired of wishes?.links ?? []) {
+  for (const desired of desiredNetwork?.links ?? []) {
     if (desired.kind === 'physical' || desired.name === undefined) continue;
     const lower =
       physical.find((link) => desired.members.includes(link.name) || desired.parent === link.name) ?? physical[0];
@@ -114,13 +122,13 @@ function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, 
     links.push({
       name: desired.name,
       vlan,
-      ports: portsOf(desired, physical, wishes),
+      ports: portsOf(desired, physical, desiredNetwork),
       mac: lower?.mac ?? '00:00:00:00:00:00',
       kind: desired.kind,
       mtu: desired.mtu ?? 1500,
       isUp: true,
-      runsDhcp: wishes?.links.some(({ name, dhcp }) => name === desired.name && dhcp === true) === true,
-      vips: vipsOn([desired.name], [desired], wishes),
+      runsDhcp: desiredNetwork?.links.some(({ name, dhcp }) => name === desired.name && dhcp === true) === true,
+      vips: vipsOn([desired.name], [desired], desiredNetwork),
     });
     addStatic(desired.name, [desired], addresses, gateways);
     const lease = machine.leases.find((initial) => initial.kind === 'dhcp');
@@ -131,19 +139,24 @@ function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, 
         isFirst: false,
       });
   }
-  const [hostname = '', ...domain] = hostnameOf(machine, wishes, addresses, seed).split('.');
+  const [hostname = '', ...domain] = hostnameOf(machine, desiredNetwork, addresses, seed).split('.');
   const nameservers =
-    wishes === undefined || wishes.nameservers.length === 0 ? DEFAULT_NAMESERVERS : wishes.nameservers;
+    desiredNetwork === undefined || desiredNetwork.nameservers.length === 0
+      ? DEFAULT_NAMESERVERS
+      : desiredNetwork.nameservers;
   return {
     links,
     ...connectivity({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
     gateways: acceptedRoutes(gateways),
-    routes: links.flatMap((link) => routesOn(link, addresses, wishes)),
+    routes: links.flatMap((link) => routesOn(link, addresses, desiredNetwork)),
     hostname,
     domain: domain.join('.'),
     nameservers,
-    searchDomains: wishes?.searchDomains ?? [],
-    timeservers: wishes === undefined || wishes.timeservers.length === 0 ? DEFAULT_TIMESERVERS : wishes.timeservers,
+    searchDomains: desiredNetwork?.searchDomains ?? [],
+    timeservers:
+      desiredNetwork === undefined || desiredNetwork.timeservers.length === 0
+        ? DEFAULT_TIMESERVERS
+        : desiredNetwork.timeservers,
   };
 }
 
@@ -151,11 +164,11 @@ function effectiveNetwork(machine: Machine, wishes: DesiredNetwork | undefined, 
 function routesOn(
   { name, definition }: EffectiveLink,
   addresses: readonly EffectiveAddress[],
-  wishes: DesiredNetwork | undefined,
+  desiredNetwork: DesiredNetwork | undefined,
 ): EffectiveNetwork['routes'] {
-  const routes = (wishes?.links ?? [])
+  const routes = (desiredNetwork?.links ?? [])
     .filter((desired) =>
-      definition === undefined ? desired.name === name : appliesToLink(desired, definition, wishes),
+      definition === undefined ? desired.name === name : appliesToLink(desired, definition, desiredNetwork),
     )
     .flatMap((desired) => desired.routes ?? []);
   const networks = [
@@ -172,14 +185,16 @@ function routesOn(
 function portsOf(
   desired: DesiredLink,
   links: readonly LinkDefinition[],
-  wishes: DesiredNetwork | undefined,
+  desiredNetwork: DesiredNetwork | undefined,
 ): readonly string[] {
   const all = links.map(({ name }) => name);
   const beneath = desired.kind === 'vlan' && desired.parent !== undefined ? [desired.parent] : desired.members;
   const ports = beneath.flatMap((name): readonly string[] => {
-    const master = wishes?.links.find((link) => link.name === name && (link.kind === 'bond' || link.kind === 'bridge'));
-    if (master !== undefined) return portsOf(master, links, wishes);
-    const alias = wishes?.aliases.find((item) => item.name === name);
+    const master = desiredNetwork?.links.find(
+      (link) => link.name === name && (link.kind === 'bond' || link.kind === 'bridge'),
+    );
+    if (master !== undefined) return portsOf(master, links, desiredNetwork);
+    const alias = desiredNetwork?.aliases.find((item) => item.name === name);
     return links
       .filter((link) => link.name === name || (alias !== undefined && matchesAlias(alias.match, link)))
       .map((link) => link.name);
@@ -240,11 +255,11 @@ interface Collected {
 
 function addStatic(
   link: string,
-  wishes: readonly DesiredLink[],
+  desiredLinks: readonly DesiredLink[],
   addresses: EffectiveAddress[],
   gateways: DefaultRoute[],
 ): void {
-  for (const desired of wishes) {
+  for (const desired of desiredLinks) {
     for (const cidr of desired.addresses) {
       const [ip = '', prefix] = cidr.split('/');
       if (!addresses.some((address) => address.ip === ip)) {
@@ -274,20 +289,20 @@ function addInitial(link: LinkDefinition, leases: readonly InitialAddress[], run
   }
 }
 
-function doesDhcp(own: readonly DesiredLink[], wishes: DesiredNetwork | undefined): boolean {
+function doesDhcp(own: readonly DesiredLink[], desiredNetwork: DesiredNetwork | undefined): boolean {
   if (own.some((desired) => desired.dhcp === true)) return true;
   if (own.length > 0) return false;
-  return wishes === undefined || !wishes.turnsDefaultDhcpOff;
+  return desiredNetwork === undefined || !desiredNetwork.turnsDefaultDhcpOff;
 }
 
 interface LinkContext {
   readonly master: string | undefined;
   readonly runsDhcp: boolean;
-  readonly wishes: DesiredNetwork | undefined;
+  readonly desiredNetwork: DesiredNetwork | undefined;
 }
 
 function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], context: LinkContext): EffectiveLink {
-  const alias = context.wishes?.aliases.find((item) => matchesAlias(item.match, link))?.name;
+  const alias = context.desiredNetwork?.aliases.find((item) => matchesAlias(item.match, link))?.name;
   return {
     name: link.name,
     vlan: 0,
@@ -298,7 +313,7 @@ function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], contex
     isUp: link.carrier !== false,
     definition: link,
     runsDhcp: context.runsDhcp,
-    vips: vipsOn([link.name, alias], own, context.wishes),
+    vips: vipsOn([link.name, alias], own, context.desiredNetwork),
     ...(alias === undefined ? {} : { alias }),
     ...(context.master === undefined ? {} : { master: context.master }),
   };
@@ -307,17 +322,21 @@ function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], contex
 function vipsOn(
   names: readonly (string | undefined)[],
   own: readonly DesiredLink[],
-  wishes: DesiredNetwork | undefined,
+  desiredNetwork: DesiredNetwork | undefined,
 ): readonly string[] {
-  const documents = (wishes?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
+  const documents = (desiredNetwork?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
   return [...own.flatMap(({ vip }) => vip ?? []), ...documents.map(({ ip }) => ip)];
 }
 
-function appliesToLink(desired: DesiredLink, link: LinkDefinition, wishes: DesiredNetwork | undefined): boolean {
+function appliesToLink(
+  desired: DesiredLink,
+  link: LinkDefinition,
+  desiredNetwork: DesiredNetwork | undefined,
+): boolean {
   if (desired.kind !== 'physical') return false;
   if (desired.name !== undefined) {
     if (desired.name === link.name) return true;
-    const alias = wishes?.aliases.find((item) => item.name === desired.name);
+    const alias = desiredNetwork?.aliases.find((item) => item.name === desired.name);
     return alias !== undefined && matchesAlias(alias.match, link);
   }
   if (desired.selector === undefined) return false;
@@ -348,12 +367,12 @@ export function glob(pattern: string, text: string): boolean {
 /** Without a configured hostname, Talos derives one from the first address, or from the machine's identity if stable hostnames are on. */
 function hostnameOf(
   machine: Machine,
-  wishes: DesiredNetwork | undefined,
+  desiredNetwork: DesiredNetwork | undefined,
   addresses: readonly EffectiveAddress[],
   seed: string,
 ): string {
-  if (wishes?.hostname !== undefined) return wishes.hostname;
-  if (wishes?.autoHostname === 'stable' || wishes === undefined) {
+  if (desiredNetwork?.hostname !== undefined) return desiredNetwork.hostname;
+  if (desiredNetwork?.autoHostname === 'stable' || desiredNetwork === undefined) {
     const digits = seededHex(seed, `hostname/${machine.definition.uuid}`, 6);
     const name = BigInt(`0x${digits}`).toString(36).padStart(6, 'a').slice(-6);
     return `talos-${name.slice(0, 3)}-${name.slice(3)}`;

@@ -211,11 +211,12 @@ function halts(
   { installation, definition, missingDisks }: Machine,
   { source, image, commandLine = image.kernelArgs }: BootChoice,
 ): boolean {
-  const isTold = commandLine?.some((argument) => /^talos\.halt_if_installed=(?:1|true)$/.test(argument)) === true;
+  const hasHaltArgument =
+    commandLine?.some((argument) => /^talos\.halt_if_installed=(?:1|true)$/.test(argument)) === true;
   // Every ISO sets `talos.halt_if_installed`, unless its schematic removes that argument.
   const isIso = image === definition.media && definition.platform !== 'container' && !isHaltRemoved(commandLine ?? []);
   const isInstalled = installation !== undefined && !missingDisks.includes(installation.disk);
-  return isInstalled && source === 'media' && (isTold || isIso);
+  return isInstalled && source === 'media' && (hasHaltArgument || isIso);
 }
 
 /** Talos wipes the system disk, if there is one, and goes through the firmware once more (ResetSystemDiskPartitions). */

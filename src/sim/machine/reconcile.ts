@@ -22,7 +22,7 @@ import { CORDONED_BY_TALOS } from './drain.ts';
 import { completeBoot, etcdImageOf, hasImage, HEALTH_PERIOD_MS } from './etcd.ts';
 import { reconcileEtcdQuota } from './etcd-quota.ts';
 import { extensionServices } from './extension-services.ts';
-import { reconcileComponentConfigs, noteStart, type TrackedComponent } from './follow-config.ts';
+import { reconcileComponentConfigs, recordStart, type TrackedComponent } from './follow-config.ts';
 import { reconcilePeerUrl, NODE_IP, ownAddresses } from './follow-place.ts';
 import { reconcileInstall } from './install.ts';
 import { reconcileIsolation } from './isolation.ts';
@@ -104,7 +104,7 @@ function startExtensionServices(turn: Turn): void {
     const message = `Waiting for ${missing.join(', ')}`;
     if (missing.length === 0) {
       setService(turn, id, 'Running', `Started task ${id} (PID 2020) for container ${id}`);
-      noteStart(turn, id);
+      recordStart(turn, id);
     } else if (service.notes.at(-1)?.message !== message) setService(turn, id, 'Waiting', message);
   }
 }
@@ -159,7 +159,7 @@ function canFindOthers(run: Run): boolean {
 
 export function staticPodStarted(turn: Turn, pod: Component): void {
   const { config, staticPods } = runOf(turn);
-  noteStart(turn, pod);
+  recordStart(turn, pod);
   if (config !== undefined) keepImage(turn, componentImage(config.facts, pod));
   // The pod crash-loops until its config changes.
   if (config !== undefined && startProblem(config.facts, pod) !== undefined)
@@ -197,11 +197,11 @@ function desiredVip(turn: Turn): string | undefined {
 }
 
 function reconcileVip(turn: Turn, before: ClusterState): void {
-  const wish = desiredVip(turn);
-  const cluster = withoutOtherVips(turn, before, wish);
+  const desiredIp = desiredVip(turn);
+  const cluster = withoutOtherVips(turn, before, desiredIp);
   const member = memberOf(cluster.etcd, turn.name);
-  if (wish === undefined || member === undefined || member.isLearner || !acceptsWrites(cluster.etcd)) return;
-  const vip = cluster.kubernetes.vips[wish];
+  if (desiredIp === undefined || member === undefined || member.isLearner || !acceptsWrites(cluster.etcd)) return;
+  const vip = cluster.kubernetes.vips[desiredIp];
   if (vip?.owner !== undefined || hasJob(turn, 'vip-claim')) return;
   startJob(turn, 'vip-claim', Math.max(0, (vip?.freeAt ?? 0) - turn.now) + turn.latencies.vipClaim);
 }
@@ -217,14 +217,15 @@ function withoutOtherVips(turn: Turn, cluster: ClusterState, wanted: string | un
 /** The first control plane to ask owns the address until its etcd session ends. */
 export function claimVip(turn: Turn): void {
   const cluster = clusterOf(turn);
-  const wish = desiredVip(turn);
-  if (cluster === undefined || wish === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'running') return;
+  const desiredIp = desiredVip(turn);
+  if (cluster === undefined || desiredIp === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'running')
+    return;
   const { vips } = cluster.kubernetes;
-  const vip = vips[wish];
+  const vip = vips[desiredIp];
   if (vip?.owner !== undefined || (vip?.freeAt ?? 0) > turn.now) return;
   updateCluster(turn, {
     ...cluster,
-    kubernetes: { ...cluster.kubernetes, vips: { ...vips, [wish]: { owner: turn.name, freeAt: 0 } } },
+    kubernetes: { ...cluster.kubernetes, vips: { ...vips, [desiredIp]: { owner: turn.name, freeAt: 0 } } },
   });
   updateRun(turn, { hadVip: true, apiGeneration: runOf(turn).apiGeneration + 1 });
 }

@@ -12,20 +12,20 @@ const NAMES: Readonly<Record<Component | 'kubelet', KubernetesComponent>> = {
 };
 
 /** The error that the component logs, or undefined if it starts. */
-export function startProblem(facts: ConfigFacts, part: Component | 'kubelet'): string | undefined {
-  const image = part === 'kubelet' ? facts.images.kubelet : componentImage(facts, part);
-  const { extraArgs } = part === 'kubelet' ? facts.kubelet : facts.components[part];
+export function startProblem(facts: ConfigFacts, component: Component | 'kubelet'): string | undefined {
+  const image = component === 'kubelet' ? facts.images.kubelet : componentImage(facts, component);
+  const { extraArgs } = component === 'kubelet' ? facts.kubelet : facts.components[component];
   const version = versionOfImage(image);
   if (version === DEFAULT_TAG) return undefined;
   const argument = Object.keys(extraArgs).find(
-    (name) => argumentProblem(NAMES[part], name, version)?.isCertain === true,
+    (name) => argumentProblem(NAMES[component], name, version)?.isCertain === true,
   );
   if (argument !== undefined) return `unknown flag: --${argument}`;
   const pods = extraArgs['max-pods'] ?? '0';
-  if (part === 'kubelet' && !/^-?\d+$/.test(pods))
+  if (component === 'kubelet' && !/^-?\d+$/.test(pods))
     return `invalid argument "${pods}" for "--max-pods" flag: strconv.ParseInt: parsing "${pods}": invalid syntax`;
   const ttl = extraArgs['event-ttl'] ?? '0';
-  if (part === 'kube-apiserver' && !/^(0|([\d.]+([nuµm]?s|m|h))+)$/.test(ttl))
+  if (component === 'kube-apiserver' && !/^(0|([\d.]+([nuµm]?s|m|h))+)$/.test(ttl))
     return `invalid argument "${ttl}" for "--event-ttl" flag: time: invalid duration "${ttl}"`;
   const api = runtimeConfigVersions(extraArgs['runtime-config'] ?? '').find(
     (name) => apiRemovedIn(name, version) !== undefined,

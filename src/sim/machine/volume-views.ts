@@ -47,17 +47,17 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
     ];
   }
   const { run } = machine;
-  const own = (run?.config?.facts.volumes ?? []).flatMap((wish): readonly VolumeView[] => {
-    const state = stateOf(machine, wish);
+  const own = (run?.config?.facts.volumes ?? []).flatMap((desired): readonly VolumeView[] => {
+    const state = stateOf(machine, desired);
     const place = partitionAndSize(machine, state);
     return [
       {
-        id: wish.id,
-        label: wish.label,
-        type: wish.type,
-        isEncrypted: place.partition === undefined ? wish.isEncrypted : place.partition.content === 'luks',
-        filesystem: wish.filesystem,
-        ...(wish.target === undefined ? {} : { target: wish.target }),
+        id: desired.id,
+        label: desired.label,
+        type: desired.type,
+        isEncrypted: place.partition === undefined ? desired.isEncrypted : place.partition.content === 'luks',
+        filesystem: desired.filesystem,
+        ...(desired.target === undefined ? {} : { target: desired.target }),
         ...state,
         ...place,
       },

@@ -78,19 +78,19 @@ export function runIpmitool(
   board: Board | undefined,
   args: readonly string[],
   password: string | undefined,
-  habits: readonly IpmiQuirk[] = [],
+  quirks: readonly IpmiQuirk[] = [],
 ): ProgramReply {
   const fails = (why: string): ProgramReply => ({ code: 1, stdout: '', stderr: `${why}\n${NO_SESSION}` });
   if (board?.hasMains !== true) return fails('Get Auth Capabilities error');
   const refuses = (why: string): ProgramReply => fails(`Error in open session response message : ${why}`);
-  if (habits.includes('no-sessions')) return refuses('insufficient resources for session');
+  if (quirks.includes('no-sessions')) return refuses('insufficient resources for session');
   if (args[args.indexOf('-C') + 1] !== '3')
-    return refuses(habits.includes('invalid-role') ? 'invalid role' : 'invalid authentication algorithm');
-  if (habits.includes('operator') && !args.includes('OPERATOR')) return refuses('invalid role');
+    return refuses(quirks.includes('invalid-role') ? 'invalid role' : 'invalid authentication algorithm');
+  if (quirks.includes('operator') && !args.includes('OPERATOR')) return refuses('invalid role');
   if (password !== SIMULATED_LOGIN.password) return fails('> RAKP 2 HMAC is invalid');
   const words = args.slice(args.indexOf('-R') + 2);
   return (
-    (habits.includes('supermicro') ? answerAsSupermicro(board, words.join(' ')) : undefined) ?? answerIpmi(board, words)
+    (quirks.includes('supermicro') ? answerAsSupermicro(board, words.join(' ')) : undefined) ?? answerIpmi(board, words)
   );
 }
 

@@ -34,16 +34,16 @@ function wattsOf({ board, watts }: Socket): number {
 export function createShellyPlug({ mac, outlets }: Strip, generation: 1 | 2 = 2): HttpDevice {
   const relay: HttpDevice = ({ path }) => {
     const { pathname, searchParams: query } = new URL(path, 'http://plug');
-    const [, part, index] = pathname.split('/');
+    const [, endpoint, index] = pathname.split('/');
     const socket = outlets.get(Number(generation === 1 ? index : query.get('id')));
-    if (socket === undefined || (part === 'rpc') !== (generation === 2)) return NOT_FOUND;
+    if (socket === undefined || (endpoint === 'rpc') !== (generation === 2)) return NOT_FOUND;
     const [wanted, timer] =
       generation === 1 ? [query.get('turn'), query.get('timer')] : [query.get('on'), query.get('toggle_after')];
     const isOn = wanted === 'on' || wanted === 'true';
     if (wanted !== null) setOutlet(socket, isOn);
     if (timer !== null) socket.board.simulation.clock.setTimer(Number(timer) * 1000, () => setOutlet(socket, !isOn));
     if (generation === 2) return json({ output: socket.board.hasMains, apower: wattsOf(socket) });
-    return json(part === 'meter' ? { power: wattsOf(socket) } : { ison: socket.board.hasMains });
+    return json(endpoint === 'meter' ? { power: wattsOf(socket) } : { ison: socket.board.hasMains });
   };
   const guarded = generation === 1 ? withBasic(relay) : withDigest('SHA-256', relay);
   return (request) =>

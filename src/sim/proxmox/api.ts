@@ -58,13 +58,13 @@ function matchRoute(pattern: string, path: string): Parameters | undefined {
   const wanted = pattern.split('/');
   const given = path.split('/');
   if (wanted.length !== given.length) return undefined;
-  const parts: Record<string, string> = {};
+  const pathParameters: Record<string, string> = {};
   for (const [index, word] of wanted.entries()) {
-    const part = decodeURIComponent(given[index] ?? '');
-    if (word.startsWith(':')) parts[word.slice(1)] = part;
-    else if (word !== part) return undefined;
+    const segment = decodeURIComponent(given[index] ?? '');
+    if (word.startsWith(':')) pathParameters[word.slice(1)] = segment;
+    else if (word !== segment) return undefined;
   }
-  return parts;
+  return pathParameters;
 }
 
 /** Any token of the right form is accepted: its owner does not matter here. */

@@ -48,7 +48,7 @@ interface ManagedVm {
   readonly api: ProxmoxApi;
 }
 
-interface Surroundings {
+interface ProxmoxEnvironment {
   readonly definitions: readonly MachineDefinition[];
   readonly options: SimulatedClusterOptions;
 }
@@ -56,7 +56,7 @@ interface Surroundings {
 function proxmoxAt(
   { host, port }: ProxmoxApi,
   made: readonly ManagedVm[],
-  { definitions, options }: Surroundings,
+  { definitions, options }: ProxmoxEnvironment,
 ): ProxmoxDefinition {
   const isos = new Map(made.map(({ node }) => [options.isoOf(node), isoFor(node, options)]));
   const leases = new Map(

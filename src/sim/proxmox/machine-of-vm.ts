@@ -30,12 +30,16 @@ export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>)
 
 const DISK = /^(scsi|virtio)\d+$/;
 
-export function machineOfVm(config: VmConfig, parts: VmContext): MachineDefinition {
-  const { iso, imported, leaseOf } = parts;
+export function machineOfVm(config: VmConfig, context: VmContext): MachineDefinition {
+  const { iso, imported, leaseOf } = context;
   const media = canStart(config, iso) ? iso?.boots : undefined;
   const image = media ?? imported?.boots;
   const platform = image?.platform ?? 'metal';
-  const links = linksOf(config, platform === 'nocloud' || image?.kernelArgs?.includes('net.ifnames=0') === true, parts);
+  const links = linksOf(
+    config,
+    platform === 'nocloud' || image?.kernelArgs?.includes('net.ifnames=0') === true,
+    context,
+  );
   return {
     name: config['name'] ?? '',
     uuid: propertyValue(config['smbios1'], 'uuid') ?? '',
@@ -43,8 +47,8 @@ export function machineOfVm(config: VmConfig, parts: VmContext): MachineDefiniti
     manufacturer: 'QEMU',
     productName: config['machine'] === 'q35' ? 'Standard PC (Q35 + ICH9, 2009)' : 'Standard PC (i440FX + PIIX, 1996)',
     links,
-    disks: disksOf(config, parts),
-    ...(keysLike(config, /^hostpci\d+$/).length > 0 && { devices: parts.devicesOf?.(config['name'] ?? '') ?? [] }),
+    disks: disksOf(config, context),
+    ...(keysLike(config, /^hostpci\d+$/).length > 0 && { devices: context.devicesOf?.(config['name'] ?? '') ?? [] }),
     memoryBytes: Number(config['memory'] ?? 512) * MIB,
     cores: Number(config['cores'] ?? 1) * Number(config['sockets'] ?? 1),
     arch: image?.arch ?? 'amd64',

@@ -55,7 +55,7 @@ export class ProxmoxState {
   /** The image that a volume was copied from. */
   readonly #imports = new Map<string, SimulatedIso>();
   /** Volumes that a destroy could not delete. */
-  readonly #left: string[] = [];
+  readonly #orphanedVolumes: string[] = [];
   readonly #awaitingHa = new Set<Vm>();
 
   constructor(definition: ProxmoxDefinition, simulation: Simulation) {
@@ -96,7 +96,7 @@ export class ProxmoxState {
       ...ownVolumes(vmid, config),
       ...ownVolumes(vmid, pending),
     ]);
-    return [...owned, ...this.#left];
+    return [...owned, ...this.#orphanedVolumes];
   }
 
   task(upid: string): Task | undefined {
@@ -109,7 +109,7 @@ export class ProxmoxState {
     const config = { smbios1: `uuid=${uuid}`, ...this.#allocate(vmid, form) };
     const vm: Vm = { vmid, node, name: form['name'] ?? '', config, pending: {}, lock: 'create', disks: new Map() };
     this.#vms.set(vmid, vm);
-    return this.#begin(vm, 'qmcreate', this.#takesMs.create, () => {
+    return this.#startTask(vm, 'qmcreate', this.#takesMs.create, () => {
       vm.lock = undefined;
       if (form['tags'] === undefined || this.definition.isPoolToken !== true) return 'OK';
       this.#vms.delete(vmid);
@@ -123,7 +123,7 @@ export class ProxmoxState {
     for (const key of keys.deleted) vm.pending[key] = null;
     const fault = this.isRunning(vm) ? nicAttachError(form, this.definition.bridges) : undefined;
     if (fault === undefined) this.#applyPending(vm);
-    return this.#begin(vm, 'qmconfig', this.#takesMs.change, () =>
+    return this.#startTask(vm, 'qmconfig', this.#takesMs.change, () =>
       fault === undefined ? 'OK' : `hotplug problem - ${fault}`,
     );
   }
@@ -139,7 +139,7 @@ export class ProxmoxState {
   }
 
   resize(vm: Vm, disk: string, size: string): string {
-    return this.#begin(vm, 'resize', this.#takesMs.change, () => {
+    return this.#startTask(vm, 'resize', this.#takesMs.change, () => {
       vm.config[disk] = (vm.config[disk] ?? '').replace(/size=\w+/, `size=${size}`);
       this.#updateHardware(vm);
       return 'OK';
@@ -148,9 +148,9 @@ export class ProxmoxState {
 
   destroy(vm: Vm): string {
     vm.lock = 'destroyed';
-    return this.#begin(vm, 'qmdestroy', this.#takesMs.change, () => {
+    return this.#startTask(vm, 'qmdestroy', this.#takesMs.change, () => {
       const stuck = ownVolumes(vm.vmid, vm.config).filter((volume) => this.definition.stuckVolumes?.includes(volume));
-      this.#left.push(...stuck);
+      this.#orphanedVolumes.push(...stuck);
       for (const key of Object.keys(vm.config).filter((name) => DRIVE.test(name))) delete vm.config[key];
       this.#updateHardware(vm);
       this.#vms.delete(vm.vmid);
@@ -162,9 +162,9 @@ export class ProxmoxState {
     if (vm.ha !== undefined && action !== 'reset') {
       vm.ha = action === 'start' ? 'started' : 'stopped';
       this.#wakeHa();
-      return this.#begin(vm, action === 'start' ? 'hastart' : 'hastop', this.#takesMs.change, () => 'OK');
+      return this.#startTask(vm, action === 'start' ? 'hastart' : 'hastop', this.#takesMs.change, () => 'OK');
     }
-    return this.#begin(vm, `qm${action}`, this.#takesMs[action === 'shutdown' ? action : 'start'], () => {
+    return this.#startTask(vm, `qm${action}`, this.#takesMs[action === 'shutdown' ? action : 'start'], () => {
       if (action === 'start') return this.#start(vm);
       if (this.isRunning(vm)) this.#simulation.power(vm.name, 'off');
       if (action === 'reset') this.#simulation.power(vm.name, 'on');
@@ -174,7 +174,7 @@ export class ProxmoxState {
 
   download(node: string, volume: string, url: string): string {
     const fileName = volume.split('/').at(-1) ?? '';
-    return this.#begin({ node, vmid: fileName }, 'download', this.#takesMs.download, () => {
+    return this.#startTask({ node, vmid: fileName }, 'download', this.#takesMs.download, () => {
       const image = this.definition.isoAt(url);
       if (image === undefined) return 'download failed: exit code 8';
       if (this.images.has(volume)) return `refusing to override existing file '${fileName}'`;
@@ -261,7 +261,7 @@ export class ProxmoxState {
   }
 
   /** Starts a task and returns its id, `UPID:node:pid:pstart:starttime:type:id:user:` (PVE/UPID.pm). */
-  #begin(
+  #startTask(
     { node, vmid }: { node: string; vmid: number | string },
     type: string,
     takesMs: number,

@@ -117,11 +117,11 @@ function replicate(state: ProxmoxState, { id = '' }: Parameters): ApiReply {
 
 function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiReply {
   const vmid = Number(form['vmid']);
-  const there = state.vm(vmid);
-  const barred = invalidOptionsError(state, form);
-  if (barred !== undefined) return barred;
-  if (there !== undefined)
-    return refusal(500, `unable to create VM ${vmid} - VM ${vmid} already exists on node '${there.node}'`);
+  const existing = state.vm(vmid);
+  const optionsError = invalidOptionsError(state, form);
+  if (optionsError !== undefined) return optionsError;
+  if (existing !== undefined)
+    return refusal(500, `unable to create VM ${vmid} - VM ${vmid} already exists on node '${existing.node}'`);
   return data(state.create(node, vmid, form));
 }
 

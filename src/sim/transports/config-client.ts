@@ -14,7 +14,7 @@ export interface ConfigFetchContext {
   readonly trusted: readonly string[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  ask(question: TalosHttpRequest): Promise<Reply>;
+  ask(request: TalosHttpRequest): Promise<Reply>;
   /** A line on the machine's console. */
   print(line: string): void;
 }
@@ -22,19 +22,19 @@ export interface ConfigFetchContext {
 const TIMEOUT_MS = 3 * 3_600_000;
 
 /** Returns the response body, which is empty if the server has no config. Rejects on errors that make Talos start over. */
-export async function fetchConfig(errand: ConfigFetchContext): Promise<string> {
-  const { commandLine, variables } = errand;
+export async function fetchConfig(context: ConfigFetchContext): Promise<string> {
+  const { commandLine, variables } = context;
   const address = argumentOf(commandLine, 'talos.config') ?? '';
   const clientId = argumentOf(commandLine, 'talos.config.oauth.client_id');
-  const token = clientId === undefined ? undefined : await authorizeDevice(errand, address, clientId);
+  const token = clientId === undefined ? undefined : await authorizeDevice(context, address, clientId);
   const url = populateUrl(address, variables);
-  errand.print(`fetching machine config from: "${url}"`);
-  return download(errand, url, token);
+  context.print(`fetching machine config from: "${url}"`);
+  return download(context, url, token);
 }
 
 /** Anything but 200 and 204 is tried again after gaps of 1, 3, 7, 15 … seconds, for three hours. */
-async function download(errand: ConfigFetchContext, url: string, token: string | undefined): Promise<string> {
-  const { clock, signal, trusted, ask, print } = errand;
+async function download(context: ConfigFetchContext, url: string, token: string | undefined): Promise<string> {
+  const { clock, signal, trusted, ask, print } = context;
   const end = clock.now() + TIMEOUT_MS;
   for (let tries = 1; ; tries += 1) {
     const why = await ask({

@@ -19,23 +19,23 @@ export interface ConfigFetchOptions {
 
 /** Returns a function that stops all downloads. */
 export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptions): () => void {
-  const errands = new Map<string, { readonly bootId: string; readonly controller: AbortController }>();
-  const look = (): void => {
+  const activeFetches = new Map<string, { readonly bootId: string; readonly controller: AbortController }>();
+  const syncFetches = (): void => {
     for (const name of simulation.names) {
       const { run } = simulation.view(name);
-      const errand = errands.get(name);
+      const activeFetch = activeFetches.get(name);
       const bootId = run?.isFetchingConfig === true ? run.bootId : undefined;
-      if (errand?.bootId === bootId) continue;
-      errand?.controller.abort();
-      errands.delete(name);
+      if (activeFetch?.bootId === bootId) continue;
+      activeFetch?.controller.abort();
+      activeFetches.delete(name);
       if (bootId === undefined) continue;
       const controller = new AbortController();
-      errands.set(name, { bootId, controller });
+      activeFetches.set(name, { bootId, controller });
       void fetchUntilAccepted(simulation, name, {
         signal: controller.signal,
-        async ask(question) {
-          const { hostname } = new URL(question.url);
-          if (mayAsk(hostname)) return ask(question);
+        async ask(request) {
+          const { hostname } = new URL(request.url);
+          if (mayAsk(hostname)) return ask(request);
           throw new Error(`${hostname} is not on this computer, and simulated machines contact no other host`);
         },
         print: (line) => onConsole(name, line),
@@ -44,11 +44,11 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
       });
     }
   };
-  const unsubscribe = simulation.onChange(look);
-  look();
+  const unsubscribe = simulation.onChange(syncFetches);
+  syncFetches();
   return () => {
     unsubscribe();
-    for (const { controller } of errands.values()) controller.abort();
+    for (const { controller } of activeFetches.values()) controller.abort();
   };
 }
 
@@ -58,10 +58,10 @@ type FetchHooks = Pick<ConfigFetchContext, 'signal' | 'ask' | 'print'>;
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 60_000;
 
-async function fetchUntilAccepted(simulation: Simulation, name: string, errand: FetchHooks): Promise<void> {
-  const { signal, print } = errand;
+async function fetchUntilAccepted(simulation: Simulation, name: string, hooks: FetchHooks): Promise<void> {
+  const { signal, print } = hooks;
   for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, LONGEST_PAUSE_MS)) {
-    const why = await fetchOnce(simulation, name, errand).catch(messageOf);
+    const why = await fetchOnce(simulation, name, hooks).catch(messageOf);
     signal.throwIfAborted();
     if (why === undefined) return;
     print(`error acquiring via platform metal: ${why}`);
@@ -69,17 +69,17 @@ async function fetchUntilAccepted(simulation: Simulation, name: string, errand: 
   }
 }
 
-async function fetchOnce(simulation: Simulation, name: string, errand: FetchHooks): Promise<string | undefined> {
+async function fetchOnce(simulation: Simulation, name: string, hooks: FetchHooks): Promise<string | undefined> {
   const view = simulation.view(name);
   const commandLine = simulation.act(name, commandLineOf);
   const text = await fetchConfig({
-    ...errand,
+    ...hooks,
     commandLine,
     clock: simulation.clock,
     variables: variablesOf(view),
     trusted: trustedBy(view),
   });
-  errand.signal.throwIfAborted();
+  hooks.signal.throwIfAborted();
   return simulation.act(name, (turn) => loadDownloadedConfig(turn, text, simulation.validator));
 }
 

@@ -9,8 +9,8 @@ import type { ConfigFetchContext } from './config-client.ts';
 const DEFAULT_INTERVAL_S = 5;
 
 /** Returns the token for the config download. Rejects on errors that make Talos start over. */
-export async function authorizeDevice(errand: ConfigFetchContext, address: string, clientId: string): Promise<string> {
-  const { commandLine, clock, signal, trusted, variables, ask, print } = errand;
+export async function authorizeDevice(context: ConfigFetchContext, address: string, clientId: string): Promise<string> {
+  const { commandLine, clock, signal, trusted, variables, ask, print } = context;
   const endpoint = (key: string, path: string): string => {
     const url = new URL(address);
     url.pathname = path;
@@ -34,11 +34,11 @@ export async function authorizeDevice(errand: ConfigFetchContext, address: strin
   for (;;) {
     await sleep(clock, intervalS * 1000, signal);
     // An expired code restarts the flow.
-    if (clock.now() >= end) return authorizeDevice(errand, address, clientId);
-    const question = { url: endpoint('token_url', '/token'), form: poll, trusted, signal };
+    if (clock.now() >= end) return authorizeDevice(context, address, clientId);
+    const tokenRequest = { url: endpoint('token_url', '/token'), form: poll, trusted, signal };
     // Until one client authentication style has worked, Go tries both on every poll (x/oauth2 internal/token.go).
-    let reply = await ask({ ...question, authorization: basic });
-    if (reply.status > 299) reply = await ask(question);
+    let reply = await ask({ ...tokenRequest, authorization: basic });
+    if (reply.status > 299) reply = await ask(tokenRequest);
     const answer = JSON.parse(reply.body);
     if (reply.status <= 299) {
       print('[OAuth] device authorized successfully');

@@ -29,7 +29,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
       try {
         const request = create(spec.method.input, input);
         const context = contextOf(spec, { path, metadata: () => new Headers(header), values, signal: call.signal });
-        const reply = await call.unlessLeft(async () => spec.impl(request, context));
+        const reply = await call.unlessAborted(async () => spec.impl(request, context));
         const message = replyOf(method.output, create(spec.method.output, reply));
         return { stream: false, service: method.parent, method, header: NO_METADATA, message, trailer: NO_METADATA };
       } finally {
@@ -53,11 +53,11 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
       const { output } = method;
       const replies = async function* (): AsyncGenerator<MessageShape<typeof output>> {
         try {
-          const messages = await call.unlessLeft(open);
+          const messages = await call.unlessAborted(open);
           // Clients leave a stream only by aborting their signal. A generator suspended between messages must still clean up.
-          call.onLeft = () => void messages.return?.().catch(() => undefined);
+          call.onAbort = () => void messages.return?.().catch(() => undefined);
           for (;;) {
-            const next = await call.unlessLeft(() => messages.next());
+            const next = await call.unlessAborted(() => messages.next());
             if (next.done === true) return;
             yield replyOf(output, create(spec.method.output, next.value));
           }
@@ -82,19 +82,19 @@ class Call {
   /** The caller's signal is passed on as is, because creating a new one costs as much as a small call. */
   readonly signal: AbortSignal;
   /** Cleans up when the caller has left or the call has ended. */
-  onLeft: () => void = () => undefined;
+  onAbort: () => void = () => undefined;
   #reject: (reason: ConnectError) => void = () => undefined;
 
   constructor(signal = new AbortController().signal) {
     this.signal = signal;
-    signal.addEventListener('abort', this.#leave, { once: true });
+    signal.addEventListener('abort', this.#abort, { once: true });
   }
 
   /** Resolves with the method's result, or rejects as soon as the caller aborts. */
-  unlessLeft<T>(ask: () => Promise<T>): Promise<T> {
+  unlessAborted<T>(ask: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#reject = reject;
-      if (this.signal.aborted) this.#leave();
+      if (this.signal.aborted) this.#abort();
       else
         ask().then(resolve, (reason: unknown) =>
           reject(reason instanceof ConnectError ? reason : new ConnectError('internal error', Code.Internal)),
@@ -103,12 +103,12 @@ class Call {
   }
 
   end(): void {
-    this.signal.removeEventListener('abort', this.#leave);
-    this.onLeft();
+    this.signal.removeEventListener('abort', this.#abort);
+    this.onAbort();
   }
 
-  readonly #leave = (): void => {
-    this.onLeft();
+  readonly #abort = (): void => {
+    this.onAbort();
     this.#reject(ConnectError.from(this.signal.reason, Code.Canceled));
   };
 }

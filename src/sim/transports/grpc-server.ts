@@ -50,21 +50,21 @@ export function createGrpcHandler({ routes, maxMessageBytes }: GrpcServerOptions
       reply.end(new ConnectError(why, Code.Unimplemented));
       return;
     }
-    const life = callLifetime(stream, headers);
+    const lifetime = callLifetime(stream, headers);
     const context = contextOf(spec, {
       path,
       metadata: () => metadataOf(headers),
       values,
-      signal: life.signal,
+      signal: lifetime.signal,
     });
     answer(spec, { stream, reply, context, maxMessageBytes })
       .then(
         () => undefined,
-        (reason: unknown) => statusOf(reason, life.signal),
+        (reason: unknown) => statusOf(reason, lifetime.signal),
       )
       .then((failure) => reply.end(failure))
       .catch(() => stream.close())
-      .finally(() => life.end());
+      .finally(() => lifetime.end());
   };
 }
 
@@ -175,7 +175,7 @@ function frameOf<O extends DescMessage>(schema: O, message: MessageInitShape<O>)
 class Reply {
   readonly #stream: ServerHttp2Stream;
   #failure: ConnectError | undefined;
-  #isBegun = false;
+  #hasBegun = false;
   /** Messages that are ready together go in one write. */
   readonly #frames: Buffer[] = [];
   #waitingBytes = 0;
@@ -205,7 +205,7 @@ class Reply {
     if (this.#isOver()) return;
     this.#failure = failure;
     // An answer without a message is its status alone, as gRPC-Go sends it (Trailers-Only).
-    if (!this.#isBegun && this.#frames.length === 0)
+    if (!this.#hasBegun && this.#frames.length === 0)
       return this.#stream.respond({ ...HEAD, ...this.#trailers() }, { endStream: true });
     this.#flush();
     this.#stream.end();
@@ -223,8 +223,8 @@ class Reply {
   }
 
   #begin(): void {
-    if (this.#isBegun) return;
-    this.#isBegun = true;
+    if (this.#hasBegun) return;
+    this.#hasBegun = true;
     const stream = this.#stream;
     stream.on('wantTrailers', () => stream.sendTrailers(this.#trailers()));
     stream.respond(HEAD, { waitForTrailers: true });

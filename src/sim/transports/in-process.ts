@@ -56,7 +56,7 @@ export interface InProcessNetwork {
 export function createInProcessNetwork(simulation: Simulation): InProcessNetwork {
   const stores = new ResourceStores();
   const streams = new StreamCount();
-  const book = new CertificateCache();
+  const certificateCache = new CertificateCache();
   const transports = new Map<string, Transport>();
   const fingerprints = new Map<string, string>();
   const transportFor = (machine: string, caller: Caller): Transport => {
@@ -70,13 +70,14 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
   };
   return withGet({
     connect(host, port, caller) {
-      if (port === TRUSTD_PORT) return connectTrustd({ simulation, book, host }, caller);
+      if (port === TRUSTD_PORT) return connectTrustd({ simulation, certificateCache, host }, caller);
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
       if (view === undefined) return networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
       // A silent machine accepts the connection and never finishes the handshake: every call hangs until it is given up.
       if (view.machine.isSilent) return transportFor(view.name, { kind: 'anonymous' });
-      const judged = connectionError(view, host, port) ?? verifyHandshake({ simulation, book, view, host }, caller);
-      return judged instanceof Error ? judged : transportFor(view.name, judged);
+      const handshakeResult =
+        connectionError(view, host, port) ?? verifyHandshake({ simulation, certificateCache, view, host }, caller);
+      return handshakeResult instanceof Error ? handshakeResult : transportFor(view.name, handshakeResult);
     },
     fingerprint(host, port) {
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
@@ -91,16 +92,16 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
       fingerprints.set(key, made);
       return made;
     },
-    send: (request) => send(simulation, book, request),
+    send: (request) => send(simulation, certificateCache, request),
   });
 }
 
 async function send(
   simulation: Simulation,
-  book: CertificateCache,
+  certificateCache: CertificateCache,
   { host, port, path, credentials, method = 'GET', body, contentType }: KubernetesRequest,
 ): ReturnType<InProcessNetwork['send']> {
-  if (ETCD_PORTS.includes(port)) return askEtcd(machineAt(simulation, host), port, credentials, book);
+  if (ETCD_PORTS.includes(port)) return probeEtcd(machineAt(simulation, host), port, credentials, certificateCache);
   const view = apiServerAt(simulation, host, port);
   if (view === undefined) {
     const isThere = machineAt(simulation, host) !== undefined;
@@ -110,9 +111,10 @@ async function send(
   }
   if (view.machine.isSilent) return new Promise(() => undefined);
   const { ca, acceptedCas = [] } = view.run.following['kube-apiserver']?.secrets ?? {};
-  if (ca === undefined || !book.holds(credentials.caPem, ca.crt))
+  if (ca === undefined || !certificateCache.bundleContains(credentials.caPem, ca.crt))
     throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
-  const isKnown = credentials.certPem !== '' && acceptedCas.some((one) => book.isIssuedBy(credentials.certPem, one));
+  const isKnown =
+    credentials.certPem !== '' && acceptedCas.some((one) => certificateCache.isIssuedBy(credentials.certPem, one));
   const reply = answerKubernetes(simulation, view.name, {
     method,
     path,
@@ -129,19 +131,20 @@ async function send(
 const ETCD_PORTS = [2_379, 2_383];
 
 /** Simulates only the handshake and `/readyz` on etcd's client port. Since 1.14, port 2379 speaks only gRPC. */
-function askEtcd(
+function probeEtcd(
   view: RunningView | undefined,
   port: number,
   { caPem, certPem }: KubernetesRequest['credentials'],
-  book: CertificateCache,
+  certificateCache: CertificateCache,
 ) {
   const ca = view?.run.etcd === 'running' ? view.run.etcdCa : undefined;
   const hasHttpPort = (view?.run.version.minor ?? 0) >= 14;
   if (ca === undefined || (port === 2_383 && !hasHttpPort)) throw networkError('ECONNREFUSED', 'connect ECONNREFUSED');
   if (port === 2_379 && hasHttpPort) throw networkError('ECONNRESET', 'socket hang up');
-  if (!book.holds(caPem, ca))
+  if (!certificateCache.bundleContains(caPem, ca))
     throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
-  if (!book.isIssuedBy(certPem, ca)) throw networkError('ERR_SSL_TLSV1_ALERT_UNKNOWN_CA', 'tlsv1 alert unknown ca');
+  if (!certificateCache.isIssuedBy(certPem, ca))
+    throw networkError('ERR_SSL_TLSV1_ALERT_UNKNOWN_CA', 'tlsv1 alert unknown ca');
   return { status: 200, body: 'ok\n' };
 }
 
@@ -157,26 +160,32 @@ function connectionError(view: RunningView, host: string, port: number): Error |
 
 interface Handshake {
   readonly simulation: Simulation;
-  readonly book: CertificateCache;
+  readonly certificateCache: CertificateCache;
   readonly view: RunningView;
   readonly host: string;
 }
 
 /** trustd asks for no client certificate. */
 function connectTrustd(
-  { simulation, book, host }: Omit<Handshake, 'view'>,
+  { simulation, certificateCache, host }: Omit<Handshake, 'view'>,
   caller: InProcessCaller,
 ): Transport | Error {
   const view = machineAt(simulation, host);
   if (view === undefined || !runsTrustd(view))
     return networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${TRUSTD_PORT}`);
-  if (caller.kind === 'maintenance' || !book.holds(caller.caPem, apiTrustOf(view.run).issuer ?? ''))
+  if (
+    caller.kind === 'maintenance' ||
+    !certificateCache.bundleContains(caller.caPem, apiTrustOf(view.run).issuer ?? '')
+  )
     return networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
   return connectionError(view, host, TRUSTD_PORT) ?? createDirectTransport(trustdRoutes(simulation, view.name));
 }
 
 /** Checks both sides: whether the client trusts the machine, and the machine the client. */
-function verifyHandshake({ simulation, book, view, host }: Handshake, caller: InProcessCaller): Caller | Error {
+function verifyHandshake(
+  { simulation, certificateCache, view, host }: Handshake,
+  caller: InProcessCaller,
+): Caller | Error {
   if (caller.kind === 'maintenance') {
     if (view.run.api.kind === 'maintenance') return { kind: 'anonymous' };
     return networkError('ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'tlsv13 alert certificate required');
@@ -186,7 +195,7 @@ function verifyHandshake({ simulation, book, view, host }: Handshake, caller: In
     view.run.api.kind === 'maintenance' ||
     authority === undefined ||
     view.machine.hasWrongCertificate ||
-    !book.holds(caller.caPem, authority)
+    !certificateCache.bundleContains(caller.caPem, authority)
   ) {
     return networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
   }
@@ -201,7 +210,7 @@ function verifyHandshake({ simulation, book, view, host }: Handshake, caller: In
   const verdict = verifyClientCertificate(caller.certPem, {
     authorities: clientCas,
     nowMs: simulation.clock.now() + skew,
-    book,
+    certificateCache,
   });
   if (verdict.kind === 'accepted') return { kind: 'certificate', roles: verdict.roles };
   return networkError(ALERTS[verdict.alert], `tls alert: ${verdict.alert}`);

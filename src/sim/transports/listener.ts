@@ -34,14 +34,14 @@ export class Listener {
   readonly #isReal: boolean;
   #key = '';
   #generation: ServerGeneration | undefined;
-  #former: ServerGeneration[] = [];
+  #retired: ServerGeneration[] = [];
   #bootId = '';
   #servers: Server[] = [];
   #address: SocketAddress | undefined;
   #bound = '';
   #reached: readonly string[] = [];
   #isSilent = false;
-  readonly #mute = new Set<Socket>();
+  readonly #silencedSockets = new Set<Socket>();
 
   constructor(isReal: boolean) {
     this.#isReal = isReal;
@@ -53,9 +53,9 @@ export class Listener {
   }
 
   /** Resolves to whether anything has changed. */
-  async become(desired: DesiredListener): Promise<boolean> {
+  async reconcile(desired: DesiredListener): Promise<boolean> {
     this.#isSilent = desired.isSilent;
-    if (!desired.isSilent) for (const socket of this.#mute) socket.destroy();
+    if (!desired.isSilent) for (const socket of this.#silencedSockets) socket.destroy();
     if (desired.key === this.#key) return false;
     this.#key = desired.key;
     const next = await desired.make?.();
@@ -70,7 +70,7 @@ export class Listener {
     else {
       // A certificate renewal leaves open connections alone. During a hand-over, the old server accepts no new requests.
       if (next === undefined) previous.retire();
-      this.#former.push(previous);
+      this.#retired.push(previous);
     }
     if (next === undefined) await this.#closeServers();
     else await this.#listen(desired);
@@ -79,8 +79,8 @@ export class Listener {
 
   /** Closes the open connections of earlier generations, after a moment for replies that are on their way. */
   #drop(latest: ServerGeneration | undefined): void {
-    const leaving = [...this.#former, ...(latest === undefined ? [] : [latest])];
-    this.#former = [];
+    const leaving = [...this.#retired, ...(latest === undefined ? [] : [latest])];
+    this.#retired = [];
     latest?.retire();
     setTimeout(() => {
       for (const generation of leaving) generation.destroy();
@@ -89,8 +89,8 @@ export class Listener {
 
   async close(): Promise<void> {
     this.#generation?.destroy();
-    for (const generation of this.#former) generation.destroy();
-    for (const socket of this.#mute) socket.destroy();
+    for (const generation of this.#retired) generation.destroy();
+    for (const socket of this.#silencedSockets) socket.destroy();
     await this.#closeServers();
   }
 
@@ -99,11 +99,11 @@ export class Listener {
     if (wanted === this.#bound && this.#servers.length > 0) return;
     await this.#closeServers();
     if (desired.addresses.length === 0) return;
-    const places = this.#isReal
+    const bindAddresses = this.#isReal
       ? desired.addresses.map((host) => ({ host, port: desired.port }))
       : [{ host: '127.0.0.1', port: 0 }];
     // Open the sockets in sequence, so that those already open can be closed if an address is missing on this host.
-    for (const { host, port } of places) this.#servers.push(await this.#open(host, port));
+    for (const { host, port } of bindAddresses) this.#servers.push(await this.#open(host, port));
     this.#address = addressOf(this.#servers[0]);
     this.#bound = wanted;
   }
@@ -112,8 +112,8 @@ export class Listener {
     const server = createServer({ noDelay: true }, (socket) => {
       socket.on('error', () => socket.destroy());
       if (this.#isSilent) {
-        this.#mute.add(socket);
-        socket.on('close', () => this.#mute.delete(socket));
+        this.#silencedSockets.add(socket);
+        socket.on('close', () => this.#silencedSockets.delete(socket));
         return;
       }
       if (this.#generation === undefined) socket.destroy();

@@ -20,11 +20,11 @@ type PendingNetworkBoot = NonNullable<Machine['asksNetwork']>;
 export async function answerNetworkBoots({ simulation, address, onConsole }: NetworkBootsOptions): Promise<() => void> {
   const port = await openDhcpPort(address);
   const clock = wallClock;
-  const errands = new Map<string, { readonly asking: PendingNetworkBoot; readonly controller: AbortController }>();
+  const activeBoots = new Map<string, { readonly pending: PendingNetworkBoot; readonly controller: AbortController }>();
   let xid = 0x1c_00_00_00;
   const nextXid = (): number => (xid += 1);
 
-  async function run(name: string, asking: PendingNetworkBoot, signal: AbortSignal): Promise<void> {
+  async function run(name: string, pending: PendingNetworkBoot, signal: AbortSignal): Promise<void> {
     const { links, uuid, serial, arch, manufacturer = '', productName: product = '' } = definitionOf(name);
     const { mac = '' } = links[0] ?? {};
     const hardware = { mac, uuid, serial, arch, manufacturer, product };
@@ -32,7 +32,7 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
     const boot = await bootFromNetwork({ port, address, clock, nextXid, print }, hardware, signal).catch(
       (reason: unknown): NetworkBoot => ({ kind: 'next', why: messageOf(reason) }),
     );
-    if (signal.aborted || simulation.view(name).machine.asksNetwork !== asking) return;
+    if (signal.aborted || simulation.view(name).machine.asksNetwork !== pending) return;
     if (boot.kind === 'next') print(boot.why);
     simulation.act(name, (turn) => finishNetworkBoot(turn, servedBy(boot)));
   }
@@ -41,24 +41,24 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
     return simulation.view(name).machine.definition;
   }
 
-  const look = (): void => {
+  const syncBoots = (): void => {
     for (const name of simulation.names) {
       const { asksNetwork } = simulation.view(name).machine;
-      const errand = errands.get(name);
-      if (errand?.asking === asksNetwork) continue;
-      errand?.controller.abort();
-      errands.delete(name);
+      const activeBoot = activeBoots.get(name);
+      if (activeBoot?.pending === asksNetwork) continue;
+      activeBoot?.controller.abort();
+      activeBoots.delete(name);
       if (asksNetwork === undefined) continue;
       const controller = new AbortController();
-      errands.set(name, { asking: asksNetwork, controller });
+      activeBoots.set(name, { pending: asksNetwork, controller });
       void run(name, asksNetwork, controller.signal);
     }
   };
-  const unsubscribe = simulation.onChange(look);
-  look();
+  const unsubscribe = simulation.onChange(syncBoots);
+  syncBoots();
   return () => {
     unsubscribe();
-    for (const { controller } of errands.values()) controller.abort();
+    for (const { controller } of activeBoots.values()) controller.abort();
     port.close();
   };
 }

@@ -6,7 +6,7 @@ import type { SocketAddress } from '../../base/world.ts';
 export class OutsideBalancers {
   readonly #backendsOf: (endpoint: string) => readonly SocketAddress[];
   readonly #servers = new Map<string, Server>();
-  #turn = 0;
+  #nextBackend = 0;
 
   constructor(backendsOf: (endpoint: string) => readonly SocketAddress[]) {
     this.#backendsOf = backendsOf;
@@ -23,13 +23,13 @@ export class OutsideBalancers {
     const server = createServer({ noDelay: true }, (client) => {
       client.on('error', () => client.destroy());
       const backends = this.#backendsOf(endpoint);
-      const backend = backends[this.#turn++ % backends.length];
+      const backend = backends[this.#nextBackend++ % backends.length];
       if (backend === undefined) return client.destroy();
-      const behind = connect({ ...backend, noDelay: true });
-      behind.on('error', () => client.destroy());
-      behind.on('close', () => client.destroy());
-      client.on('close', () => behind.destroy());
-      client.pipe(behind).pipe(client);
+      const upstream = connect({ ...backend, noDelay: true });
+      upstream.on('error', () => client.destroy());
+      upstream.on('close', () => client.destroy());
+      client.on('close', () => upstream.destroy());
+      client.pipe(upstream).pipe(client);
     });
     this.#servers.set(endpoint, server);
     server.listen(0, '127.0.0.1');

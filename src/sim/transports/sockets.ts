@@ -64,9 +64,9 @@ class SocketTransport {
   readonly #stores = new ResourceStores();
   readonly #streams = new StreamCount();
   readonly #listeners = new Map<string, Listener>();
-  readonly #balancers = new OutsideBalancers((endpoint) => this.#outside().get(endpoint) ?? []);
+  readonly #balancers = new OutsideBalancers((endpoint) => this.#balancerBackends().get(endpoint) ?? []);
   /** Each machine's state when its listeners were last updated. */
-  readonly #adjusted = new Map<string, MachineView>();
+  readonly #reconciled = new Map<string, MachineView>();
   readonly #world: WorldFile | undefined;
   readonly #unsubscribe: () => void;
   #work: Promise<void> = Promise.resolve();
@@ -88,8 +88,8 @@ class SocketTransport {
           });
     // With no machines yet, nothing else would write the file.
     if (options.simulation.names.length === 0) this.#world?.write({});
-    this.#unsubscribe = options.simulation.onChange(() => this.#scheduleAdjust());
-    this.#scheduleAdjust();
+    this.#unsubscribe = options.simulation.onChange(() => this.#scheduleReconcile());
+    this.#scheduleReconcile();
   }
 
   async settled(): Promise<void> {
@@ -110,13 +110,13 @@ class SocketTransport {
         for (const ip of openAddresses(view.run, view.network, port)) sockets[socketKey(ip, port)] = bound;
       }
     }
-    for (const [endpoint, [first]] of this.#outside())
+    for (const [endpoint, [first]] of this.#balancerBackends())
       if (first !== undefined) sockets[endpoint] ??= this.#balancers.address(endpoint) ?? first;
     return sockets;
   }
 
   /** Endpoints that are not the VIP, each with the API servers that listen. */
-  #outside(): ReadonlyMap<string, readonly SocketAddress[]> {
+  #balancerBackends(): ReadonlyMap<string, readonly SocketAddress[]> {
     const found = new Map<string, SocketAddress[]>();
     for (const view of this.#options.simulation.views().filter(isRunningView)) {
       const bound = this.#listeners.get(`${view.name}/kubernetes`)?.address();
@@ -140,47 +140,50 @@ class SocketTransport {
     this.#world?.remove();
   }
 
-  #scheduleAdjust(): void {
+  #scheduleReconcile(): void {
     if (this.#isDirty || this.#isClosed) return;
     this.#isDirty = true;
     this.#work = this.#work
       .then(async () => {
         this.#isDirty = false;
-        await this.#adjust();
+        await this.#reconcile();
       })
       .catch((reason: unknown) => this.#options.onProblem?.(messageOf(reason)));
   }
 
   /** Adjusts the listeners to the state of the machines. */
-  async #adjust(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const changed = this.#options.simulation.views().filter((view) => this.#isChanged(view));
     if (changed.length === 0) return;
-    await Promise.all(changed.map((view) => this.#adjustMachine(view)));
-    await Promise.all([...this.#outside().keys()].map((endpoint) => this.#balancers.open(endpoint)));
+    await Promise.all(changed.map((view) => this.#reconcileMachine(view)));
+    await Promise.all([...this.#balancerBackends().keys()].map((endpoint) => this.#balancers.open(endpoint)));
     this.#world?.write(this.sockets());
   }
 
   /** State is immutable, so comparing by identity is enough. */
   #isChanged(view: MachineView): boolean {
-    const before = this.#adjusted.get(view.name);
+    const before = this.#reconciled.get(view.name);
     return before === undefined || before.machine !== view.machine || before.cluster !== view.cluster;
   }
 
-  async #adjustMachine(view: MachineView): Promise<void> {
-    this.#adjusted.delete(view.name);
-    await this.#adjustOne(`${view.name}/talos`, isRunningView(view) ? this.#talosWish(view) : undefined);
-    await this.#adjustOne(
+  async #reconcileMachine(view: MachineView): Promise<void> {
+    this.#reconciled.delete(view.name);
+    await this.#reconcileListener(
+      `${view.name}/talos`,
+      isRunningView(view) ? this.#desiredTalosListener(view) : undefined,
+    );
+    await this.#reconcileListener(
       `${view.name}/kubernetes`,
-      isRunningView(view) && isApiServer(view) ? this.#kubernetesWish(view) : undefined,
+      isRunningView(view) && isApiServer(view) ? this.#desiredKubernetesListener(view) : undefined,
     );
-    await this.#adjustOne(
+    await this.#reconcileListener(
       `${view.name}/trustd`,
-      isRunningView(view) && runsTrustd(view) ? this.#trustdWish(view) : undefined,
+      isRunningView(view) && runsTrustd(view) ? this.#desiredTrustdListener(view) : undefined,
     );
-    this.#adjusted.set(view.name, view);
+    this.#reconciled.set(view.name, view);
   }
 
-  #talosWish(view: RunningView): DesiredListener | undefined {
+  #desiredTalosListener(view: RunningView): DesiredListener | undefined {
     const { run } = view;
     if (run.api.kind === 'down') {
       // While the secured API comes up, open connections to the old one continue.
@@ -226,7 +229,7 @@ class SocketTransport {
     };
   }
 
-  #trustdWish(view: RunningView): DesiredListener {
+  #desiredTrustdListener(view: RunningView): DesiredListener {
     const { simulation } = this.#options;
     const { run, machine, name } = view;
     const addresses = openAddresses(run, view.network, TRUSTD_PORT);
@@ -247,7 +250,7 @@ class SocketTransport {
     };
   }
 
-  #kubernetesWish(view: RunningView): DesiredListener {
+  #desiredKubernetesListener(view: RunningView): DesiredListener {
     const addresses = openAddresses(view.run, view.network, KUBERNETES_PORT);
     return {
       bootId: view.run.bootId,
@@ -266,7 +269,7 @@ class SocketTransport {
     };
   }
 
-  async #adjustOne(id: string, desired: DesiredListener | undefined): Promise<void> {
+  async #reconcileListener(id: string, desired: DesiredListener | undefined): Promise<void> {
     const listener = this.#listeners.get(id);
     if (desired === undefined) {
       this.#listeners.delete(id);
@@ -276,7 +279,7 @@ class SocketTransport {
     const current = listener ?? new Listener(this.#options.bindRealAddresses === true);
     this.#listeners.set(id, current);
     // Publish each listener as soon as it is up, even if others are still starting.
-    if (await current.become(desired)) this.#publish();
+    if (await current.reconcile(desired)) this.#publish();
   }
 
   /** Writes the world file at most once per event loop turn. */

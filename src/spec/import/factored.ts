@@ -55,7 +55,7 @@ const NETWORK_ORDER =
 interface RankedNode extends FactoredNode {
   readonly role: Role;
   /** The number of leading patches that come from the node's role. */
-  readonly ofRole: number;
+  readonly rolePatchCount: number;
 }
 
 export function factored(draft: SpecDraft): FactoredSpec {
@@ -68,8 +68,8 @@ export function factored(draft: SpecDraft): FactoredSpec {
   const classes: DraftClass[] = [];
   const machines = new Map<string, RankedNode>();
   for (const role of roles) {
-    const ofRole = everywhere.rest.filter((node) => node.role === role);
-    const common = extractSharedValues(ofRole, CLASS_KEYS, isForRole);
+    const rolePatchCount = everywhere.rest.filter((node) => node.role === role);
+    const common = extractSharedValues(rolePatchCount, CLASS_KEYS, isForRole);
     classes.push({ ...common, name: role, values: { role, ...common.values } });
     for (const node of common.rest) machines.set(node.name, node);
     for (const group of groupsIn(common.rest, CLASS_KEYS, [...roles, ...draft.nodes.map(({ name }) => name)])) {
@@ -88,8 +88,23 @@ export function factored(draft: SpecDraft): FactoredSpec {
   };
 }
 
-function machineOf({ name, role, values, sharedPatches: ofRole, patches, remarks = [] }: DraftNode): RankedNode {
-  return { name, role, className: role, values, patches: [...ofRole, ...patches], remarks, ofRole: ofRole.length };
+function machineOf({
+  name,
+  role,
+  values,
+  sharedPatches: rolePatchCount,
+  patches,
+  remarks = [],
+}: DraftNode): RankedNode {
+  return {
+    name,
+    role,
+    className: role,
+    values,
+    patches: [...rolePatchCount, ...patches],
+    remarks,
+    rolePatchCount: rolePatchCount.length,
+  };
 }
 
 function membersOf({ members }: MachineGroup, machines: readonly RankedNode[]): readonly RankedNode[] {
@@ -113,7 +128,7 @@ function extractSharedValues(
   const values = commonValues(machines, keys);
   const isAlone = first !== undefined && machines.length === 1;
   const shared = isAlone
-    ? leadingPatches(first.patches, (patch) => first.patches.indexOf(patch) < first.ofRole && mayLift(patch))
+    ? leadingPatches(first.patches, (patch) => first.patches.indexOf(patch) < first.rolePatchCount && mayLift(patch))
     : sharedPatches(
         machines.map(({ patches }) => patches),
         mayLift,
@@ -128,7 +143,7 @@ function extractSharedValues(
       values: Object.fromEntries(Object.entries(node.values).filter(([key]) => !(key in values))),
       patches: node.patches.filter((patch) => !shared.includes(patchKey(patch))),
       remarks: node.remarks.filter((remark) => !isLifted(remark)),
-      ofRole: node.patches.slice(0, node.ofRole).filter((patch) => !shared.includes(patchKey(patch))).length,
+      ofRole: node.patches.slice(0, node.rolePatchCount).filter((patch) => !shared.includes(patchKey(patch))).length,
     })),
   };
 }
@@ -144,9 +159,9 @@ function mergedPatch(machines: readonly RankedNode[], key: string): readonly Dra
 
 function withCommon(values: PlainMap, everywhere: PlainMap): PlainMap {
   const own = values['network'];
-  const said: PlainMap = { ...pick(everywhere, NETWORK_KEYS), ...(isRecord(own) ? own : {}) };
+  const networkValues: PlainMap = { ...pick(everywhere, NETWORK_KEYS), ...(isRecord(own) ? own : {}) };
   const network = Object.fromEntries(
-    NETWORK_ORDER.filter((key) => said[key] !== undefined).map((key) => [key, said[key]]),
+    NETWORK_ORDER.filter((key) => networkValues[key] !== undefined).map((key) => [key, networkValues[key]]),
   );
   const rest = Object.fromEntries(Object.entries(values).filter(([key]) => key !== 'network'));
   return { ...rest, ...(Object.keys(network).length > 0 && { network }), ...pick(everywhere, CLUSTER_KEYS) };

@@ -11,8 +11,8 @@ export function withFixes(text: string, findings: readonly Finding[], file: stri
   for (const { severity, message, hint, where } of findings) {
     if (severity !== 'error' || (where !== undefined && where.file !== file)) continue;
     const line = places(where?.line ?? 1);
-    const said = [message, ...(hint === undefined ? [] : [hint])].map(asSentence).join(' ');
-    comments.set(line, (comments.get(line) ?? new Set()).add(said));
+    const commentText = [message, ...(hint === undefined ? [] : [hint])].map(asSentence).join(' ');
+    comments.set(line, (comments.get(line) ?? new Set()).add(commentText));
   }
   return text
     .split('\n')

@@ -49,7 +49,7 @@ export interface DraftOptions {
   /** `platform`, `image` and `boot` of a machine. */
   readonly imageOf?: (config: MachineConfig) => PlainMap;
   /** Returns true if a key would render differently from the node's config, so patches must carry its settings. `vip` means `network.vip`. */
-  readonly isUnfit?: (node: string, key: Key | 'vip') => boolean;
+  readonly needsPatch?: (node: string, key: Key | 'vip') => boolean;
 }
 
 export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOptions): ConfigsDraft {
@@ -63,7 +63,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
   const machines = [...configs].map(([name, config]): ImportedNode => ({
     name,
     config,
-    takes: (key) => options.isUnfit?.(name, key) !== true && !setsKey(keptPatches(config), key),
+    canUseKey: (key) => options.needsPatch?.(name, key) !== true && !setsKey(keptPatches(config), key),
   }));
   const vip = sharedVip(machines);
   const subnet = sharedSubnet(all);
@@ -90,7 +90,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
 interface ImportedNode {
   readonly name: string;
   readonly config: MachineConfig;
-  readonly takes: (key: Key | 'vip') => boolean;
+  readonly canUseKey: (key: Key | 'vip') => boolean;
 }
 
 function keptPatches({ kept }: MachineConfig): readonly DraftPatch[] {
@@ -99,16 +99,16 @@ function keptPatches({ kept }: MachineConfig): readonly DraftPatch[] {
 
 function freeName(config: MachineConfig, taken: ReadonlyMap<string, unknown>): string {
   const isTaken = (name: string): boolean => taken.has(name);
-  const called = config.hostname ?? config.facts?.name;
-  if (called !== undefined) return freeNodeName(nodeNameOf(called, config.role), isTaken);
+  const originalName = config.hostname ?? config.facts?.name;
+  if (originalName !== undefined) return freeNodeName(nodeNameOf(originalName, config.role), isTaken);
   const base = nodeNameOf(config.file.replace(/\.ya?ml$/, ''), config.role);
   const isGeneric = base === 'controlplane' || base === 'worker' || config.address !== undefined;
   if (!isGeneric) return freeNodeName(base, isTaken);
   for (let count = 1; ; count += 1) if (!isTaken(`${config.role}-${count}`)) return `${config.role}-${count}`;
 }
 
-function linksOf({ config, takes }: ImportedNode, vip: string | undefined): ImportedLinkKeys | undefined {
-  return takes('links') ? importedLinkKeys(config, config.role === 'controlplane' ? vip : undefined) : undefined;
+function linksOf({ config, canUseKey }: ImportedNode, vip: string | undefined): ImportedLinkKeys | undefined {
+  return canUseKey('links') ? importedLinkKeys(config, config.role === 'controlplane' ? vip : undefined) : undefined;
 }
 
 /** The VIP that all control planes share, if `network.vip` can express it. */
@@ -116,12 +116,12 @@ function sharedVip(machines: readonly ImportedNode[]): string | undefined {
   const vips = machines
     .filter(({ config }) => config.role === 'controlplane')
     .map((machine) => {
-      const { config, takes } = machine;
-      if (!takes('vip') || setsKey(keptPatches(config), 'links')) return undefined;
-      const words = linksOf(machine, undefined);
-      return words === undefined
+      const { config, canUseKey } = machine;
+      if (!canUseKey('vip') || setsKey(keptPatches(config), 'links')) return undefined;
+      const importedKeys = linksOf(machine, undefined);
+      return importedKeys === undefined
         ? effectiveOf(config).vips.find((ip) => linkOfVip(config, ip) !== undefined)
-        : words.vip;
+        : importedKeys.vip;
     });
   return vips.every((vip) => vip === vips[0]) ? vips[0] : undefined;
 }
@@ -139,19 +139,19 @@ function sharedSubnet(configs: readonly MachineConfig[]): string | undefined {
 
 /** Settings that all nodes share go under `network`, so new nodes inherit them. Only static addresses use the gateway. */
 function commonNetwork(nodes: readonly DraftNode[], configs: readonly MachineConfig[]): PlainMap {
-  const agreed = (values: readonly unknown[]): unknown =>
+  const commonValue = (values: readonly unknown[]): unknown =>
     values.every((value) => sameJson(value, values[0])) ? values[0] : undefined;
   const statics = nodes.filter(
     ({ values }) => typeof values['address'] === 'string' && values['address'].includes('/'),
   );
   return without({
-    gateway: agreed(
+    gateway: commonValue(
       statics.length > 0
         ? statics.map(({ values }) => values['gateway'])
         : configs.map((config) => machineAddressing(config).gateway),
     ),
-    nameservers: agreed(nodes.map(({ values }) => values['nameservers'])),
-    timeservers: agreed(nodes.map(({ values }) => values['timeservers'])),
+    nameservers: commonValue(nodes.map(({ values }) => values['nameservers'])),
+    timeservers: commonValue(nodes.map(({ values }) => values['timeservers'])),
   });
 }
 
@@ -163,7 +163,7 @@ interface DraftContext {
 }
 
 function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext): DraftNode {
-  const { name, config, takes } = machine;
+  const { name, config, canUseKey } = machine;
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
   const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
@@ -190,9 +190,9 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext)
       hostname: config.hostname === name ? undefined : 'unmanaged',
       uuid: facts.uuid,
       serial: facts.serial,
-      install: takes('install') ? importedInstall(config) : undefined,
+      install: canUseKey('install') ? importedInstall(config) : undefined,
       ...options.imageOf?.(config),
-      ...Object.fromEntries(OPTIONAL_KEYS.filter(takes).map((key) => [key, Reflect.get(optional, key)])),
+      ...Object.fromEntries(OPTIONAL_KEYS.filter(canUseKey).map((key) => [key, Reflect.get(optional, key)])),
       ...facts.values,
     }),
     sharedPatches: kept?.shared ?? [],
@@ -238,7 +238,7 @@ function clusterValues(
     .filter(({ config }) => config.role === 'controlplane')
     .map(({ name, config }) => ({ name, ip: machineAddressing(config).ip, documents: config.documents }));
   const kept = machines.flatMap(({ config }) => keptPatches(config));
-  const words = Object.entries(
+  const importedKeys = Object.entries(
     importedNetworkKeys(
       plane,
       machines.map(({ config }) => config),
@@ -251,7 +251,7 @@ function clusterValues(
     talos: versions.talos ?? FALLBACK_VERSIONS.talos,
     kubernetes: versions.kubernetes ?? FALLBACK_VERSIONS.kubernetes,
     secrets,
-    network: without({ ...network, ...Object.fromEntries(words.filter(([key]) => !setsKey(kept, key))) }),
+    network: without({ ...network, ...Object.fromEntries(importedKeys.filter(([key]) => !setsKey(kept, key))) }),
     scheduling: allowsScheduling(plane) && !setsKey(kept, 'scheduling') ? true : undefined,
   });
 }

@@ -35,27 +35,27 @@ export function groupsIn(
 
 interface Candidate {
   readonly members: readonly string[];
-  readonly saved: number;
+  readonly charactersSaved: number;
 }
 
 /** Sets of machines that share values or patches, sorted by the most text saved. */
 function candidates(machines: readonly GroupedMachine[], keys: readonly string[]): readonly Candidate[] {
   const holders = new Map<string, string[]>();
   for (const { name, values, patches } of machines) {
-    const said = keys.flatMap((key) => (values[key] === undefined ? [] : [`${key}: ${jsonText(values[key])}`]));
-    for (const text of new Set([...said, ...patches.map(patchKey)]))
+    const settingTexts = keys.flatMap((key) => (values[key] === undefined ? [] : [`${key}: ${jsonText(values[key])}`]));
+    for (const text of new Set([...settingTexts, ...patches.map(patchKey)]))
       holders.set(text, [...(holders.get(text) ?? []), name]);
   }
   const sets = new Map<string, Candidate>();
   for (const [text, members] of holders) {
     if (members.length < 2) continue;
     const key = members.join();
-    const saved = text.length * (members.length - 1);
-    sets.set(key, { members, saved: (sets.get(key)?.saved ?? 0) + saved });
+    const charactersSaved = text.length * (members.length - 1);
+    sets.set(key, { members, charactersSaved: (sets.get(key)?.charactersSaved ?? 0) + charactersSaved });
   }
   return [...sets.values()]
-    .filter(({ saved }) => saved >= MIN_CHARACTERS_SAVED)
-    .toSorted((left, right) => right.saved - left.saved);
+    .filter(({ charactersSaved }) => charactersSaved >= MIN_CHARACTERS_SAVED)
+    .toSorted((left, right) => right.charactersSaved - left.charactersSaved);
 }
 
 /** Names a group after its members' unique common prefix, or else their GPU, or else a number. */

@@ -38,7 +38,7 @@ export function machineImage(config: MachineConfig, talos: string): MachineImage
 
 /** Reports configured kernel arguments that are not imported. `carried` is the imported `image.kernelArgs`. */
 export function kernelArgumentNotes(node: string, config: MachineConfig, carried: unknown): readonly ImportNote[] {
-  const left = configuredArguments(config).filter(
+  const droppedArguments = configuredArguments(config).filter(
     (one) => !textList(carried).includes(one) && !one.startsWith('talos.platform='),
   );
   const why =
@@ -46,7 +46,9 @@ export function kernelArgumentNotes(node: string, config: MachineConfig, carried
       ? 'only a node that boots with GRUB has them, and it keeps them'
       : 'the running kernel does not have them';
   const reason = `${why}. To give them to every install, add them to \`image.kernelArgs\`: that upgrades each node that lacks them`;
-  return left.length === 0 ? [] : [{ kind: 'lost', place: node, what: `extraKernelArgs ${left.join(' ')}`, reason }];
+  return droppedArguments.length === 0
+    ? []
+    : [{ kind: 'lost', place: node, what: `extraKernelArgs ${droppedArguments.join(' ')}`, reason }];
 }
 
 /** The config's `extraKernelArgs`, which GRUB uses and systemd-boot ignores. Importing one that the running kernel lacks would cause a reboot. */

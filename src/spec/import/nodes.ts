@@ -194,14 +194,14 @@ type Note = (place: string, kind: ImportNote['kind'], what: string, reason: stri
 function withName(note: Note): (row: Row, index: number) => { readonly row: Row; readonly name: string } {
   const taken = new Set<string>();
   return (row, index) => {
-    const { name: called = row.entry.hostname ?? `node-${index + 1}` } = row.entry;
-    const name = freeNodeName(nodeNameOf(called, `node-${index + 1}`), (one) => taken.has(one));
+    const { name: originalName = row.entry.hostname ?? `node-${index + 1}` } = row.entry;
+    const name = freeNodeName(nodeNameOf(originalName, `node-${index + 1}`), (one) => taken.has(one));
     taken.add(name);
-    if (name !== called)
+    if (name !== originalName)
       note(
         `${row.place}.name`,
         'changed',
-        called,
+        originalName,
         `the node is \`${name}\`, because a node name must be a unique host name`,
       );
     return { row, name };

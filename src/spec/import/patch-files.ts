@@ -22,13 +22,15 @@ export function withPatchFiles(
   const notes: ImportNote[] = [];
   for (const file of files) {
     const target = targetOf(file.name, draft);
-    const meant = draft.nodes.filter((node) => target === 'all' || node.role === target || node.name === target);
-    const isThere = (meant.length > 0 ? meant : draft.nodes).every(({ name }) => !changes(name, file.text));
-    if (meant.length === 0 || isThere) {
-      const reason = isThere
+    const targetNodes = draft.nodes.filter((node) => target === 'all' || node.role === target || node.name === target);
+    const isAlreadyApplied = (targetNodes.length > 0 ? targetNodes : draft.nodes).every(
+      ({ name }) => !changes(name, file.text),
+    );
+    if (targetNodes.length === 0 || isAlreadyApplied) {
+      const reason = isAlreadyApplied
         ? 'its settings are already in the configs'
         : 'its name does not say which machines it is for: add it as "@PATH" to the right `patches:` list';
-      notes.push({ kind: isThere ? 'check' : 'lost', place: file.name, what: 'a patch', reason });
+      notes.push({ kind: isAlreadyApplied ? 'check' : 'lost', place: file.name, what: 'a patch', reason });
       continue;
     }
     const patch: DraftPatch = { text: file.text, reference: `@${file.path}` };
@@ -39,7 +41,7 @@ export function withPatchFiles(
     draft =
       target === 'all'
         ? { ...draft, patches: [...draft.patches, patch] }
-        : { ...draft, nodes: draft.nodes.map((node) => (meant.includes(node) ? withPatch(node) : node)) };
+        : { ...draft, nodes: draft.nodes.map((node) => (targetNodes.includes(node) ? withPatch(node) : node)) };
   }
   return { draft, notes };
 }

@@ -60,8 +60,8 @@ function mapOf(entries: readonly { readonly key: YamlNode; readonly value: YamlN
       own[name.text] = plainOf(value);
       continue;
     }
-    const brought = plainOf(value);
-    for (const map of Array.isArray(brought) ? brought.toReversed() : [brought]) {
+    const mergeSource = plainOf(value);
+    for (const map of Array.isArray(mergeSource) ? mergeSource.toReversed() : [mergeSource]) {
       if (isRecord(map)) Object.assign(merged, map);
     }
   }

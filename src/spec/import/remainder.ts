@@ -83,12 +83,12 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
   const nodes = draft.nodes.map((node) => {
     const groups = new Map<string, Group>();
     for (const change of changes.get(node.name) ?? []) {
-      const having = holders.get(jsonText(change)) ?? [];
+      const nodesWithChange = holders.get(jsonText(change)) ?? [];
       const reach = reachOf(change, { role: node.role, isAlone });
-      const isEverywhere = having.length === draft.nodes.length && reach !== 'these';
+      const isEverywhere = nodesWithChange.length === draft.nodes.length && reach !== 'these';
       // A change that an existing worker has is known to be valid for workers.
       const own =
-        isEverywhere && having.some(({ role }) => role === 'worker')
+        isEverywhere && nodesWithChange.some(({ role }) => role === 'worker')
           ? 'any-role'
           : isEverywhere || reach === 'these'
             ? reach
@@ -98,10 +98,10 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
         change.kind,
         isLong(jsonText(change)),
         own,
-        having.length === 1 && isOfRole,
-        having.map(({ name }) => name),
+        nodesWithChange.length === 1 && isOfRole,
+        nodesWithChange.map(({ name }) => name),
       ]);
-      const group = groups.get(key) ?? { reach: own, isOfRole, size: having.length, changes: [] };
+      const group = groups.get(key) ?? { reach: own, isOfRole, size: nodesWithChange.length, changes: [] };
       groups.set(key, { ...group, changes: [...group.changes, change] });
     }
     return withGroups(node, [...groups.values()]);

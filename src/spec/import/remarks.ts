@@ -18,13 +18,13 @@ export interface PlacedRemarks {
 }
 
 export function placedRemarks(remarks: readonly Remark[], value: unknown): PlacedRemarks {
-  const inner = remarks.filter(({ path: [head] }) => head !== undefined && hasPart(value, head));
+  const inner = remarks.filter(({ path: [head] }) => head !== undefined && hasChild(value, head));
   return { own: remarks.filter((remark) => !inner.includes(remark)), inner };
 }
 
 /** The comments on one child, with paths relative to that child. */
-export function remarksWithin(remarks: readonly Remark[], part: string): readonly Remark[] {
-  return remarks.filter(({ path }) => path[0] === part).map((remark) => ({ ...remark, path: remark.path.slice(1) }));
+export function remarksWithin(remarks: readonly Remark[], segment: string): readonly Remark[] {
+  return remarks.filter(({ path }) => path[0] === segment).map((remark) => ({ ...remark, path: remark.path.slice(1) }));
 }
 
 /** Removes duplicates, since nodes that share a value often share its comment. */
@@ -39,21 +39,21 @@ export function withRemarks(lines: readonly string[], written: readonly Remark[]
   const [first = '', ...others] = lines;
   const remarks = written.map(asWhole);
   const beside = remarks.flatMap((remark) => remark.beside ?? []);
-  const said = (list: readonly string[]): readonly string[] => list.map((line) => `${margin}${line}`.trimEnd());
+  const indentLines = (list: readonly string[]): readonly string[] => list.map((line) => `${margin}${line}`.trimEnd());
   return [
-    ...said(remarks.flatMap(({ above }) => above)),
+    ...indentLines(remarks.flatMap(({ above }) => above)),
     beside.length === 0 ? first : `${first} ${[...new Set(beside)].join(' ')}`,
     ...others,
-    ...said(remarks.flatMap(({ below }) => below)),
+    ...indentLines(remarks.flatMap(({ below }) => below)),
   ];
 }
 
 /** An inline comment on a child that is not written separately is prefixed with the child's name. */
 function asWhole({ path, above, beside, below }: Remark): Remark {
-  const part = path.at(-1);
-  if (part === undefined || beside === undefined)
+  const segment = path.at(-1);
+  if (segment === undefined || beside === undefined)
     return { path, above, below, ...(beside !== undefined && { beside }) };
-  return { path, above: [...above, `# ${part}: ${beside.replace(/^#\s*/, '')}`], below };
+  return { path, above: [...above, `# ${segment}: ${beside.replace(/^#\s*/, '')}`], below };
 }
 
 /** The name of a list item in a comment's path. */
@@ -62,7 +62,7 @@ export function itemName(item: unknown): string {
   return asText(item['name'] ?? item['vlanId'] ?? item['interface'] ?? item['mac']) ?? '';
 }
 
-function hasPart(value: unknown, part: string): boolean {
-  if (Array.isArray(value)) return value.some((item) => itemName(item) === part);
-  return isRecord(value) && value[part] !== undefined;
+function hasChild(value: unknown, segment: string): boolean {
+  if (Array.isArray(value)) return value.some((item) => itemName(item) === segment);
+  return isRecord(value) && value[segment] !== undefined;
 }

@@ -67,18 +67,18 @@ function otherSecrets(value: unknown, path: Path, document: Readonly<Record<stri
   const text = typeof value === 'boolean' ? undefined : asText(value);
   if (text === undefined) return [];
   const key = path.at(-1) ?? '';
-  const isNamedSo = isSecretWord(key) || (path.includes('env') && isSecretVariable(key));
-  if (isNamedSo && isValue(text)) return [{ written: text, parts: [{ text, name: nameOf(document, path) }] }];
+  const hasSecretName = isSecretWord(key) || (path.includes('env') && isSecretVariable(key));
+  if (hasSecretName && isValue(text)) return [{ written: text, parts: [{ text, name: nameOf(document, path) }] }];
   const parts = [...new Map(partsOf(text).map((part) => [part.text, part])).values()];
   return parts.length === 0 ? [] : [{ written: text, parts }];
 }
 
 /** Secrets within a longer text: `NAME=value`, `password = "…"`, a key, a login in an address, a Secret of Kubernetes. */
 function partsOf(text: string): readonly SecretPart[] {
-  const formed = findSecretsByPattern(text).flatMap(({ text: part, name }) =>
+  const patternMatches = findSecretsByPattern(text).flatMap(({ text: part, name }) =>
     isValue(part) ? [{ text: part, name }] : [],
   );
-  return [...manifestSecrets(text), ...formed, ...assignedSecrets(text)];
+  return [...manifestSecrets(text), ...patternMatches, ...assignedSecrets(text)];
 }
 
 const ASSIGNMENT =

@@ -34,13 +34,16 @@ export interface KnownVariables {
   /** The variables that the old files use for secrets. */
   readonly secret: readonly SecretVariable[];
   /** Non-secret variables. A secret with the same value reuses the variable's name. */
-  readonly open: readonly SecretVariable[];
+  readonly nonSecret: readonly SecretVariable[];
   /** The encrypted file for new variables. If absent, they come from the environment. */
-  readonly newIn?: string;
+  readonly targetFile?: string;
 }
 
 /** Replaces secrets with variable references, creating a variable for each unknown secret. */
-export function withReferences(draft: SpecDraft, known: KnownVariables = { secret: [], open: [] }): ReferringDraft {
+export function withReferences(
+  draft: SpecDraft,
+  known: KnownVariables = { secret: [], nonSecret: [] },
+): ReferringDraft {
   const names = new VariableNames(known, writtenNames(draft));
   const referring = (node: string, patches: readonly DraftPatch[]): readonly DraftPatch[] =>
     patches.map((patch) => referringPatch(patch, node, names));
@@ -108,11 +111,11 @@ export function containsVariableValue(text: string, { value }: SecretVariable): 
 function referringPatch(patch: DraftPatch, node: string, names: VariableNames): DraftPatch {
   if (patch.reference !== undefined) return patch;
   const text = withoutSecrets(
-    patch.hasOwnVariables === true ? patch.text : names.put(patch.text, patch.hasOwnVariables === false),
+    patch.hasOwnVariables === true ? patch.text : names.replaceValues(patch.text, patch.hasOwnVariables === false),
     node,
     names,
   );
-  names.note(text);
+  names.recordUses(text);
   const { asWritten } = patch;
   if (asWritten !== undefined && sameJson(plainDocuments(text), plainDocuments(asWritten.text)))
     return { ...patch, text: asWritten.text, reference: asWritten.reference };
@@ -156,22 +159,22 @@ const PLAIN = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;
 
 class VariableNames {
   readonly #known: readonly SecretVariable[];
-  readonly #open: readonly SecretVariable[];
-  readonly #newIn: string | undefined;
+  readonly #nonSecret: readonly SecretVariable[];
+  readonly #targetFile: string | undefined;
   readonly #used = new Map<string, SecretVariable>();
   /** Names that the patches already use as `${NAME}` for something else. */
   readonly #taken: ReadonlySet<string>;
 
-  constructor({ secret, open, newIn }: KnownVariables, written: ReadonlySet<string>) {
+  constructor({ secret, nonSecret, targetFile }: KnownVariables, written: ReadonlySet<string>) {
     // The longest first: one value may be a part of another.
     this.#known = secret.toSorted((left, right) => (right.value?.length ?? 0) - (left.value?.length ?? 0));
-    this.#open = open;
-    this.#newIn = newIn;
+    this.#nonSecret = nonSecret;
+    this.#targetFile = targetFile;
     this.#taken = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
   }
 
   /** Replaces the values of known variables with `${NAME}`. `isAny` includes variables marked `isOwn`. */
-  put(text: string, isAny = false): string {
+  replaceValues(text: string, isAny = false): string {
     let result = text;
     for (const { name, value, file, isOwn = false } of this.#known)
       if (
@@ -184,15 +187,17 @@ class VariableNames {
     return result;
   }
 
-  note(text: string): void {
+  recordUses(text: string): void {
     for (const variable of this.#known)
       if (text.includes(`\${${variable.name}}`)) this.#used.set(variable.name, variable);
   }
 
   nameFor(value: string, wanted: string, node: string): string {
-    const same = [...this.#known, ...this.#used.values(), ...this.#open].find((variable) => variable.value === value);
+    const same = [...this.#known, ...this.#used.values(), ...this.#nonSecret].find(
+      (variable) => variable.value === value,
+    );
     const name = same?.name ?? this.#freeName(wanted, node);
-    this.#used.set(name, same ?? { name, value, ...(this.#newIn !== undefined && { file: this.#newIn }) });
+    this.#used.set(name, same ?? { name, value, ...(this.#targetFile !== undefined && { file: this.#targetFile }) });
     return name;
   }
 

@@ -183,7 +183,7 @@ function virtualMachineOf({ type, values }: Resource): readonly VirtualMachine[]
   const [card] = recordList(values[isBpg ? 'network_device' : 'network']);
   const mac = asText(card?.[isBpg ? 'mac_address' : 'macaddr']);
   const [memory] = listAt(values, 'memory');
-  const words = {
+  const vmSettings = {
     node: values[isBpg ? 'node_name' : 'target_node'],
     vmid: values[isBpg ? 'vm_id' : 'vmid'],
     cores: isBpg ? valueAt(listAt(values, 'cpu')[0], 'cores') : values['cores'],
@@ -191,7 +191,7 @@ function virtualMachineOf({ type, values }: Resource): readonly VirtualMachine[]
     bridge: card?.['bridge'],
   };
   const proxmox = Object.fromEntries(
-    Object.entries(words).filter(([, value]) => value !== undefined && value !== null),
+    Object.entries(vmSettings).filter(([, value]) => value !== undefined && value !== null),
   );
   const addresses = [
     ...recordList(values['initialization'])

@@ -43,8 +43,8 @@ export function specText(spec: FactoredSpec): string {
   }
   if (spec.classes.length > 0) lines.push('', 'classes:');
   for (const one of spec.classes) {
-    const said = remarksWithin(remarksWithin(remarks, 'classes'), one.name);
-    lines.push(...machineLines({ ...one, remarks: [...said, ...one.remarks] }));
+    const classRemarks = remarksWithin(remarksWithin(remarks, 'classes'), one.name);
+    lines.push(...machineLines({ ...one, remarks: [...classRemarks, ...one.remarks] }));
   }
   lines.push('', ...heading('nodes', ' # the first control plane is the one that is bootstrapped'));
   for (const { className, ...node } of spec.nodes)
@@ -107,13 +107,13 @@ function itemLines(item: unknown, { indent, remarks }: Entry): readonly string[]
 function patchLines(patches: readonly DraftPatch[], indent: number): readonly string[] {
   const margin = ' '.repeat(indent + 2);
   return patches.flatMap(({ text, reference, comment, remarks = [] }) => {
-    const said = comment === undefined ? [] : [`${margin}# ${comment}`];
+    const commentLines = comment === undefined ? [] : [`${margin}# ${comment}`];
     if (reference !== undefined)
-      return [...said, ...withRemarks([`${margin}- ${JSON.stringify(reference)}`], remarks, margin)];
+      return [...commentLines, ...withRemarks([`${margin}- ${JSON.stringify(reference)}`], remarks, margin)];
     // Move an inline comment above the patch, or it would seem to describe only the first line.
     const above = remarks.map(({ beside = [], ...rest }) => ({ ...rest, above: [...rest.above, beside].flat() }));
     const body = documentsOf(text).flatMap((document) => embedded(document, margin));
-    return [...said, ...withRemarks(body, above, margin)];
+    return [...commentLines, ...withRemarks(body, above, margin)];
   });
 }
 

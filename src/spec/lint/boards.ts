@@ -36,7 +36,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
 function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: source }: Overlay): Found {
   const board = findBoard(name);
   const isOfficial = (image.factory ?? image.installer ?? image.schematic) === undefined;
-  const meant =
+  const suggestion =
     guessBoard(name) ??
     nearest(
       name,
@@ -49,9 +49,9 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
         rule: 'overlay-unknown',
         message: `\`${name}\` is not an official overlay that Ichor knows, and the public Image Factory builds only official ones`,
         hint:
-          meant === undefined
+          suggestion === undefined
             ? '`ichor explain hardware` lists the boards. For a community build, set `image.installer`.'
-            : `Did you mean \`${meant}\`?`,
+            : `Did you mean \`${suggestion}\`?`,
       },
     ];
   const official = board.overlay?.image ?? '';

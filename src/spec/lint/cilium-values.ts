@@ -57,7 +57,7 @@ function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
   const hint = kubernetes.kubePrism
     ? `Use KubePrism, which answers on every node: \`k8sServiceHost: localhost\` and \`k8sServicePort: ${kubernetes.kubePrismPort}\`.`
     : 'Switch `network.kubePrism` on, or write the host and port of `endpoint`.';
-  const wrong = (predicate: string, value = 'k8sServiceHost'): Found => [cannotWork(value, predicate, hint)];
+  const addressProblem = (predicate: string, value = 'k8sServiceHost'): Found => [cannotWork(value, predicate, hint)];
   if (at(values, 'k8sServiceHostRef.name'))
     return [
       host !== '' &&
@@ -67,23 +67,26 @@ function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
   if (host === '' || kubernetes.services.some((range) => isInside(host, range)))
     return kubernetes.kubeProxy
       ? []
-      : wrong('is not an address that works without kube-proxy, so the agents cannot reach the API');
-  if (Number.isNaN(port)) return wrong('is required with `k8sServiceHost`', 'k8sServicePort');
+      : addressProblem('is not an address that works without kube-proxy, so the agents cannot reach the API');
+  if (Number.isNaN(port)) return addressProblem('is required with `k8sServiceHost`', 'k8sServicePort');
   if (['localhost', '127.0.0.1'].includes(host)) {
-    const deaf = cluster.nodes.find((node) => {
+    const nodeWithoutListener = cluster.nodes.find((node) => {
       const { kubePrismPort, apiPort } = cluster.configOf(node)?.kubernetes ?? kubernetes;
       return port !== kubePrismPort && (node.role === 'worker' || port !== apiPort);
     });
-    return deaf === undefined
+    return nodeWithoutListener === undefined
       ? []
-      : wrong(`is ${port}, but the API does not answer at localhost:${port} on ${deaf.name}`, 'k8sServicePort');
+      : addressProblem(
+          `is ${port}, but the API does not answer at localhost:${port} on ${nodeWithoutListener.name}`,
+          'k8sServicePort',
+        );
   }
   const planes = controlPlanes(cluster);
   const isVip = planes.some((node) => cluster.configOf(node)?.vips.includes(host));
   const plane = planes.find((node) => wantedIp(node) === host);
   const isDirect = isVip || plane !== undefined;
   if (isDirect ? port !== kubernetes.apiPort : values['k8sServicePort'] === undefined)
-    return wrong(`is ${port}, which is not the port of the API at ${host}`, 'k8sServicePort');
+    return addressProblem(`is ${port}, which is not the port of the API at ${host}`, 'k8sServicePort');
   const risk = isVip
     ? 'the VIP, so every agent loses the API while the VIP moves or has no owner'
     : `${plane?.name}, so every agent loses the API while that node is down`;

@@ -6,7 +6,7 @@ import type { Cni } from '../model.ts';
 export interface CniPort {
   readonly protocol: 'tcp' | 'udp';
   readonly port: number;
-  readonly without: string;
+  readonly effectIfClosed: string;
 }
 
 /** Returns no ports if the CNI is unknown. `ofPlane` is a control plane's config, because only that shows which CNI Talos installs. */
@@ -18,7 +18,7 @@ export function cniPorts(cni: Cni, ofPlane: EffectiveKubernetes | undefined): re
 }
 
 function tunnel(port: number): CniPort {
-  return { protocol: 'udp', port, without: 'pods do not reach pods on other nodes' };
+  return { protocol: 'udp', port, effectIfClosed: 'pods do not reach pods on other nodes' };
 }
 
 function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
@@ -26,7 +26,7 @@ function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
   const health: readonly CniPort[] =
     values['healthChecking'] === false
       ? []
-      : [{ protocol: 'tcp', port, without: 'Cilium reports the node as unreachable' }];
+      : [{ protocol: 'tcp', port, effectIfClosed: 'Cilium reports the node as unreachable' }];
   // The tunnel runs inside of WireGuard. IPsec has no port.
   if (valueAt(values, 'encryption', 'enabled') === true)
     return textAt(values, 'encryption', 'type') === 'wireguard' ? [tunnel(51_871), ...health] : health;
@@ -41,10 +41,14 @@ function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
 function calicoPorts(network: ConfigRecord): readonly CniPort[] {
   const pools = listAt(network, 'ipPools');
   const hasVxlan = pools.length === 0 || pools.some((pool) => textAt(pool, 'encapsulation') === 'VXLAN');
-  const bgp: CniPort = { protocol: 'tcp', port: 179, without: 'Calico learns no routes to the pods of other nodes' };
+  const bgp: CniPort = {
+    protocol: 'tcp',
+    port: 179,
+    effectIfClosed: 'Calico learns no routes to the pods of other nodes',
+  };
   return [
     ...(hasVxlan ? [tunnel(4789)] : []),
     ...(network['bgp'] === 'Enabled' ? [bgp] : []),
-    { protocol: 'tcp', port: 5473, without: 'calico-node does not reach a Typha that runs there' },
+    { protocol: 'tcp', port: 5473, effectIfClosed: 'calico-node does not reach a Typha that runs there' },
   ];
 }

@@ -73,11 +73,11 @@ function problemOf(
   }
   if (node.role !== 'controlplane' || first === undefined || known.includes(first)) return undefined;
   const [name, other] = first === 'ipv6' ? ['IPv6', 'IPv4'] : ['IPv4', 'IPv6'];
-  const mayCome = possible.includes(first);
+  const mayBeAssigned = possible.includes(first);
   return {
-    severity: mayCome ? 'warning' : 'error',
+    severity: mayBeAssigned ? 'warning' : 'error',
     rule: 'services-family-first',
-    message: `has an ${other} address${mayCome ? `, and an ${name} address only if the network supplies one` : ' only'}, but the first service range is ${name} (${list}): the API server never starts unless both are of the same family`,
+    message: `has an ${other} address${mayBeAssigned ? `, and an ${name} address only if the network supplies one` : ' only'}, but the first service range is ${name} (${list}): the API server never starts unless both are of the same family`,
     hint: `Write the ${other} ranges first, under \`pods\` and under \`services\`.`,
   };
 }

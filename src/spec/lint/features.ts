@@ -54,8 +54,8 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
     const isReference = (value: unknown): boolean => parseSecretReference(value, cluster.file) !== undefined;
     // Check the cluster-level options only if some node uses them without overrides.
     const isCommon = feature.nodes.some((node) => feature.ofNodes?.[node] === undefined);
-    const said = [...(isCommon ? [feature.options] : []), ...Object.values(feature.ofNodes ?? {})];
-    const remarks = said.flatMap((options) => checkOptions(definition, options, isReference));
+    const optionSets = [...(isCommon ? [feature.options] : []), ...Object.values(feature.ofNodes ?? {})];
+    const remarks = optionSets.flatMap((options) => checkOptions(definition, options, isReference));
     return [...new Map(remarks.map((remark) => [remark.message, remark])).values()].map((remark) =>
       featureFinding(cluster, feature, remark),
     );
@@ -72,16 +72,16 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
       return [featureFinding(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
     }
     if (cluster.features.some(({ name }) => name === after)) return [];
-    const without = cluster.nodes.filter(
+    const nodesWithoutVolume = cluster.nodes.filter(
       (node) => feature.nodes.includes(node.name) && !declaredVolumes(node).some((volume) => volume.name === after),
     );
-    if (without.length === 0) return [];
+    if (nodesWithoutVolume.length === 0) return [];
     const known = [
       ...cluster.features.map(({ name }) => name),
       ...cluster.nodes.flatMap(({ volumes }) => volumes.map(({ name }) => name)),
     ];
     const guess = nearest(String(after), known);
-    const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, which is not a feature, and ${without.map(({ name }) => `\`${name}\``).join(', ')} ${plural(without.length, 'has', 'have')} no such volume`;
+    const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, which is not a feature, and ${nodesWithoutVolume.map(({ name }) => `\`${name}\``).join(', ')} ${plural(nodesWithoutVolume.length, 'has', 'have')} no such volume`;
     return [
       featureFinding(cluster, feature, {
         ...byRule('feature-order'),

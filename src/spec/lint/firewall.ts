@@ -39,31 +39,42 @@ interface RequiredPort {
   /** The role that must accept the traffic. Default: all nodes. */
   readonly on?: NodeSpec['role'];
   readonly from?: NodeSpec['role'];
-  readonly without: string;
+  readonly effectIfClosed: string;
 }
 
 const NEEDS: readonly RequiredPort[] = [
-  { protocol: 'tcp', port: 2379, on: 'controlplane', from: 'controlplane', without: 'no control plane can join etcd' },
-  { protocol: 'tcp', port: 2380, on: 'controlplane', from: 'controlplane', without: 'etcd loses its members' },
-  { protocol: 'tcp', port: 50_001, on: 'controlplane', from: 'worker', without: 'workers get no certificate' },
+  {
+    protocol: 'tcp',
+    port: 2379,
+    on: 'controlplane',
+    from: 'controlplane',
+    effectIfClosed: 'no control plane can join etcd',
+  },
+  { protocol: 'tcp', port: 2380, on: 'controlplane', from: 'controlplane', effectIfClosed: 'etcd loses its members' },
+  { protocol: 'tcp', port: 50_001, on: 'controlplane', from: 'worker', effectIfClosed: 'workers get no certificate' },
   {
     protocol: 'tcp',
     port: 50_000,
     from: 'controlplane',
-    without: 'talosctl cannot reach the node through a control plane',
+    effectIfClosed: 'talosctl cannot reach the node through a control plane',
   },
-  { protocol: 'tcp', port: 10_250, from: 'controlplane', without: '`kubectl logs` and `kubectl exec` fail' },
+  { protocol: 'tcp', port: 10_250, from: 'controlplane', effectIfClosed: '`kubectl logs` and `kubectl exec` fail' },
 ];
 
 /** KubeSpan carries all other traffic between nodes, and Talos does not filter inside the tunnel. */
-const KUBESPAN: RequiredPort = { protocol: 'udp', port: 51_820, without: 'KubeSpan does not connect them' };
+const KUBESPAN: RequiredPort = { protocol: 'udp', port: 51_820, effectIfClosed: 'KubeSpan does not connect them' };
 
 function requiredPorts(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: EffectiveConfig): readonly RequiredPort[] {
   if (kubeSpan) return [KUBESPAN];
   const plane = cluster.nodes.find(({ role }) => role === 'controlplane');
   return [
     ...NEEDS,
-    { protocol: 'tcp', port: kubernetes.apiPort, on: 'controlplane', without: 'kubelets do not reach this API server' },
+    {
+      protocol: 'tcp',
+      port: kubernetes.apiPort,
+      on: 'controlplane',
+      effectIfClosed: 'kubelets do not reach this API server',
+    },
     ...cniPorts(cluster.network.cni, plane && cluster.configOf(plane)?.kubernetes),
   ];
 }
@@ -82,14 +93,14 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
     });
     return peer === undefined ? [] : [{ need, peer, rule: rules[0] }];
   });
-  return closed.map(({ need: { protocol, port, without }, peer, rule }): Finding => {
+  return closed.map(({ need: { protocol, port, effectIfClosed }, peer, rule }): Finding => {
     const where =
       rule === undefined
         ? documentPosition(cluster, node, { kind: 'NetworkDefaultActionConfig' }, [['ingress']])
         : documentPosition(cluster, node, { kind: 'NetworkRuleConfig', name: rule.name }, [['ingress']]);
     return {
       ...byRule('firewall-closes-port'),
-      message: `the firewall of \`${node.name}\` closes ${protocol.toUpperCase()} port ${port} for \`${peer.name}\` (${wantedIp(peer)}): ${without}`,
+      message: `the firewall of \`${node.name}\` closes ${protocol.toUpperCase()} port ${port} for \`${peer.name}\` (${wantedIp(peer)}): ${effectIfClosed}`,
       hint: 'Open the port with a NetworkRuleConfig. Established connections keep working, so the failure appears only later.',
       node: node.name,
       ...(where && { where }),

@@ -53,19 +53,19 @@ function hasIpv4Route({ links, hasRoutingDaemon }: EffectiveConfig): boolean {
 }
 
 function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
-  const without = cluster.nodes.filter((node) => {
+  const nodesWithoutRoute = cluster.nodes.filter((node) => {
     const config = cluster.configOf(node);
     return config !== undefined && lacksRoute(node, config);
   });
-  const [first, ...others] = without;
+  const [first, ...others] = nodesWithoutRoute;
   if (first === undefined) return [];
-  const who = others.length === 0 ? `\`${first.name}\` has` : `\`${first.name}\` and ${others.length} more have`;
+  const subject = others.length === 0 ? `\`${first.name}\` has` : `\`${first.name}\` and ${others.length} more have`;
   return [
     findingAt(
       cluster,
       {
         ...byRule('no-default-route'),
-        message: `${who} a static address and no gateway: without a default route a node reaches its own network only, so it cannot pull its installer and images from outside`,
+        message: `${subject} a static address and no gateway: without a default route a node reaches its own network only, so it cannot pull its installer and images from outside`,
         hint: 'Write `network: {gateway: …}`, or `gateway` on the node. If all images come from your own network, you can ignore this.',
         node: first.name,
       },
@@ -89,12 +89,16 @@ function lacksRoute(node: NodeSpec, { links, defaultDhcp, hasRoutingDaemon }: Ef
 function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { gateway: common, subnet = '' } = cluster.network;
   // Other rules already report an address or gateway outside the subnet.
-  const isTold = subnet !== '' && (!isInside(common ?? '', subnet) || !isInside(wantedIp(node) ?? '', subnet));
+  const isAlreadyReported =
+    subnet !== '' && (!isInside(common ?? '', subnet) || !isInside(wantedIp(node) ?? '', subnet));
   const config = cluster.configOf(node);
   if (config === undefined) return [];
   return config.links.flatMap((link) =>
     link.routes
-      .filter(({ gateway }) => gateway !== undefined && !(gateway === common && isTold) && isOutOfReach(gateway, link))
+      .filter(
+        ({ gateway }) =>
+          gateway !== undefined && !(gateway === common && isAlreadyReported) && isOutOfReach(gateway, link),
+      )
       .map(({ network, gateway }) => {
         const where = linkSourcePosition(cluster, node, link);
         // An IPv6 router may announce the missing network.

@@ -37,23 +37,23 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     );
   const values = argocd?.values ?? {};
   if (!isPublished || JSON.stringify(values).includes('"tolerations"')) return findings;
-  const open = cluster.nodes.filter((node) => takesPods(cluster, node)).length;
+  const schedulableCount = cluster.nodes.filter((node) => isSchedulable(cluster, node)).length;
   const redis = mapAt(values, 'redis-ha');
   const replicas = Number(redis['replicas'] ?? 3);
-  if (open === 0)
+  if (schedulableCount === 0)
     warn(
       `every node has a taint, and the pods of ${tool} tolerate none: they stay Pending`,
       'Add a worker without taints, or write `scheduling: true`.',
     );
-  else if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && open < replicas)
+  else if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && schedulableCount < replicas)
     warn(
-      `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${open} of the nodes can run them: the others stay Pending`,
+      `\`redis-ha\` runs ${replicas} pods on separate nodes, but only ${schedulableCount} of the nodes can run them: the others stay Pending`,
       'Leave `redis-ha` off, or add nodes.',
     );
   return findings;
 }
 
-function takesPods(cluster: ConfiguredCluster, node: NodeSpec): boolean {
+function isSchedulable(cluster: ConfiguredCluster, node: NodeSpec): boolean {
   const isTainted = Object.values(node.taints).some(({ effect }) => effect !== 'PreferNoSchedule');
   return !isTainted && (node.role === 'worker' || cluster.configOf(node)?.kubernetes.taintsControlPlane !== true);
 }

@@ -80,7 +80,7 @@ function fluxAddress(repo: string): Problem {
 /** Mirrors the checks that Flux makes before it connects (fluxcd/pkg git/options.go). */
 function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): readonly Problem[] {
   const { username, password, sshKey, knownHosts } = credentials;
-  const lacks = (message: string, hint: string): Problem => ({
+  const missingCredential = (message: string, hint: string): Problem => ({
     ...byRule('flux-credentials'),
     message,
     hint,
@@ -89,25 +89,28 @@ function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): read
     return [
       ...(sshKey === undefined
         ? [
-            lacks(
+            missingCredential(
               'Flux needs a key to fetch over SSH',
               'Write `credentials: {sshKey: {file: …}}`, or use the https:// address.',
             ),
           ]
         : []),
       ...(knownHosts === undefined
-        ? [lacks('Flux has no built-in SSH host keys, not even GitHub’s', KNOWN_HOSTS)]
+        ? [missingCredential('Flux has no built-in SSH host keys, not even GitHub’s', KNOWN_HOSTS)]
         : []),
     ];
   if (password !== undefined && username === undefined && !/^\w+:\/\/[^/]+@/.test(repo))
     return [
-      lacks(
+      missingCredential(
         'Flux refuses a `password` without a `username`',
         'Write `username`; for a token, most hosts accept `git`.',
       ),
     ];
   if (sshKey === undefined) return [];
-  const unused = lacks('Flux does not use `sshKey` with an HTTP address', 'Use the ssh:// address, or remove the key.');
+  const unused = missingCredential(
+    'Flux does not use `sshKey` with an HTTP address',
+    'Use the ssh:// address, or remove the key.',
+  );
   return [{ ...unused, severity: 'warning' }];
 }
 

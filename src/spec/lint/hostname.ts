@@ -14,9 +14,10 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   if (name === undefined || name === node.name) return [];
   const registered = (registersWithDomain === true ? name : name.replace(/\..*/, '')).toLowerCase();
   if (registered === node.name) return [];
-  const twin = cluster.nodes.find((other) => other !== node && cluster.configOf(other)?.host.name === name);
-  if (node.hasUnmanagedHostname === true && twin === undefined) return [];
-  const clash = twin === undefined ? "the node's name in `nodes:` is its host name" : `\`${twin.name}\` has it too`;
+  const duplicate = cluster.nodes.find((other) => other !== node && cluster.configOf(other)?.host.name === name);
+  if (node.hasUnmanagedHostname === true && duplicate === undefined) return [];
+  const clash =
+    duplicate === undefined ? "the node's name in `nodes:` is its host name" : `\`${duplicate.name}\` has it too`;
   const problem = {
     ...byRule('hostname-in-patch'),
     message: `a patch of \`${node.name}\` sets the host name ${JSON.stringify(name)}, but ${clash}`,

@@ -109,12 +109,12 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
       hint: 'Choose the disk by serial, WWID or another hardware property.',
     };
   }
-  const never = neverMatches(choice);
-  if (never !== undefined) {
+  const unmatchable = neverMatches(choice);
+  if (unmatchable !== undefined) {
     return {
       ...byRule('install-disk-never'),
-      message: `the install disk of \`${node.name}\` is chosen by an expression that no disk matches: ${never.why}. The machine would stay in maintenance without an error message`,
-      hint: never.hint,
+      message: `the install disk of \`${node.name}\` is chosen by an expression that no disk matches: ${unmatchable.why}. The machine would stay in maintenance without an error message`,
+      hint: unmatchable.hint,
     };
   }
   const isOfficial = (node.image.installer ?? node.image.factory) === undefined;

@@ -103,7 +103,7 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
     // `checkFeature` reports control planes that lack the feature.
     const hasFeature = cluster.features.some(({ name, nodes }) => name === 'kube-vip' && nodes.includes(node.name));
     if (config === undefined || !hasFeature) return [];
-    const open = [
+    const permissiveFilters = [
       ...(config.nodeSubnets.length === 0 || passesSubnetFilter(vip, config.nodeSubnets)
         ? ['machine.kubelet.nodeIP.validSubnets']
         : []),
@@ -111,17 +111,17 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
         ? ['cluster.etcd.advertisedSubnets']
         : []),
     ];
-    if (open.length === 0) return [];
+    if (permissiveFilters.length === 0) return [];
     const problem = {
       ...byRule('kube-vip'),
-      message: `\`${node.name}\` would mistake the VIP ${vip} for its own address while it holds the VIP: ${open.join(' and ')} ${plural(open.length, 'does', 'do')} not exclude it`,
+      message: `\`${node.name}\` would mistake the VIP ${vip} for its own address while it holds the VIP: ${permissiveFilters.join(' and ')} ${plural(permissiveFilters.length, 'does', 'do')} not exclude it`,
       hint: `Write "!${vip}" as the last entry of each subnet list: Talos does not know that kube-vip shares this address.`,
       node: node.name,
     } as const;
     return [
       findingIn(cluster, problem, {
         node,
-        config: open.map((path) => path.split('.')),
+        config: permissiveFilters.map((path) => path.split('.')),
         spec: [['features', 'kube-vip']],
       }),
     ];

@@ -12,35 +12,45 @@ export const kubernetesImageRule: ConfigRule = {
 };
 
 interface PinnedComponent {
-  readonly part: 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler';
+  readonly component: 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler';
   readonly name: string;
   readonly path: readonly string[];
   readonly kind: string;
 }
 
 const KUBELET: PinnedComponent = {
-  part: 'kubelet',
+  component: 'kubelet',
   name: 'the kubelet',
   path: ['machine', 'kubelet', 'image'],
   kind: 'KubeletConfig',
 };
 const CONTROL_PLANE_COMPONENTS: readonly PinnedComponent[] = [
-  { part: 'apiServer', name: 'the API server', path: ['cluster', 'apiServer', 'image'], kind: 'KubeAPIServerConfig' },
   {
-    part: 'controllerManager',
+    component: 'apiServer',
+    name: 'the API server',
+    path: ['cluster', 'apiServer', 'image'],
+    kind: 'KubeAPIServerConfig',
+  },
+  {
+    component: 'controllerManager',
     name: 'the controller manager',
     path: ['cluster', 'controllerManager', 'image'],
     kind: 'KubeControllerManagerConfig',
   },
-  { part: 'scheduler', name: 'the scheduler', path: ['cluster', 'scheduler', 'image'], kind: 'KubeSchedulerConfig' },
+  {
+    component: 'scheduler',
+    name: 'the scheduler',
+    path: ['cluster', 'scheduler', 'image'],
+    kind: 'KubeSchedulerConfig',
+  },
 ];
 
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const parts = cluster.configOf(node)?.kubernetes.parts;
   if (parts === undefined) return [];
   const own = node.role === 'controlplane' ? [KUBELET, ...CONTROL_PLANE_COMPONENTS] : [KUBELET];
-  return own.flatMap(({ part, name, path, kind }) => {
-    const { image } = parts[part];
+  return own.flatMap(({ component, name, path, kind }) => {
+    const { image } = parts[component];
     const problem = image === undefined ? undefined : problemOf(node, `${name} of \`${node.name}\``, image);
     if (problem === undefined) return [];
     const origin = { node, config: [path], spec: [['nodes', node.name, 'kubernetes'], ['kubernetes']] };

@@ -26,11 +26,11 @@ const COMPONENTS = ['kubelet', 'apiServer', 'controllerManager', 'scheduler'] as
 
 function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
-    const parts = cluster.configOf(node)?.kubernetes.parts;
-    if (parts === undefined) return [];
+    const components = cluster.configOf(node)?.kubernetes.parts;
+    if (components === undefined) return [];
     const own = node.role === 'controlplane' ? COMPONENTS : (['kubelet'] as const);
     return own.flatMap((component) =>
-      problemsOf(node, component, parts[component]).map(({ argument, message, isCertain = true }) =>
+      problemsOf(node, component, components[component]).map(({ argument, message, isCertain = true }) =>
         findingIn(
           cluster,
           {
@@ -68,7 +68,7 @@ function problemsOf(
   component: KubernetesComponent,
   { args, config }: EffectiveComponent,
 ): readonly ComponentProblem[] {
-  const wrong = Object.keys(args).flatMap((argument) => {
+  const argumentProblems = Object.keys(args).flatMap((argument) => {
     const problem = argumentProblem(component, argument, kubernetes);
     if (problem === undefined) return [];
     return [{ argument, message: `the argument \`${argument}\`: ${problem.why}`, isCertain: problem.isCertain }];
@@ -84,7 +84,7 @@ function problemsOf(
       : [{ argument, message: `the feature gate ${gate}: Kubernetes ${minor} and later do not know it` }];
   });
   const own = component === 'kubelet' ? [...labelProblems(args['node-labels']), ...settingProblems(config, talos)] : [];
-  return [...wrong, ...gates, ...apiProblems(args['runtime-config'] ?? [], kubernetes), ...own];
+  return [...argumentProblems, ...gates, ...apiProblems(args['runtime-config'] ?? [], kubernetes), ...own];
 }
 
 function apiProblems(values: readonly string[], kubernetes: string): readonly ComponentProblem[] {
@@ -106,12 +106,12 @@ function settingProblems(config: EffectiveComponent['config'], talos: string): r
 function labelProblems(lists: readonly string[] = []): readonly ComponentProblem[] {
   const labels = lists.flatMap((list) => list.split(',')).map((label) => label.split('=')[0]?.trim() ?? '');
   return labels.filter(isRefusedToKubelets).map((label) => {
-    const way = label.startsWith('!')
+    const removalHint = label.startsWith('!')
       ? `; \`machine: {nodeLabels: {${label.slice(1)}: {$patch: delete}}}\` removes a label`
       : '';
     return {
       argument: 'node-labels',
-      message: `the label ${label} in \`node-labels\`: a kubelet may not set it${way}`,
+      message: `the label ${label} in \`node-labels\`: a kubelet may not set it${removalHint}`,
     };
   });
 }

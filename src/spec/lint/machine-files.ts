@@ -94,8 +94,8 @@ function operationProblem(node: NodeSpec, path: string, op: unknown): Problem | 
 }
 
 function pathProblem(node: NodeSpec, path: string, op: unknown): Problem | undefined {
-  const isTaken = /^\/*(var|etc\/kubernetes\/manifests)\//.test(path) || path === CONTAINERD_PART;
-  if (op !== 'create' || isTaken) return undefined;
+  const isCreatable = /^\/*(var|etc\/kubernetes\/manifests)\//.test(path) || path === CONTAINERD_PART;
+  if (op !== 'create' || isCreatable) return undefined;
   return {
     ...byRule('file-outside-var'),
     message: `the file ${path} of \`${node.name}\` cannot be created: Talos creates new files only under /var, so every boot fails`,

@@ -100,10 +100,10 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
   const isReached = hasBootAddress || links.some((link) => link.dhcp || link.addresses.length > 0);
   return links.flatMap((link) => {
     // A link selected by name may be the same card as another link selected by MAC.
-    const twin = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
+    const possibleAlias = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
     const unless =
-      twin !== undefined
-        ? `, unless it is the card ${describeSelector(twin.selector)}, which has one`
+      possibleAlias !== undefined
+        ? `, unless it is the card ${describeSelector(possibleAlias.selector)}, which has one`
         : hasPlatformNetwork(node)
           ? `, unless the platform (${node.platform}) gives it one`
           : undefined;
@@ -226,7 +226,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
         .documents.some(({ kind, name }) => kind === 'ExtensionServiceConfig' && name === 'tailscale'),
     );
   const message = `the LAN ${subnet} is in 100.64.0.0/10, the range of tailnets: their addresses cannot be told apart${usesTailscale ? ', and Tailscale drops LAN peers without --netfilter-mode=nodivert' : ''}`;
-  const parts = [
+  const remedies = [
     ...(undeclared.length === 0
       ? []
       : [
@@ -236,7 +236,8 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
       ? ['give Tailscale the flag: `features: {tailscale: {extraArgs: [--netfilter-mode=nodivert]}}`']
       : []),
   ];
-  const hint = parts.length === 0 ? 'If possible, use another range for the LAN.' : `${capital(parts.join(', and '))}.`;
+  const hint =
+    remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capital(remedies.join(', and '))}.`;
   const severity = undeclared.length > 0 && usesTailscale ? 'error' : 'warning';
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
 }
@@ -271,9 +272,9 @@ function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec): readonl
       for (const cidr of textsAt(document.value, ...path)) {
         const ip = cidr.replace(/^!/, '').split('/')[0] ?? '';
         if (cidr.startsWith('!') || !isInside(ip, CGNAT) || isLan(cidr)) continue;
-        const who = path.includes('etcd') ? 'etcd' : 'the kubelet';
+        const component = path.includes('etcd') ? 'etcd' : 'the kubelet';
         const where = document.place(path);
-        const message = `${who} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
+        const message = `${component} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
         found.push({
           // Such clusters work, but only while the tailnet is up.
           ...byRule('depends-on-extension'),

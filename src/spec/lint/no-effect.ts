@@ -31,10 +31,10 @@ interface IneffectiveKeys {
 function noEffectFindings(
   cluster: Cluster,
   under: Path,
-  idle: readonly IneffectiveKeys[],
+  ineffective: readonly IneffectiveKeys[],
   node?: string,
 ): readonly Finding[] {
-  return idle.flatMap(({ paths, why }) =>
+  return ineffective.flatMap(({ paths, why }) =>
     paths
       .filter((path) => cluster.originOf([...under, ...path]) !== undefined)
       .map((path) => {
@@ -46,24 +46,24 @@ function noEffectFindings(
 }
 
 function ineffectiveKeys({ network, originOf }: Cluster, node: NodeSpec): readonly IneffectiveKeys[] {
-  const idle: IneffectiveKeys[] = [];
+  const ineffective: IneffectiveKeys[] = [];
   if (node.address.kind !== 'static' && node.gateway !== network.gateway)
-    idle.push({ paths: [['gateway']], why: 'only a static `address` gets a route from it' });
+    ineffective.push({ paths: [['gateway']], why: 'only a static `address` gets a route from it' });
   if (node.hasUnmanagedLinks === true) {
     const carriesVip = node.role === 'controlplane' && network.vip !== undefined;
     const paths = [...(node.links.length > 0 ? [['links']] : []), ...(carriesVip ? [] : [['link']])];
-    idle.push({ paths, why: 'with an `unmanaged` address Ichor configures no link' });
+    ineffective.push({ paths, why: 'with an `unmanaged` address Ichor configures no link' });
   }
   if (node.install.disk === undefined && originOf(['nodes', node.name, 'install', 'disk']) !== undefined)
-    idle.push({ paths: [['install', 'device']], why: '`install.disk` names the disk' });
+    ineffective.push({ paths: [['install', 'device']], why: '`install.disk` names the disk' });
   for (const { name, kind, disk } of node.volumes) {
     if (kind !== 'existing') continue;
     const selects = Object.keys(disk).some((key) => key !== 'match');
     const keys = ['size', 'minSize', 'maxSize', 'grow', 'filesystem', 'encryption', ...(selects ? ['disk'] : [])];
     const why = 'an existing volume is mounted as it is, and found by its partition label or by `disk: {match: …}`';
-    idle.push({ paths: keys.map((key) => ['volumes', name, key]), why });
+    ineffective.push({ paths: keys.map((key) => ['volumes', name, key]), why });
   }
-  return idle;
+  return ineffective;
 }
 
 function withoutRepository(cluster: Cluster): readonly IneffectiveKeys[] {

@@ -89,10 +89,13 @@ function holdsList(value: unknown): boolean {
 function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
   // Cache the results, because most documents are shared by many nodes.
   const known = new Map<PatchDocument, readonly Unfilled[]>();
-  const meant = [...(cluster.literal ?? []), ...Object.keys(cluster.variables ?? {}).map((name) => `\${${name}}`)];
+  const allowedLiterals = [
+    ...(cluster.literal ?? []),
+    ...Object.keys(cluster.variables ?? {}).map((name) => `\${${name}}`),
+  ];
   return cluster.nodes.flatMap((node) =>
     cluster.patchesOf(node).documents.flatMap((document) => {
-      const found = known.get(document) ?? unfilledIn(document.value, meant);
+      const found = known.get(document) ?? unfilledIn(document.value, allowedLiterals);
       known.set(document, found);
       return found
         .filter(({ text }) => isRendered(cluster, node, text))
@@ -140,8 +143,8 @@ function checkEtcdArguments(cluster: LintedCluster): readonly Finding[] {
       values.set(value, [...(values.get(value) ?? []), node.name]);
     }
     if (values.size < 2) return [];
-    const odd = members.find(({ args }) => args.has(name));
-    const where = odd?.args.get(name)?.where;
+    const memberWithArgument = members.find(({ args }) => args.has(name));
+    const where = memberWithArgument?.args.get(name)?.where;
     const message = `etcd argument \`${name}\` differs between members: ${[...values].map(([value, nodes]) => `${value} on ${nodes.join(', ')}`).join('; ')}`;
     const finding = findingAt(
       cluster,
@@ -150,7 +153,7 @@ function checkEtcdArguments(cluster: LintedCluster): readonly Finding[] {
         message,
         hint: 'Set the argument in a class patch that all control planes share.',
       },
-      ['nodes', odd?.node.name ?? '', 'patches'],
+      ['nodes', memberWithArgument?.node.name ?? '', 'patches'],
     );
     return [where === undefined ? finding : { ...finding, where }];
   });

@@ -37,7 +37,7 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
     hint,
   });
   const { host, fingerprint, isInsecure, isTls } = device;
-  const isOpen = (kind === 'redfish' || kind === 'pikvm') && !isTls;
+  const isPlainHttp = (kind === 'redfish' || kind === 'pikvm') && !isTls;
   return [
     host === '' &&
       warn('power-address', 'address', 'has no valid address', 'Write HOST, HOST:PORT or a URL, without a login.'),
@@ -53,10 +53,10 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
         'has a fingerprint that is not a SHA-256 hash',
         `\`ichor power status ${node}\` prints the device's fingerprint.`,
       ),
-    (isInsecure === true || isOpen) &&
+    (isInsecure === true || isPlainHttp) &&
       warn(
         'power-insecure',
-        isOpen ? 'address' : 'insecure',
+        isPlainHttp ? 'address' : 'insecure',
         'sends its password to a device that is not verified',
         'Use https, and pin the certificate with `fingerprint`.',
       ),

@@ -43,11 +43,11 @@ export function clusterRanges(cluster: ConfiguredCluster): ClusterRanges | undef
 
 /** The config and spec paths that can set the pod or service ranges. */
 export function rangeOrigin(node: NodeSpec, key: 'pods' | 'services'): ConfigOrigin {
-  const word = key === 'pods' ? 'podSubnets' : 'serviceSubnets';
+  const configKey = key === 'pods' ? 'podSubnets' : 'serviceSubnets';
   const argument = ['cluster', 'apiServer', 'extraArgs', 'service-cluster-ip-range'];
   return {
     node,
-    config: [...(key === 'services' ? [argument] : []), ['cluster', 'network', word], [word]],
+    config: [...(key === 'services' ? [argument] : []), ['cluster', 'network', configKey], [configKey]],
     spec: [['network', key], ['network']],
   };
 }
@@ -100,14 +100,14 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   return inside.flatMap((range, index) => {
     const origin = rangeOrigin(ranges.plane, range.key);
     const name = `the ${RANGE_NAMES[range.key]} ${range.cidr}`;
-    const beside = inside
+    const clusterOverlaps = inside
       .slice(index + 1)
       .filter(({ cidr }) => isOverlap(range.cidr, cidr))
       .map(({ key, cidr }) => {
         const message = `${name} and the ${RANGE_NAMES[key]} ${cidr} overlap: Kubernetes excludes service addresses from the pod range, so fewer nodes fit`;
         return findingIn(cluster, { severity: 'warning', rule: 'ranges-overlap', message }, origin);
       });
-    const around = outside
+    const nodeOverlaps = outside
       .filter(({ cidr }) => isOverlap(range.cidr, cidr))
       .map(({ what, cidr, origin: place, nodes }) => {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
@@ -123,7 +123,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
         } as const;
         return findingIn(cluster, problem, { ...place, spec: [...place.spec, ['network', range.key], ['network']] });
       });
-    return [...around, ...beside];
+    return [...nodeOverlaps, ...clusterOverlaps];
   });
 }
 

@@ -32,7 +32,7 @@ export const referenceRules: readonly LintRule[] = [
 /** Reports an unknown platform. A typo would request an image that the Image Factory lacks, and would skip the install disk check. */
 function checkPlatformName(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (PLATFORMS.includes(node.platform)) return [];
-  const close = nearest(node.platform, PLATFORMS);
+  const suggestion = nearest(node.platform, PLATFORMS);
   return [
     findingAt(
       cluster,
@@ -40,7 +40,8 @@ function checkPlatformName(cluster: LintedCluster, node: NodeSpec): readonly Fin
         severity: isNewerThanCatalogue(node.talos) ? 'warning' : 'error',
         rule: 'unknown-platform',
         message: `Talos has no platform \`${node.platform}\``,
-        hint: close === undefined ? `The platforms are ${PLATFORMS.join(', ')}.` : `Did you mean \`${close}\`?`,
+        hint:
+          suggestion === undefined ? `The platforms are ${PLATFORMS.join(', ')}.` : `Did you mean \`${suggestion}\`?`,
         node: node.name,
       },
       ['nodes', node.name, 'platform'],

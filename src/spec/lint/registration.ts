@@ -78,7 +78,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
   const rule = 'label-refused';
   const hint =
     'Use a key of your own domain, or set the label with kubectl once the node has joined. Otherwise the node runs, but Talos cannot cordon it, and `talosctl upgrade --legacy` stops there.';
-  const say = (label: string): string =>
+  const messageFor = (label: string): string =>
     `a worker may not give itself the label ${label}: Kubernetes then rejects every update that Talos makes to the Node of \`${node.name}\` (labels, annotations and the cordon)`;
   // Labels that a later patch deletes do not reach the node.
   const labels = cluster.configOf(node)?.kubernetes.nodeLabels ?? {};
@@ -93,7 +93,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
         ['nodes', node.name, 'labels', label],
         ['nodes', node.name],
       ];
-      const problem = { severity, rule, message: say(label), hint, node: node.name } as const;
+      const problem = { severity, rule, message: messageFor(label), hint, node: node.name } as const;
       return findingIn(cluster, problem, { node, config, spec });
     });
 }

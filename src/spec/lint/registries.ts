@@ -44,24 +44,26 @@ type NamedProblem = Problem & { readonly name: string };
 
 function mirrorProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem[] {
   return mirrors.flatMap(({ registry }) => {
-    const right = HUB_NAMES.includes(hostOf(registry)) ? 'docker.io' : hostOf(registry);
-    if (registry === '*' || registry === right) return [];
-    const message = `the mirror for ${JSON.stringify(registry)} is never used: Talos looks up mirrors by the registry in the image name, \`${right}\``;
-    return [unmatched(registry, message, right)];
+    const correctName = HUB_NAMES.includes(hostOf(registry)) ? 'docker.io' : hostOf(registry);
+    if (registry === '*' || registry === correctName) return [];
+    const message = `the mirror for ${JSON.stringify(registry)} is never used: Talos looks up mirrors by the registry in the image name, \`${correctName}\``;
+    return [unmatched(registry, message, correctName)];
   });
 }
 
 function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly NamedProblem[] {
-  const asked = mirrors.flatMap(({ endpoints }) => endpoints.map(hostOf));
+  const mirrorHosts = mirrors.flatMap(({ endpoints }) => endpoints.map(hostOf));
   return [...new Set([...tls, ...auth])].flatMap((name) => {
     const host = hostOf(name);
     const isHub = host === 'docker.io' || (host !== HUB && HUB_NAMES.includes(host));
     // A different port counts as a different host.
-    const other = asked.includes(name) ? undefined : asked.find((one) => one.split(':')[0] === host.split(':')[0]);
-    const right = isHub && !asked.includes(host) ? HUB : (other ?? host);
-    if (name === '*' || name === right) return [];
-    const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that Talos connects to, \`${right}\``;
-    return [unmatched(name, message, right)];
+    const other = mirrorHosts.includes(name)
+      ? undefined
+      : mirrorHosts.find((one) => one.split(':')[0] === host.split(':')[0]);
+    const correctName = isHub && !mirrorHosts.includes(host) ? HUB : (other ?? host);
+    if (name === '*' || name === correctName) return [];
+    const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that Talos connects to, \`${correctName}\``;
+    return [unmatched(name, message, correctName)];
   });
 }
 
@@ -80,8 +82,8 @@ function plainProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedPro
     }));
 }
 
-function unmatched(name: string, message: string, right: string): NamedProblem {
-  return { name, ...byRule('registry-never-matches'), message, hint: `Write \`${right}\`.` };
+function unmatched(name: string, message: string, correctName: string): NamedProblem {
+  return { name, ...byRule('registry-never-matches'), message, hint: `Write \`${correctName}\`.` };
 }
 
 function hostOf(text: string): string {

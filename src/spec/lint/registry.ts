@@ -161,15 +161,15 @@ function downgradeIfUnknownDocuments(finding: Finding, configs: ReadonlyMap<stri
  * first node, and those of a later node only if they are more severe.
  */
 function deduplicateAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
-  const told = new Map<string, { readonly node: string; readonly severity: Finding['severity'] }>();
+  const reported = new Map<string, { readonly node: string; readonly severity: Finding['severity'] }>();
   return findings.filter(({ rule, severity, where, node, accepted }) => {
     // A warning that is accepted for one node must not hide that of the next.
     if (where === undefined || node === undefined || accepted !== undefined) return true;
     const key = [rule, where.file, where.line, where.column].join('\0');
-    const known = told.get(key);
+    const known = reported.get(key);
     if (known?.node === node) return true;
     if (known !== undefined && WEIGHT[severity] <= WEIGHT[known.severity]) return false;
-    told.set(key, { node, severity });
+    reported.set(key, { node, severity });
     return true;
   });
 }

@@ -68,10 +68,10 @@ function lowerAllowedAddress(
   const isAllowed = (ip: string): boolean => subnets.length === 0 || passesSubnetFilter(ip, subnets);
   if (!isAllowed(own)) return undefined;
   const ownKey = orderKey(own);
-  const rivals = addresses.filter(
+  const competingAddresses = addresses.filter(
     (ip) => isAllowed(ip) && parseIp(ip)?.range() !== 'linkLocal' && parseIp(ip)?.range() !== 'loopback',
   );
-  const [lowest] = rivals
+  const [lowest] = competingAddresses
     .filter((ip) => orderKey(ip).length === ownKey.length && orderKey(ip) < ownKey)
     .toSorted((one, other) => (orderKey(one) < orderKey(other) ? -1 : 1));
   return lowest;

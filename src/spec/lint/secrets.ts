@@ -200,8 +200,8 @@ function secretsIn(value: unknown, path: Path): readonly WrittenSecret[] {
   if (!isWritten(value) || isReferenceText(String(value))) return [];
   const text = String(value);
   const key = path.findLast((step) => typeof step === 'string') ?? '';
-  const isNamedSo = key === path.at(-1) && (isSecretWord(key) || (path.includes('env') && isSecretVariable(key)));
-  if (isNamedSo) return [{ what: `\`${key}\``, path, text }];
+  const hasSecretName = key === path.at(-1) && (isSecretWord(key) || (path.includes('env') && isSecretVariable(key)));
+  if (hasSecretName) return [{ what: `\`${key}\``, path, text }];
   const [, name = '', assigned = ''] = (path.includes('environment') && /^(\w+)=(.+)$/s.exec(text)) || [];
   if (isSecretVariable(name) && !isReferenceText(assigned)) return [{ what: `\`${name}\``, path, text: assigned }];
   const [secret] = findSecretsByPattern(text);

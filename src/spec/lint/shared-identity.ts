@@ -25,9 +25,9 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (vmid !== undefined || values.some(({ why }) => why === undefined)) return [];
   // A removable adapter's MAC is only a warning, because the adapter may be the machine's only card and never be moved.
   const adapter = values.find(({ key, text }) => key === 'mac' && whyMacMoves(text) !== undefined);
-  const told = adapter ?? values[0];
-  if (told === undefined) return [];
-  const { key, text, why = '' } = told;
+  const reported = adapter ?? values[0];
+  if (reported === undefined) return [];
+  const { key, text, why = '' } = reported;
   const problem = {
     severity: adapter === undefined ? 'error' : 'warning',
     rule: 'shared-identity',

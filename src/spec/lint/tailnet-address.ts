@@ -28,15 +28,15 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     return [];
   // The LAN address sorts before 100.64.0.0, so Talos picks it.
   if ((lan.toByteArray()[0] ?? 0) < 100) return [];
-  const open = [
+  const unpinnedComponents = [
     ...(node.role === 'controlplane' && config.etcdSubnets.length === 0 ? ['etcd'] : []),
     ...(config.nodeSubnets.length === 0 && !('node-ip' in config.kubernetes.parts.kubelet.args) ? ['the kubelet'] : []),
   ];
-  if (open.length === 0) return [];
+  if (unpinnedComponents.length === 0) return [];
   const problem = {
     ...byRule('depends-on-extension'),
-    message: `${open.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos uses the lowest address, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${open.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
-    hint: `Use \`features: {${name}: …}\`, which keeps etcd and the kubelet on the LAN, or set machine.kubelet.nodeIP.validSubnets${open.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
+    message: `${unpinnedComponents.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos uses the lowest address, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${unpinnedComponents.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
+    hint: `Use \`features: {${name}: …}\`, which keeps etcd and the kubelet on the LAN, or set machine.kubelet.nodeIP.validSubnets${unpinnedComponents.includes('etcd') ? ' and cluster.etcd.advertisedSubnets' : ''} to ${subnet ?? 'the LAN'} by patch.`,
     node: node.name,
   } as const;
   const spec = [

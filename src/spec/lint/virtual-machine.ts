@@ -68,15 +68,15 @@ function checkEach(
 
 /** Tells the user that Ichor will not create these VMs. Only a notice, since they may be created with Terraform or by hand. */
 function checkUnmanagedVms(cluster: LintedCluster): readonly Finding[] {
-  const left = cluster.nodes.filter(({ proxmox }) => proxmox !== undefined && proxmox.api === undefined);
-  const [first] = left;
+  const unmanagedNodes = cluster.nodes.filter(({ proxmox }) => proxmox !== undefined && proxmox.api === undefined);
+  const [first] = unmanagedNodes;
   if (first === undefined) return [];
   return [
     findingAt(
       cluster,
       {
         ...byRule('vm-not-made'),
-        message: `\`proxmox\` has no \`url\`: Ichor does not create or change a virtual machine for ${left.map(({ name }) => name).join(', ')}`,
+        message: `\`proxmox\` has no \`url\`: Ichor does not create or change a virtual machine for ${unmanagedNodes.map(({ name }) => name).join(', ')}`,
         hint: 'Ignore this if you or Terraform create the VMs. Otherwise set `url` and `token`: docs/guide/proxmox.md.',
       },
       ['nodes', first.name, 'proxmox'],

@@ -100,12 +100,12 @@ function nvmeOnVmProblem(
 }
 
 function neverMatchesProblem(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
-  const never = match === undefined ? undefined : neverMatches({ expression: match });
-  if (never === undefined) return undefined;
+  const unmatchable = match === undefined ? undefined : neverMatches({ expression: match });
+  if (unmatchable === undefined) return undefined;
   return {
     ...byRule('volume-disk-never'),
-    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that no disk matches: ${never.why}. The volume is never created`,
-    hint: never.hint,
+    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that no disk matches: ${unmatchable.why}. The volume is never created`,
+    hint: unmatchable.hint,
   };
 }
 

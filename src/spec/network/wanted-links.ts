@@ -201,8 +201,8 @@ function withAddress(node: NodeSpec, holder: Addressing, vip: string | undefined
   const { address, gateway } = node;
   if (address.kind !== 'static') return { ...holder, vips: shared, dhcp: holder.dhcp ?? true };
   const cidr = `${address.ip}/${address.prefix}`;
-  const isThere = holder.addresses.some((text) => ipOf(text) === address.ip);
-  const addresses = isThere
+  const alreadyHasAddress = holder.addresses.some((text) => ipOf(text) === address.ip);
+  const addresses = alreadyHasAddress
     ? holder.addresses.map((text) => (ipOf(text) === address.ip && isHostRoute(text) ? cidr : text))
     : [cidr, ...holder.addresses];
   const needsGateway =
@@ -262,7 +262,7 @@ function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly
   const taken = new Set([...names, ...forms.flatMap(({ ownName }) => (ownName === undefined ? [] : [ownName]))]);
   for (const { ports } of forms) for (const port of ports) if (port.kind === 'name') taken.add(port.name);
   return forms.map((form, group) => {
-    const said = forms.flatMap((one, link): readonly DesiredPort[] =>
+    const declaredPorts = forms.flatMap((one, link): readonly DesiredPort[] =>
       one.master !== undefined && one.master === form.ownName && !form.ports.some((port) => isSame(port, one))
         ? [{ name: names[link] ?? '', choice: one.choice, link }]
         : [],
@@ -273,7 +273,7 @@ function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly
       if (choice.kind === 'name') return { name: vlanNamed(choice.name, forms, names), choice };
       return { name: freeName(`${names[group] ?? 'link'}-port${position}`, taken), choice };
     });
-    return [...listed, ...said];
+    return [...listed, ...declaredPorts];
   });
 }
 

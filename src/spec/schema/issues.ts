@@ -17,9 +17,9 @@ export interface PlacedFinding {
   /** The value to leave out so that the rest of the file can still be read. */
   readonly path: Path;
   /** For an unknown key: the path that was probably meant. */
-  readonly meant?: Path;
+  readonly suggestedPath?: Path;
   /** The probable correction of a misspelt value. */
-  readonly word?: string;
+  readonly suggestedValue?: string;
   /** The value may be a secret: the lines around it must not be shown as they are. */
   readonly isHidden?: boolean;
 }
@@ -27,8 +27,10 @@ export interface PlacedFinding {
 export function findingsOf(schema: z.ZodType, tree: MapTree, issues: readonly Issue[]): readonly PlacedFinding[] {
   const found = issues.flatMap((issue) => findingsOfIssue({ schema, tree }, issue, []));
   // `nmae` beside a missing `name` is one mistake, not two.
-  const meant = new Set(found.flatMap(({ meant: path }) => (path === undefined ? [] : [path.join('\0')])));
-  return found.filter(({ finding, path }) => finding.rule !== 'missing-key' || !meant.has(path.join('\0')));
+  const suggestedPaths = new Set(
+    found.flatMap(({ suggestedPath: path }) => (path === undefined ? [] : [path.join('\0')])),
+  );
+  return found.filter(({ finding, path }) => finding.rule !== 'missing-key' || !suggestedPaths.has(path.join('\0')));
 }
 
 interface Context {
@@ -55,11 +57,11 @@ function pathKey(key: PropertyKey): string | number {
 
 /** The union branch that the value was probably meant for: the right type, with the fewest issues. */
 function closestBranch(branches: readonly (readonly Issue[])[]): readonly Issue[] | undefined {
-  const meant = branches.filter(
+  const likelyBranches = branches.filter(
     (issues) =>
       issues.length > 0 && issues.every((issue) => issue.path.length > 0 || issue.code === 'unrecognized_keys'),
   );
-  return meant.toSorted((left, right) => left.length - right.length)[0];
+  return likelyBranches.toSorted((left, right) => left.length - right.length)[0];
 }
 
 function unknownKey(context: Context, parent: Path, key: string): PlacedFinding {
@@ -81,7 +83,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
   return {
     path,
     finding: { ...byRule('unknown-key'), message, hint, ...(where && { where }), ...nodeOf(path) },
-    ...(guess !== undefined && elsewhere === undefined && { meant: [...parent, guess] }),
+    ...(guess !== undefined && elsewhere === undefined && { suggestedPath: [...parent, guess] }),
   };
 }
 
@@ -128,7 +130,7 @@ function badName(context: Context, path: Path, issue: Issue & { readonly code: '
 
 function wrongValue(context: Context, path: Path, issue: Issue): PlacedFinding {
   const value = treeAt(context.tree, path);
-  const { hint, word } = valueHint(context, path, issue);
+  const { hint, suggestedValue } = valueHint(context, path, issue);
   const where = value?.origin.where;
   const isHidden =
     mayBeSecret(path) || (value?.kind === 'scalar' && findSecretsByPattern(String(value.value)).length > 0);
@@ -136,7 +138,7 @@ function wrongValue(context: Context, path: Path, issue: Issue): PlacedFinding {
   return {
     path,
     isHidden,
-    ...(word !== undefined && { word }),
+    ...(suggestedValue !== undefined && { suggestedValue }),
     finding: {
       ...byRule('invalid-value'),
       message,
@@ -180,7 +182,11 @@ function kindName(expected: string): string {
   return named[expected] ?? expected;
 }
 
-function valueHint(context: Context, path: Path, issue: Issue): { readonly hint?: string; readonly word?: string } {
+function valueHint(
+  context: Context,
+  path: Path,
+  issue: Issue,
+): { readonly hint?: string; readonly suggestedValue?: string } {
   const value = treeAt(context.tree, path);
   const written = value?.kind === 'scalar' ? String(value.value) : undefined;
   if (written === undefined) return {};
@@ -199,7 +205,7 @@ function valueHint(context: Context, path: Path, issue: Issue): { readonly hint?
         }
       : {};
   const guess = nearest(written, words);
-  return guess === undefined ? {} : { hint: `Did you mean \`${guess}\`?`, word: guess };
+  return guess === undefined ? {} : { hint: `Did you mean \`${guess}\`?`, suggestedValue: guess };
 }
 
 function allowedValuesAt(schema: z.ZodType, path: Path): readonly string[] {

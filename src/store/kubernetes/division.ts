@@ -15,25 +15,25 @@ type Leases = ReadonlyMap<string, Lease>;
 const LONGEST_PAUSE_MS = 5_000;
 
 export class LeaseSharding implements Division {
-  readonly #parts: LeaseContext;
+  readonly #deps: LeaseContext;
   readonly #locks: KubernetesLocks;
-  readonly #needs: DivisionOptions;
+  readonly #options: DivisionOptions;
   readonly #own = new Map<string, AbortController>();
   readonly #closed = new AbortController();
   #clusters: readonly string[] = [];
   #isStoreDown = false;
   #running: Promise<void> | undefined;
 
-  constructor(parts: LeaseContext, locks: KubernetesLocks, needs: DivisionOptions) {
-    this.#parts = parts;
+  constructor(deps: LeaseContext, locks: KubernetesLocks, options: DivisionOptions) {
+    this.#deps = deps;
     this.#locks = locks;
-    this.#needs = needs;
+    this.#options = options;
   }
 
   /** Rejects on a permanent failure, such as missing permissions. */
   async start(): Promise<void> {
-    this.follow(this.#needs.clusters);
-    await this.#round().catch((reason: unknown) => {
+    this.follow(this.#options.clusters);
+    await this.#reconcile().catch((reason: unknown) => {
       if (!(reason instanceof IchorError) || !['unreachable', 'deadline'].includes(reason.code)) throw reason;
       this.#failed(reason);
     });
@@ -53,8 +53,8 @@ export class LeaseSharding implements Division {
     this.#closed.abort();
     await this.#running;
     for (const cluster of this.#own.keys()) this.#drop(cluster);
-    const { api, id } = this.#parts;
-    const place = this.#placeOf(api.nameOf('replica', id));
+    const { api, id } = this.#deps;
+    const place = this.#namespacedName(api.nameOf('replica', id));
     try {
       const lease = await api.lease(place);
       if (lease !== undefined) await api.deleteLease(place, lease);
@@ -64,36 +64,36 @@ export class LeaseSharding implements Division {
   }
 
   async #run(): Promise<void> {
-    const { api, leaseMs } = this.#parts;
+    const { api, leaseMs } = this.#deps;
     const { signal } = this.#closed;
     for (;;) {
       await sleep(api.clock, Math.min(leaseMs / 6, LONGEST_PAUSE_MS), signal).catch(() => undefined);
       if (signal.aborted) return;
-      await this.#round().catch((reason: unknown) => this.#failed(reason));
+      await this.#reconcile().catch((reason: unknown) => this.#failed(reason));
     }
   }
 
-  async #round(): Promise<void> {
-    const { api, sightings, id } = this.#parts;
+  async #reconcile(): Promise<void> {
+    const { api, leaseExpiry, id } = this.#deps;
     const [askedAt, clusters] = [monotonic(api.clock), this.#clusters];
     const leases = await api.leases();
-    sightings.seeAll(leases, askedAt);
+    leaseExpiry.observeAll(leases, askedAt);
     for (const cluster of this.#own.keys())
       if (leases.get(api.nameOf('watch', cluster))?.holder !== id) this.#drop(cluster);
     // Replicas with different cluster lists, as happens briefly after a commit, compute their shares separately.
     const group = createHash('sha256').update(JSON.stringify(clusters)).digest('hex').slice(0, 16);
     if (!(await this.#write(api.nameOf('replica', id), leases, `${id} ${group}`))) return;
     const peers = [...leases]
-      .filter(([name]) => name.startsWith(api.nameOf('replica')) && !sightings.hasRunOut(name))
+      .filter(([name]) => name.startsWith(api.nameOf('replica')) && !leaseExpiry.hasExpired(name))
       .flatMap(([, { holder }]) => (holder.endsWith(` ${group}`) ? holder.split(' ', 1) : []));
     await this.#balance(leases, clusters, shareOf(id, peers, clusters.length));
     await this.#sweep(leases, clusters);
-    if (this.#isStoreDown) this.#needs.onProblem(undefined);
+    if (this.#isStoreDown) this.#options.onProblem(undefined);
     this.#isStoreDown = false;
   }
 
   async #balance(leases: Leases, clusters: readonly string[], share: number): Promise<void> {
-    const { api, id } = this.#parts;
+    const { api, id } = this.#deps;
     const leaseOf = (cluster: string): Lease | undefined => leases.get(api.nameOf('watch', cluster));
     const held = clusters.filter((cluster) => leaseOf(cluster)?.holder === id);
     let count = held.length;
@@ -102,7 +102,7 @@ export class LeaseSharding implements Division {
       if (count <= share || lease === undefined || this.#isBusyWith(cluster)) this.#adopt(cluster);
       else {
         this.#drop(cluster);
-        await api.deleteLease(this.#placeOf(api.nameOf('watch', cluster)), lease);
+        await api.deleteLease(this.#namespacedName(api.nameOf('watch', cluster)), lease);
         count -= 1;
       }
     }
@@ -115,37 +115,37 @@ export class LeaseSharding implements Division {
   }
 
   #isFree(cluster: string, leases: Leases): boolean {
-    const { api, sightings } = this.#parts;
+    const { api, leaseExpiry } = this.#deps;
     const holder = leases.get(api.nameOf('watch', cluster))?.holder;
     if (holder === undefined) return true;
     const lock = api.nameOf('lock', cluster);
-    const isInRun = processOf(leases.get(lock)?.holder ?? '') === holder && !sightings.hasRunOut(lock);
+    const isInRun = processOf(leases.get(lock)?.holder ?? '') === holder && !leaseExpiry.hasExpired(lock);
     return this.#isGone(holder, leases) && !isInRun;
   }
 
   #isGone(replica: string, leases: Leases): boolean {
-    const { api, sightings, id } = this.#parts;
+    const { api, leaseExpiry, id } = this.#deps;
     const name = api.nameOf('replica', replica);
-    return replica !== id && (!leases.has(name) || sightings.hasRunOut(name));
+    return replica !== id && (!leases.has(name) || leaseExpiry.hasExpired(name));
   }
 
   /** Removes the Leases of dead replicas, and of clusters that are in no file any more. */
   async #sweep(leases: Leases, clusters: readonly string[]): Promise<void> {
-    const { api, sightings, id } = this.#parts;
+    const { api, leaseExpiry, id } = this.#deps;
     for (const cluster of this.#own.keys())
       if (!clusters.includes(cluster) && !this.#isBusyWith(cluster)) this.#drop(cluster);
     const wanted = new Set([...clusters, ...this.#own.keys()].map((cluster) => api.nameOf('watch', cluster)));
     for (const [name, lease] of leases) {
       const isLeft = name.startsWith(api.nameOf('watch'))
         ? !wanted.has(name) && (lease.holder === id || this.#isGone(lease.holder, leases))
-        : name.startsWith(api.nameOf('replica')) && sightings.hasRunOut(name);
-      if (isLeft) await api.deleteLease(this.#placeOf(name), lease);
+        : name.startsWith(api.nameOf('replica')) && leaseExpiry.hasExpired(name);
+      if (isLeft) await api.deleteLease(this.#namespacedName(name), lease);
     }
   }
 
   /** Writes the Lease. Returns false if another replica wrote it first. */
   async #write(name: string, leases: Leases, holder: string): Promise<boolean> {
-    const { api, leaseMs } = this.#parts;
+    const { api, leaseMs } = this.#deps;
     const [before, now] = [leases.get(name), api.clock.now()];
     const isOwn = before?.holder === holder;
     const terms = {
@@ -155,11 +155,11 @@ export class LeaseSharding implements Division {
       renewedAt: now,
       transitions: before === undefined ? 0 : before.transitions + (isOwn ? 0 : 1),
     };
-    return (await api.writeLease({ place: this.#placeOf(name), before, terms })) !== undefined;
+    return (await api.writeLease({ place: this.#namespacedName(name), before, terms })) !== undefined;
   }
 
   #isBusyWith(cluster: string): boolean {
-    return this.#locks.isBusyWith(cluster) || this.#needs.isBusyWith(cluster);
+    return this.#locks.isBusyWith(cluster) || this.#options.isBusyWith(cluster);
   }
 
   #adopt(cluster: string): void {
@@ -173,13 +173,13 @@ export class LeaseSharding implements Division {
   }
 
   #failed(reason: unknown): void {
-    this.#parts.sightings.forget();
-    if (!this.#isStoreDown) this.#needs.onProblem(messageOf(reason));
+    this.#deps.leaseExpiry.reset();
+    if (!this.#isStoreDown) this.#options.onProblem(messageOf(reason));
     this.#isStoreDown = true;
   }
 
-  #placeOf(name: string): NamespacedName {
-    return { namespace: this.#parts.api.namespace, name };
+  #namespacedName(name: string): NamespacedName {
+    return { namespace: this.#deps.api.namespace, name };
   }
 }
 

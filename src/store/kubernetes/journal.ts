@@ -97,7 +97,7 @@ class ClusterJournal {
 
   async #write(backlog: Backlog): Promise<void> {
     const { run, pieces, records } = backlog;
-    if (!this.#ends.has(run.runId)) await this.#enter(run);
+    if (!this.#ends.has(run.runId)) await this.#indexRun(run);
     pieces.push(...splitIntoPieces(records.slice(backlog.cut)));
     backlog.cut = records.length;
     for (let [piece] = pieces; piece !== undefined; [piece] = pieces) {
@@ -132,7 +132,7 @@ class ClusterJournal {
   }
 
   /** Indexes a run before its first chunk is written, and unlists an old run only after deleting its chunks, so that no chunk is orphaned. */
-  async #enter(run: RunSummary): Promise<void> {
+  async #indexRun(run: RunSummary): Promise<void> {
     const runs = await this.#changeIndex((all) => (all.some(({ runId }) => runId === run.runId) ? all : [...all, run]));
     this.#ends.set(run.runId, 0);
     const others = runs.filter(({ runId }) => ID_OF_RUN.test(runId) && runId !== run.runId);

@@ -4,30 +4,34 @@ import type { Lease } from '../../kubernetes/port.ts';
 
 export class LeaseExpiryTracker {
   readonly #clock: Clock;
-  readonly #seen = new Map<string, { readonly version: string; readonly since: number; readonly isOver: boolean }>();
+  readonly #observed = new Map<
+    string,
+    { readonly version: string; readonly since: number; readonly isExpired: boolean }
+  >();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   /** Records an observation. Expiry is judged at `askedAt`, the request time, since the response may have been delayed. */
-  see(name: string, lease: Lease | undefined, askedAt: number): void {
-    if (lease === undefined) return void this.#seen.delete(name);
-    const known = this.#seen.get(name);
+  observe(name: string, lease: Lease | undefined, askedAt: number): void {
+    if (lease === undefined) return void this.#observed.delete(name);
+    const known = this.#observed.get(name);
     const since = known?.version === lease.resourceVersion ? known.since : monotonic(this.#clock);
-    this.#seen.set(name, { version: lease.resourceVersion, since, isOver: askedAt - since >= lease.durationMs });
+    this.#observed.set(name, { version: lease.resourceVersion, since, isExpired: askedAt - since >= lease.durationMs });
   }
 
-  seeAll(leases: ReadonlyMap<string, Lease>, askedAt: number): void {
-    for (const name of new Set([...this.#seen.keys(), ...leases.keys()])) this.see(name, leases.get(name), askedAt);
+  observeAll(leases: ReadonlyMap<string, Lease>, askedAt: number): void {
+    for (const name of new Set([...this.#observed.keys(), ...leases.keys()]))
+      this.observe(name, leases.get(name), askedAt);
   }
 
-  hasRunOut(name: string): boolean {
-    return this.#seen.get(name)?.isOver === true;
+  hasExpired(name: string): boolean {
+    return this.#observed.get(name)?.isExpired === true;
   }
 
   /** Restarts all expiry timers, since no holder can renew while the API server is down. */
-  forget(): void {
-    this.#seen.clear();
+  reset(): void {
+    this.#observed.clear();
   }
 }

@@ -15,20 +15,20 @@ import type { LeaseExpiryTracker } from './lease-expiry.ts';
 
 export interface LeaseContext {
   readonly api: StoreApi;
-  readonly sightings: LeaseExpiryTracker;
+  readonly leaseExpiry: LeaseExpiryTracker;
   /** A globally unique id of this process. */
   readonly id: string;
   readonly leaseMs: number;
 }
 
 export class KubernetesLocks implements LockStore {
-  readonly #parts: LeaseContext;
+  readonly #deps: LeaseContext;
   /** Maps holder to cluster, for each lock that this process holds or is acquiring. */
   readonly #active = new Map<string, string>();
-  #turns = 0;
+  #acquireCount = 0;
 
-  constructor(parts: LeaseContext) {
-    this.#parts = parts;
+  constructor(deps: LeaseContext) {
+    this.#deps = deps;
   }
 
   /** This process is changing the cluster, or is about to. */
@@ -41,11 +41,11 @@ export class KubernetesLocks implements LockStore {
     owner: LockOwner,
     signal: AbortSignal = new AbortController().signal,
   ): Promise<LockAttempt> {
-    const { api, sightings, id, leaseMs } = this.#parts;
+    const { api, leaseExpiry, id, leaseMs } = this.#deps;
     const name = api.nameOf('lock', cluster);
-    this.#turns += 1;
-    const holder = JSON.stringify({ ...owner, process: id, turn: this.#turns });
-    const fence = new Fence(this.#parts, cluster, holder);
+    this.#acquireCount += 1;
+    const holder = JSON.stringify({ ...owner, process: id, turn: this.#acquireCount });
+    const fence = new Fence(this.#deps, cluster, holder);
     const lease = new LeaseLock({
       clock: api.clock,
       session: () => fence,
@@ -53,7 +53,7 @@ export class KubernetesLocks implements LockStore {
       holder,
       durationMs: leaseMs,
       // Also take over this process's own stale lock, which remains if the API server was down when a run ended.
-      hasEnded: async (other) => sightings.hasRunOut(name) || (processOf(other) === id && !this.#active.has(other)),
+      hasEnded: async (other) => leaseExpiry.hasExpired(name) || (processOf(other) === id && !this.#active.has(other)),
     });
     const release = async (): Promise<void> => {
       await lease.release();
@@ -72,13 +72,13 @@ export class KubernetesLocks implements LockStore {
 
   /** Resolves with the other holder, if there is one. */
   async #take(lease: LeaseLock, fence: Fence, signal: AbortSignal): Promise<string | undefined> {
-    const { clock } = this.#parts.api;
+    const { clock } = this.#deps.api;
     for (;;) {
       const attempt = await lease.take(signal);
       if (attempt.kind === 'held') return undefined;
       if (attempt.kind === 'unread') fence.throwFailure();
       // The holder's timestamp is trusted only to refuse early, never to take over.
-      else if (attempt.isAlive || fence.looksFresh()) return attempt.holder;
+      else if (attempt.isAlive || fence.isRecentlyRenewed()) return attempt.holder;
       else await sleep(clock, Math.min(attempt.freeInMs, 1_000), signal);
     }
   }
@@ -86,16 +86,16 @@ export class KubernetesLocks implements LockStore {
 
 /** Wraps a lock's Lease calls to track how long the lock stays safe, and aborts `lost` when it no longer is. */
 class Fence implements LeaseServer {
-  readonly #parts: LeaseContext;
+  readonly #deps: LeaseContext;
   readonly #cluster: string;
   readonly #holder: string;
   readonly #lost = new AbortController();
   #cancel: (() => void) | undefined;
-  #seen: Lease | undefined;
+  #lastLease: Lease | undefined;
   #failure: unknown;
 
-  constructor(parts: LeaseContext, cluster: string, holder: string) {
-    this.#parts = parts;
+  constructor(deps: LeaseContext, cluster: string, holder: string) {
+    this.#deps = deps;
     this.#cluster = cluster;
     this.#holder = holder;
   }
@@ -105,19 +105,19 @@ class Fence implements LeaseServer {
   }
 
   readonly lease: LeaseServer['lease'] = async (place, options) => {
-    const { api, sightings } = this.#parts;
+    const { api, leaseExpiry } = this.#deps;
     const askedAt = monotonic(api.clock);
-    const lease = await this.#noted(api.lease(place, options));
-    sightings.see(place.name, lease, askedAt);
-    this.#seen = lease;
+    const lease = await this.#trackFailure(api.lease(place, options));
+    leaseExpiry.observe(place.name, lease, askedAt);
+    this.#lastLease = lease;
     if (this.#cancel !== undefined && lease?.holder !== this.#holder) this.#lose('it was deleted or taken over');
     return lease;
   };
 
   readonly writeLease: LeaseServer['writeLease'] = async (write, options) => {
-    const { api, leaseMs } = this.#parts;
+    const { api, leaseMs } = this.#deps;
     const [sentAt, safeMs] = [monotonic(api.clock), (leaseMs * 2) / 3];
-    const written = await this.#noted(api.writeLease(write, options));
+    const written = await this.#trackFailure(api.writeLease(write, options));
     if (written === undefined) return undefined;
     this.#cancel?.();
     this.#cancel = api.clock.setTimer(Math.max(0, sentAt + safeMs - monotonic(api.clock)), () =>
@@ -126,11 +126,11 @@ class Fence implements LeaseServer {
     return written;
   };
 
-  readonly deleteLease: LeaseServer['deleteLease'] = (...call) => this.#parts.api.deleteLease(...call);
+  readonly deleteLease: LeaseServer['deleteLease'] = (...call) => this.#deps.api.deleteLease(...call);
 
-  looksFresh(): boolean {
-    const lease = this.#seen;
-    return lease !== undefined && Math.abs(this.#parts.api.clock.now() - lease.renewedAt) < lease.durationMs / 2;
+  isRecentlyRenewed(): boolean {
+    const lease = this.#lastLease;
+    return lease !== undefined && Math.abs(this.#deps.api.clock.now() - lease.renewedAt) < lease.durationMs / 2;
   }
 
   /** Rethrows the last call's error. Does nothing if that call only lost a race. */
@@ -142,17 +142,17 @@ class Fence implements LeaseServer {
     this.#cancel?.();
   }
 
-  #noted<Result>(call: Promise<Result>): Promise<Result> {
+  #trackFailure<Result>(call: Promise<Result>): Promise<Result> {
     this.#failure = undefined;
     return call.catch((reason: unknown) => {
       this.#failure = reason;
-      this.#parts.sightings.forget();
+      this.#deps.leaseExpiry.reset();
       throw reason;
     });
   }
 
   #lose(why: string): void {
-    const message = `the lock of ${this.#cluster} in ${this.#parts.api.place} is lost: ${why}`;
+    const message = `the lock of ${this.#cluster} in ${this.#deps.api.place} is lost: ${why}`;
     this.#lost.abort(new IchorError('interrupted', message));
   }
 }

@@ -13,8 +13,8 @@ export function createKubernetesStore(
 ): Required<Store> {
   const api = createStoreApi(options);
   const texts = createSecretTextStore(api);
-  const parts = { api, sightings: new LeaseExpiryTracker(api.clock), id: options.id, leaseMs: options.leaseMs };
-  const locks = new KubernetesLocks(parts);
+  const deps = { api, leaseExpiry: new LeaseExpiryTracker(api.clock), id: options.id, leaseMs: options.leaseMs };
+  const locks = new KubernetesLocks(deps);
   return {
     place: api.place,
     isShared: true,
@@ -25,8 +25,8 @@ export function createKubernetesStore(
       write: async (name, text) => void (await texts.change(api.nameOf('note', cluster, name), () => text)),
     }),
     records: createRecords(api, texts),
-    async divide(needs) {
-      const division = new LeaseSharding(parts, locks, needs);
+    async divide(divisionOptions) {
+      const division = new LeaseSharding(deps, locks, divisionOptions);
       await division.start();
       return division;
     },

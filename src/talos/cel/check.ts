@@ -17,7 +17,7 @@ export function celProblem(expression: string, environment: CelEnvironmentName, 
   const form = `${environment} ${minor} ${blankStringLiterals(expression)}`;
   if (goodForms.has(form)) return undefined;
   const problem = problemOf(expression, environment, minor);
-  if (problem === undefined && goodForms.size < FORMS_KEPT) goodForms.add(form);
+  if (problem === undefined && goodForms.size < MAX_CACHED_FORMS) goodForms.add(form);
   return problem;
 }
 
@@ -29,7 +29,7 @@ const GENERATED_LINK_SELECTOR = /^mac\(link\.permanent_addr\) == "[0-9a-f:]{17}"
 
 /** Caches valid expressions without their string contents, so `disk.serial == "…"` is parsed once for all nodes. */
 const goodForms = new Set<string>();
-const FORMS_KEPT = 1_024;
+const MAX_CACHED_FORMS = 1_024;
 
 /** Blanks string literals, whose content affects neither syntax nor type. Expressions with unusual literals are left unchanged. */
 function blankStringLiterals(expression: string): string {

@@ -136,12 +136,12 @@ function noticesIn(
 ): readonly ConfigFinding[] {
   if (!context.keepsUnknown) return [];
   const identity = { kind: document.documentKind, name: document.name };
-  const notice = (path: readonly (string | number)[], what: string, meant?: string): ConfigFinding => ({
+  const notice = (path: readonly (string | number)[], what: string, suggestion?: string): ConfigFinding => ({
     severity: 'notice',
     document: identity,
     path,
     message: `Ichor does not know ${what} ${identity.kind} of Talos ${talos}: it is passed through unchecked`,
-    ...(meant !== undefined && meant !== identity.kind && { hint: `Did you mean ${meant}?` }),
+    ...(suggestion !== undefined && suggestion !== identity.kind && { hint: `Did you mean ${suggestion}?` }),
     position: positionAt(root, path),
   });
   if (document.kind === 'unknown') {
@@ -177,8 +177,12 @@ function problemOf(reason: unknown, document: DocumentIdentity | undefined): Con
   if (!(reason instanceof IchorError)) throw reason;
   const { message, hint } = reason;
   const line = Number(/\bline ([0-9]+)/.exec(message)?.[1] ?? 0);
-  const told = finding(message.replace(/^line [0-9]+: /, ''), document, line > 0 ? { line, column: 1 } : undefined);
-  return hint === undefined ? told : { ...told, hint };
+  const baseFinding = finding(
+    message.replace(/^line [0-9]+: /, ''),
+    document,
+    line > 0 ? { line, column: 1 } : undefined,
+  );
+  return hint === undefined ? baseFinding : { ...baseFinding, hint };
 }
 
 function finding(

@@ -67,9 +67,9 @@ export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable
     const shape = types.get(type);
     if (shape !== undefined) edited.set(type, edit(shape));
   }
-  const made = { ...table, types };
-  adapted.set(key, made);
-  return made;
+  const adaptedTable = { ...table, types };
+  adapted.set(key, adaptedTable);
+  return adaptedTable;
 }
 
 function without(key: string): (shape: TypeShape) => TypeShape {

@@ -37,10 +37,10 @@ export interface EffectiveKubernetes {
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
   readonly nodeLabels: Readonly<Record<string, string>>;
-  readonly parts: Readonly<Record<KubernetesPart, EffectiveComponent>>;
+  readonly parts: Readonly<Record<ComponentKey, EffectiveComponent>>;
 }
 
-export type KubernetesPart = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler' | 'proxy';
+export type ComponentKey = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler' | 'proxy';
 
 export interface EffectiveComponent {
   /** Keyed by name without dashes. A repeated argument has several values. */
@@ -106,7 +106,7 @@ function manifestsOf({ legacy, all }: ConfigDocuments): readonly string[] {
 }
 
 function effectiveComponents({ legacy, one }: ConfigDocuments): EffectiveKubernetes['parts'] {
-  const part = (old: ConfigRecord, document: ConfigRecord, configKey: string): EffectiveComponent => {
+  const componentOf = (old: ConfigRecord, document: ConfigRecord, configKey: string): EffectiveComponent => {
     const image = textAt(old, 'image') ?? textAt(document, 'image');
     return {
       args: { ...argsOf(old), ...argsOf(document) },
@@ -116,11 +116,11 @@ function effectiveComponents({ legacy, one }: ConfigDocuments): EffectiveKuberne
   };
   const cluster = mapAt(legacy, 'cluster');
   return {
-    kubelet: part(mapAt(legacy, 'machine', 'kubelet'), one('KubeletConfig'), 'extraConfig'),
-    apiServer: part(mapAt(cluster, 'apiServer'), one('KubeAPIServerConfig'), 'config'),
-    controllerManager: part(mapAt(cluster, 'controllerManager'), one('KubeControllerManagerConfig'), 'config'),
-    scheduler: part(mapAt(cluster, 'scheduler'), one('KubeSchedulerConfig'), 'config'),
-    proxy: part(mapAt(cluster, 'proxy'), one('KubeProxyConfig'), 'config'),
+    kubelet: componentOf(mapAt(legacy, 'machine', 'kubelet'), one('KubeletConfig'), 'extraConfig'),
+    apiServer: componentOf(mapAt(cluster, 'apiServer'), one('KubeAPIServerConfig'), 'config'),
+    controllerManager: componentOf(mapAt(cluster, 'controllerManager'), one('KubeControllerManagerConfig'), 'config'),
+    scheduler: componentOf(mapAt(cluster, 'scheduler'), one('KubeSchedulerConfig'), 'config'),
+    proxy: componentOf(mapAt(cluster, 'proxy'), one('KubeProxyConfig'), 'config'),
   };
 }
 
@@ -135,8 +135,8 @@ function argsOf(value: ConfigRecord): EffectiveComponent['args'] {
 
 /** The API server's own argument wins over the ranges of the config. */
 function servicesOf({ legacy, one }: ConfigDocuments, parts: EffectiveKubernetes['parts']): readonly string[] {
-  const said = parts.apiServer.args['service-cluster-ip-range']?.at(-1);
-  if (said !== undefined) return said.split(',').map((text) => text.trim());
+  const rangeArgument = parts.apiServer.args['service-cluster-ip-range']?.at(-1);
+  if (rangeArgument !== undefined) return rangeArgument.split(',').map((text) => text.trim());
   return first(
     textsAt(legacy, 'cluster', 'network', 'serviceSubnets'),
     textsAt(one('KubeNetworkConfig'), 'serviceSubnets'),
@@ -180,8 +180,8 @@ function accessOf({ has, all }: ConfigDocuments, { args }: EffectiveComponent): 
 }
 
 function nodeMaskOf(network: ConfigRecord, { args }: EffectiveComponent): EffectiveKubernetes['nodeMask'] {
-  const numberOf = (...said: readonly unknown[]): number | undefined =>
-    said.map(Number).find((value) => Number.isInteger(value) && value > 0);
+  const numberOf = (...candidates: readonly unknown[]): number | undefined =>
+    candidates.map(Number).find((value) => Number.isInteger(value) && value > 0);
   const both = args['node-cidr-mask-size']?.at(-1);
   const ipv4 = numberOf(args['node-cidr-mask-size-ipv4']?.at(-1), both, network['nodeCIDRMaskSizeIPv4']);
   const ipv6 = numberOf(args['node-cidr-mask-size-ipv6']?.at(-1), both, network['nodeCIDRMaskSizeIPv6']);

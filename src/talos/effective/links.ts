@@ -68,7 +68,7 @@ export function isSameLink(link: EffectiveLink, entry: LinkEntry): boolean {
   if (link.isVirtual !== entry.isVirtual) return false;
   const own = link.addresses.map(canonicalIp);
   if (entry.addresses.some((address) => own.includes(canonicalIp(address)))) return true;
-  const isOpen = left.kind === 'physical' || right.kind === 'physical';
+  const matchesAnyPhysical = left.kind === 'physical' || right.kind === 'physical';
   // Two entries with addresses of their own are two links.
-  return isOpen && !link.isVirtual && (link.addresses.length === 0 || entry.addresses.length === 0);
+  return matchesAnyPhysical && !link.isVirtual && (link.addresses.length === 0 || entry.addresses.length === 0);
 }

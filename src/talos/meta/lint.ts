@@ -19,13 +19,13 @@ export interface MetaLintContext {
   readonly isPublicFactory: boolean;
 }
 
-export function lintPlatformNetwork(network: PlatformNetwork, surroundings: MetaLintContext): readonly MetaFinding[] {
+export function lintPlatformNetwork(network: PlatformNetwork, context: MetaLintContext): readonly MetaFinding[] {
   return [
     ...lintLayers(network),
-    ...lintLinkNames(network, surroundings),
+    ...lintLinkNames(network, context),
     ...lintLinks(network),
     ...lintGateways(network),
-    ...privacy(surroundings),
+    ...privacy(context),
   ];
 }
 

@@ -98,8 +98,12 @@ function migrateUntilAccepted(
   for (;;) {
     const migration = migrate(refused);
     if (!isWhole) return migration;
-    const made = new Set(migration.changes.flatMap(({ documents }) => documents.map((title) => title.split(' ')[0])));
-    const more = [...refusedDocuments(migration.text, talos)].filter(([kind]) => made.has(kind) && !refused.has(kind));
+    const createdKinds = new Set(
+      migration.changes.flatMap(({ documents }) => documents.map((title) => title.split(' ')[0])),
+    );
+    const more = [...refusedDocuments(migration.text, talos)].filter(
+      ([kind]) => createdKinds.has(kind) && !refused.has(kind),
+    );
     if (more.length === 0) return migration;
     for (const [kind, why] of more) refused.set(kind, why);
   }
@@ -189,10 +193,10 @@ class Migrator {
     this.#added = this.#added.filter((document) => !document.isDelete);
     for (const document of this.#added) document.dropDeletions();
     const kinds = new Set(this.#added.map(({ kind }) => kind));
-    const said = new Set(this.#added);
+    const explicitDocuments = new Set(this.#added);
     for (const implied of impliedDocuments(plain, kinds)) this.#place(implied, 'unless said');
     // Put the implied documents first: authorizers are consulted in document order, and Node and RBAC always came first.
-    this.#added = [...this.#added.filter((document) => !said.has(document)), ...said];
+    this.#added = [...this.#added.filter((document) => !explicitDocuments.has(document)), ...explicitDocuments];
   }
 
   #applyRule(
@@ -236,7 +240,7 @@ class Migrator {
     const existing = this.#added.find((document) => document.isSame(target));
     const document = existing ?? new NewDocument(target);
     if (existing === undefined) this.#added.push(document);
-    document.add(target.fields.filter(({ path }) => when === 'always' || !document.says(path)));
+    document.add(target.fields.filter(({ path }) => when === 'always' || !document.hasField(path)));
     return document;
   }
 

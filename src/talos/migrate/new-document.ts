@@ -39,7 +39,7 @@ export class NewDocument {
     }
   }
 
-  says(path: readonly string[]): boolean {
+  hasField(path: readonly string[]): boolean {
     return this.fields.some((field) => field.path.join('\0') === path.join('\0'));
   }
 
@@ -87,8 +87,8 @@ function addMissing(present: unknown, added: unknown, path: readonly string[]): 
 /** Creates parent maps explicitly, because the library's `setIn` would create ordered maps. */
 function setNested(document: YamlDocument, path: readonly string[], value: TargetField['value']): void {
   for (let depth = 1; depth < path.length; depth += 1) {
-    const way = path.slice(0, depth);
-    if (!isMap(document.getIn(way, true))) document.setIn(way, new YAMLMap());
+    const parentPath = path.slice(0, depth);
+    if (!isMap(document.getIn(parentPath, true))) document.setIn(parentPath, new YAMLMap());
   }
   document.setIn(path, isNode(value) ? value : document.createNode(value));
 }

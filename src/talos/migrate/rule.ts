@@ -55,12 +55,12 @@ export function moved(since: TalosMinor, from: string, kind: string, to: string)
 export function convertedField(
   since: TalosMinor,
   from: string,
-  turn: (found: FoundField) => readonly Target[],
+  convert: (found: FoundField) => readonly Target[],
 ): MigrationRule {
   return {
     since,
     path: from.split('.'),
-    apply: (found) => (isDeletion(found.plain) ? DELETES : { targets: turn(found) }),
+    apply: (found) => (isDeletion(found.plain) ? DELETES : { targets: convert(found) }),
   };
 }
 

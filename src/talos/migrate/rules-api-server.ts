@@ -44,19 +44,22 @@ function authentication(given: Arguments, gone: Set<string>, notices: string[]):
     notices.push(
       'authentication-config stays, and Talos 1.14 refuses it: move the content of its file into a KubeAuthenticationConfig',
     );
-  const isOpen = isTrue(given.get('anonymous-auth')?.at(-1));
+  const allowsAnonymous = isTrue(given.get('anonymous-auth')?.at(-1));
   if (given.has('anonymous-auth')) gone.add('anonymous-auth');
   const jwt = openIdConnect(given, gone, notices);
-  if (given.has('anonymous-auth') && !isOpen)
+  if (given.has('anonymous-auth') && !allowsAnonymous)
     notices.push('anonymous-auth is dropped: by default Talos 1.14 answers anonymous requests for health checks only');
-  if (!isOpen && jwt === undefined) return undefined;
-  return { anonymous: isOpen ? { enabled: true } : ANONYMOUS_HEALTH_CHECKS, jwt: jwt === undefined ? [] : [jwt] };
+  if (!allowsAnonymous && jwt === undefined) return undefined;
+  return {
+    anonymous: allowsAnonymous ? { enabled: true } : ANONYMOUS_HEALTH_CHECKS,
+    jwt: jwt === undefined ? [] : [jwt],
+  };
 }
 
 function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): PlainObject | undefined {
   const names = [...given.keys()].filter((name) => name.startsWith('oidc-'));
-  const said = (name: string): string => given.get(`oidc-${name}`)?.at(-1) ?? '';
-  const [url, audience] = [said('issuer-url'), said('client-id')];
+  const oidcArgument = (name: string): string => given.get(`oidc-${name}`)?.at(-1) ?? '';
+  const [url, audience] = [oidcArgument('issuer-url'), oidcArgument('client-id')];
   if (names.length === 0) return undefined;
   if (url === '' || audience === '') {
     notices.push(
@@ -65,9 +68,9 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
     return undefined;
   }
   for (const name of names) gone.add(name);
-  if (said('ca-file') !== '')
+  if (oidcArgument('ca-file') !== '')
     notices.push(
-      `oidc-ca-file is dropped: put the text of ${said('ca-file')} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`,
+      `oidc-ca-file is dropped: put the text of ${oidcArgument('ca-file')} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`,
     );
   if (given.has('oidc-signing-algs'))
     notices.push('oidc-signing-algs is dropped: structured authentication accepts every asymmetric algorithm');
@@ -75,20 +78,20 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
   return {
     issuer: { url, audiences: [audience] },
     claimMappings: {
-      username: { claim: said('username-claim') || 'sub', prefix: usernamePrefix(said, url) },
-      ...(said('groups-claim') === ''
+      username: { claim: oidcArgument('username-claim') || 'sub', prefix: usernamePrefix(oidcArgument, url) },
+      ...(oidcArgument('groups-claim') === ''
         ? {}
-        : { groups: { claim: said('groups-claim'), prefix: said('groups-prefix') } }),
+        : { groups: { claim: oidcArgument('groups-claim'), prefix: oidcArgument('groups-prefix') } }),
     },
     ...(rules.length === 0 ? {} : { claimValidationRules: rules }),
   };
 }
 
 /** The prefix defaults to the issuer, except for e-mail claims. `-` means no prefix. */
-function usernamePrefix(said: (name: string) => string, issuer: string): string {
-  const prefix = said('username-prefix');
+function usernamePrefix(oidcArgument: (name: string) => string, issuer: string): string {
+  const prefix = oidcArgument('username-prefix');
   if (prefix === '-') return '';
-  return prefix === '' && said('username-claim') !== 'email' ? `${issuer}#` : prefix;
+  return prefix === '' && oidcArgument('username-claim') !== 'email' ? `${issuer}#` : prefix;
 }
 
 function requiredClaim(pair: string): PlainObject {

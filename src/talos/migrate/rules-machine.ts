@@ -128,10 +128,10 @@ function hostDns({ node, plain }: FoundField): RuleOutcome {
  */
 function kernelArguments({ root }: FoundField): RuleOutcome {
   const { install } = recordOf(recordOf(root)['machine']);
-  const isTaken = isWholeConfig(root) || recordOf(install)['grubUseUKICmdline'] === false;
+  const isAccepted = isWholeConfig(root) || recordOf(install)['grubUseUKICmdline'] === false;
   const notice =
     'Talos 1.12 and later refuses it beside `grubUseUKICmdline: true`, which generated configs set: put the arguments into the image (schematic), or write `grubUseUKICmdline: false` here';
-  return { targets: [], stays: true, notices: isTaken ? [] : [notice] };
+  return { targets: [], stays: true, notices: isAccepted ? [] : [notice] };
 }
 
 function kubePrism({ plain }: FoundField): RuleOutcome {

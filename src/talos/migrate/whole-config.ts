@@ -26,10 +26,10 @@ export function impliedDocuments(plain: unknown, kinds: ReadonlySet<string>): re
   const { machine, cluster } = recordOf(plain);
   if (textOf(recordOf(machine)['type']) === 'worker') return [];
   const { allowSchedulingOnControlPlanes, allowSchedulingOnMasters, network } = recordOf(cluster);
-  const isOpen = allowSchedulingOnControlPlanes === true || allowSchedulingOnMasters === true;
+  const allowsScheduling = allowSchedulingOnControlPlanes === true || allowSchedulingOnMasters === true;
   const cni = textOf(recordOf(recordOf(network)['cni'])['name']) || 'flannel';
   return [
-    ...(kinds.has('KubeNodeConfig') ? [nodeRegistration(isOpen)] : []),
+    ...(kinds.has('KubeNodeConfig') ? [nodeRegistration(allowsScheduling)] : []),
     ...(network !== undefined && cni === 'flannel'
       ? [target('KubeFlannelCNIConfig', { backendType: 'vxlan', backendPort: 4789 })]
       : []),
@@ -44,9 +44,9 @@ export function impliedDocuments(plain: unknown, kinds: ReadonlySet<string>): re
 }
 
 /** The label contains dots, so it cannot use the dotted paths of `target`. */
-function nodeRegistration(isOpen: boolean): Target {
+function nodeRegistration(allowsScheduling: boolean): Target {
   const fields: TargetField[] = [{ path: ['labels', CONTROL_PLANE_LABEL], value: '' }];
-  if (!isOpen) fields.push({ path: ['taints', CONTROL_PLANE_LABEL], value: 'NoSchedule' });
+  if (!allowsScheduling) fields.push({ path: ['taints', CONTROL_PLANE_LABEL], value: 'NoSchedule' });
   return { kind: 'KubeNodeConfig', fields };
 }
 

@@ -79,8 +79,8 @@ function tested(document: Container, operation: JsonOperation): JsonValue {
     throw failed('the test of the whole document failed');
   }
   const value = valueAt(document, path);
-  const isNothing = value === undefined || value === null;
-  if (isNothing ? given !== 'value' : given === 'value' && isEqual(value, wanted, isJson)) return document;
+  const isNullish = value === undefined || value === null;
+  if (isNullish ? given !== 'value' : given === 'value' && isEqual(value, wanted, isJson)) return document;
   throw failed(`the test of ${path} failed`);
 }
 

@@ -83,7 +83,7 @@ export interface Patcher {
   compose(fragments: readonly unknown[]): LoadedPatch;
   apply(documents: readonly ConfigDocument[], patch: LoadedPatch): PatchedConfig;
   /** Applies composed patches in order, like `apply` but without warnings. */
-  lay(documents: readonly ConfigDocument[], patches: readonly LoadedPatch[]): readonly ConfigDocument[];
+  applyComposed(documents: readonly ConfigDocument[], patches: readonly LoadedPatch[]): readonly ConfigDocument[];
 }
 
 /** `talos` is a version or minor. The patcher's methods throw `PatchRefused`. */
@@ -99,7 +99,8 @@ export function createPatcher(talos: string, options: PatcherOptions = {}): Patc
       const patched = run.finish(run.apply({ kind: 'documents', documents }, patch));
       return { documents: patched, warnings: run.takeWarnings() };
     },
-    lay: (documents, patches) => run.finish({ kind: 'documents', documents: run.lay(documents, patches) }),
+    applyComposed: (documents, patches) =>
+      run.finish({ kind: 'documents', documents: run.applyComposed(documents, patches) }),
   };
 }
 
@@ -206,7 +207,7 @@ class PatchRun {
     return { kind: 'documents', documents };
   }
 
-  lay(documents: readonly ConfigDocument[], patches: readonly LoadedPatch[]): readonly PatchedDocument[] {
+  applyComposed(documents: readonly ConfigDocument[], patches: readonly LoadedPatch[]): readonly PatchedDocument[] {
     let merged: readonly PatchedDocument[] = documents;
     for (const patch of patches) {
       if (patch.kind === 'json')
@@ -218,11 +219,11 @@ class PatchRun {
 
   /** Skips revalidation if only the v1alpha1 document changed, as with most patches. */
   #assembled(before: readonly PatchedDocument[], merged: readonly PatchedDocument[]): readonly PatchedDocument[] {
-    const stands =
+    const isStillValid =
       this.#validated.has(before) &&
       merged.length === before.length &&
       merged.every((document, index) => document === before[index] || isLegacy(document, before[index]));
-    const documents = stands ? merged : assembled(merged, this.#context);
+    const documents = isStillValid ? merged : assembled(merged, this.#context);
     this.#validated.add(documents);
     return documents;
   }
@@ -235,7 +236,7 @@ class PatchRun {
     const dialect = dialectOf(this.#context.minor);
     const texts = documents.map((document) => {
       if (document.kind !== 'selector') return emit(emittable(document, this.#context), dialect);
-      if (document.name !== '') throw this.#unfoundDelete(document.documentKind);
+      if (document.name !== '') throw this.#missingDeleteTargetError(document.documentKind);
       this.warnings.push({
         kind: 'unloadable',
         path: document.documentKind,
@@ -251,7 +252,7 @@ class PatchRun {
     const documents = state.kind === 'documents' ? state.documents : this.read(state.text);
     if (documents.every(isConfig)) return documents;
     const kind = documents.find((document) => !isConfig(document))?.documentKind ?? '';
-    throw this.#unfoundDelete(kind);
+    throw this.#missingDeleteTargetError(kind);
   }
 
   /** The warnings since the last call. */
@@ -275,25 +276,29 @@ class PatchRun {
   #applyJson(text: string, operations: readonly JsonOperation[]): string {
     const roots = parseDocuments(text, this.#context.minor);
     const [root] = roots;
-    if (root === undefined || roots.length !== 1) throw this.#severalDocuments(text, roots.length);
+    if (root === undefined || roots.length !== 1) throw this.#multiDocumentError(text, roots.length);
     return yamlOfJson(applyJsonPatch(jsonOfYaml11(root), operations));
   }
 
   /** The error for a JSON patch on several documents, including any added by earlier patches. */
-  #severalDocuments(text: string, count: number): IchorError {
+  #multiDocumentError(text: string, count: number): IchorError {
     const patches = [...new Set(this.#addedBy.values())];
-    const brought = [...this.#addedBy].map(([title, name]) => `${title} (${name})`).join(', ');
+    const addedDocuments = [...this.#addedBy].map(([title, name]) => `${title} (${name})`).join(', ');
     const own = count - this.#addedBy.size;
-    const why = own <= 1 && brought !== '' ? `earlier patches added ${brought}` : `the config holds ${count} documents`;
-    const order = own <= 1 && brought !== '' ? `Put the patch before ${patches[0] ?? ''}, or write it` : 'Write it';
+    const why =
+      own <= 1 && addedDocuments !== ''
+        ? `earlier patches added ${addedDocuments}`
+        : `the config holds ${count} documents`;
+    const advice =
+      own <= 1 && addedDocuments !== '' ? `Put the patch before ${patches[0] ?? ''}, or write it` : 'Write it';
     return new IchorError(
       'invalid-input',
       `a JSON patch (RFC 6902) works only on a single-document config, and ${text.trim() === '' ? 'the config is empty' : why}`,
-      { hint: `${order} as a strategic merge: the part of the config to change, as YAML.` },
+      { hint: `${advice} as a strategic merge: the part of the config to change, as YAML.` },
     );
   }
 
-  #unfoundDelete(kind: string): PatchRefused {
+  #missingDeleteTargetError(kind: string): PatchRefused {
     return new PatchRefused(
       'panic',
       `the delete of ${kind} found no such document, which crashes the patcher of Talos ${this.#context.minor}`,

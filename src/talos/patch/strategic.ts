@@ -69,23 +69,23 @@ function append(
   part: PatchPart,
   context: StrategicContext,
 ): void {
-  const isLate = isAtLeastMinor(context.minor, '1.14');
-  if (part.kind === 'selector' && isLate) return;
+  const isTalos114OrLater = isAtLeastMinor(context.minor, '1.14');
+  if (part.kind === 'selector' && isTalos114OrLater) return;
   merged.push(part);
-  if (isLate) findable?.add(part);
+  if (isTalos114OrLater) findable?.add(part);
 }
 
-function applyTo(spot: MergeSlot, existing: PatchedDocument, part: PatchPart, context: StrategicContext): void {
+function applyTo(slot: MergeSlot, existing: PatchedDocument, part: PatchPart, context: StrategicContext): void {
   if (part.kind === 'selector') {
     const kept = existing.kind === 'selector' ? undefined : deleted(existing, part, context);
     if (existing.kind === 'selector' && part.path.length > 0) throw nothingToDelete(part);
-    replaceAt(spot, existing, kept);
+    replaceAt(slot, existing, kept);
     return;
   }
   if (existing.kind === 'selector') {
     throw new PatchRefused('apply', `${idOf(part)}: Talos cannot merge into a document whose delete found nothing`);
   }
-  replaceAt(spot, existing, mergedDocument(existing, part, context));
+  replaceAt(slot, existing, mergedDocument(existing, part, context));
 }
 
 function replaceAt(

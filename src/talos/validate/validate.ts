@@ -49,7 +49,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
   if (config.problems.length > 0) return { load: config.problems, errors: [], warnings: [], notices: config.notices };
   const { errors, warnings, notices } = validateDocuments(config, options);
   if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
-  const doubts = errors
+  const uncertainErrors = errors
     // Drop errors about values that were kept unparsed, because the rules mistake those values for missing.
     .filter((error) => !notices.some((notice) => isSameField(error, notice)))
     .map((error): ConfigFinding => ({
@@ -58,7 +58,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
       message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}; the node decides)`,
       isByOlderRules: true,
     }));
-  return { load: [], errors: [], warnings: [...doubts, ...warnings], notices };
+  return { load: [], errors: [], warnings: [...uncertainErrors, ...warnings], notices };
 }
 
 function isSameField(one: ConfigFinding, other: ConfigFinding): boolean {

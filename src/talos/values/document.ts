@@ -116,8 +116,8 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
 }
 
 function hintForKind(kind: string, context: ReadContext): { readonly hint?: string } {
-  const meant = nearest(kind, context.table.kinds.keys());
-  return meant === undefined || meant === kind ? {} : { hint: `Did you mean ${meant}?` };
+  const suggestion = nearest(kind, context.table.kinds.keys());
+  return suggestion === undefined || suggestion === kind ? {} : { hint: `Did you mean ${suggestion}?` };
 }
 
 /** A hint for a document that is a single JSON patch operation, a common mistake of users of other tools. */

@@ -31,7 +31,7 @@ interface Properties {
   readonly at: NodePosition;
 }
 
-const DEEPEST = 1000;
+const MAX_DEPTH = 1000;
 const CORE = 'tag:yaml.org,2002:';
 
 class Composer {
@@ -105,7 +105,7 @@ class Composer {
     const properties = this.#properties();
     if (properties.anchor !== undefined) this.#anchors.set(properties.anchor, 'open');
     this.#depth += 1;
-    if (this.#depth > DEEPEST) this.#fail('it is nested too deeply');
+    if (this.#depth > MAX_DEPTH) this.#fail('it is nested too deeply');
     const before = this.#written + this.#aliased;
     this.#written += 1;
     const node = this.#content(properties, isBlock, mayBeIndentless);

@@ -53,7 +53,7 @@ interface PossibleKey {
   readonly isRequired: boolean;
 }
 
-const DEEPEST = 1000;
+const MAX_DEPTH = 1000;
 
 class Scanner implements TokenSource {
   readonly #tokens: Token[] = [];
@@ -178,7 +178,7 @@ class Scanner implements TokenSource {
   #openFlow(kind: SimpleTokenKind): void {
     this.#possibleKey();
     this.#keys.push(undefined);
-    if (this.#keys.length > DEEPEST) this.#cursor.fail('it is nested too deeply');
+    if (this.#keys.length > MAX_DEPTH) this.#cursor.fail('it is nested too deeply');
     this.#isKeyAllowed = true;
     this.#pushToken(kind, 1);
   }
@@ -283,7 +283,7 @@ class Scanner implements TokenSource {
   #openBlock(column: number, index: number, kind: SimpleTokenKind, at: NodePosition): void {
     if (this.#isInFlow() || this.#indent >= column) return;
     this.#indents.push(this.#indent);
-    if (this.#indents.length > DEEPEST) this.#cursor.fail('it is nested too deeply');
+    if (this.#indents.length > MAX_DEPTH) this.#cursor.fail('it is nested too deeply');
     this.#indent = column;
     this.#tokens.splice(index, 0, { kind, at });
   }

@@ -1,7 +1,7 @@
 /** Ichor's command line in this process, on a simulation without sockets: several times faster than the built program. */
 import { join } from 'node:path';
 import { createFileStore } from '../../../src/store/file-store.ts';
-import type { Surroundings } from '../../../src/app/environment/surroundings.ts';
+import type { Environment } from '../../../src/app/environment/environment.ts';
 import type { Clock } from '../../../src/base/system.ts';
 import { runCommandLine } from '../../../src/cli/application.ts';
 import { watchEventLoop } from '../../../src/sim/clock/event-loop.ts';
@@ -22,7 +22,7 @@ export interface Place {
   readonly folder: string;
   /** Further parts of the simulation. */
   readonly proxmox?: SimulatedProxmox | undefined;
-  readonly fetchImages?: Surroundings['fetchImages'];
+  readonly fetchImages?: Environment['fetchImages'];
   readonly power?: Relay;
   /** The folder of the lock and the journal. */
   readonly computer?: string | undefined;
@@ -47,7 +47,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
     process: { ...silent.process, stdout: stream, stderr: stream },
     signal: stop.signal,
     say: (text: string) => stream.write(text),
-    surroundings: surroundingsOf(place, () => isKilled),
+    environment: environmentOf(place, () => isKilled),
   };
   return {
     ended: runCommandLine(args, context).then(() => (isKilled ? null : Number(context.process.exitCode ?? 0))),
@@ -86,10 +86,10 @@ export function createBusyClock(): Clock & { close(): void } {
   };
 }
 
-function surroundingsOf(
+function environmentOf(
   { power, simulation, folder, proxmox, fetchImages, computer = 'state', looksReal }: Place,
   isCutOff: () => boolean,
-): Surroundings {
+): Environment {
   const { clock } = simulation;
   const whole = createInProcessNetwork(simulation);
   const cutOff = (): Error => Object.assign(new Error('connect ENETUNREACH'), { code: 'ENETUNREACH' });

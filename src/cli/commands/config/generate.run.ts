@@ -37,8 +37,8 @@ export async function runGenerate(
     });
   const machines = flags.talosVersion ?? flags.talos ?? tagOf(NEWEST.patch);
   const talos = flags.talos ?? machines;
-  const oddity = checkEndpoint(endpoint, talos);
-  if (oddity !== undefined) say(this, `warning: ${oddity}`);
+  const endpointWarning = checkEndpoint(endpoint, talos);
+  if (endpointWarning !== undefined) say(this, `warning: ${endpointWarning}`);
   if (hasUnattendedInstall(parseContract(machines)) && flags.installDisk.startsWith('/dev/disk/'))
     say(
       this,
@@ -68,7 +68,7 @@ export async function runGenerate(
   };
   // Check all paths before writing any, since the files must share the same secrets.
   const taken = destinations.find(({ path }) => path !== undefined && existsSync(resolve(this.cwd, path)));
-  if (taken?.path !== undefined && !flags.force) throw existsAlready(taken.path);
+  if (taken?.path !== undefined && !flags.force) throw alreadyExistsError(taken.path);
   for (const { type, path } of destinations) {
     if (path === undefined) print(this, texts[type]);
     else await write(this, path, texts[type], flags.force);
@@ -79,11 +79,11 @@ async function write(context: IchorContext, path: string, text: string, isForced
   const file = resolve(context.cwd, path);
   await ensurePrivateFolder(dirname(file));
   if (isForced) await replacePrivateFile(file, text);
-  else if (!(await createPrivateFile(file, text))) throw existsAlready(path);
+  else if (!(await createPrivateFile(file, text))) throw alreadyExistsError(path);
   say(context, `Wrote ${path}`);
 }
 
-function existsAlready(path: string): IchorError {
+function alreadyExistsError(path: string): IchorError {
   return new IchorError('refused', `${path} already exists`, {
     hint: 'Use a different --output, or --force to overwrite.',
   });

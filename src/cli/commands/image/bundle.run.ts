@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { resolve } from 'node:path';
 import { podImages } from '../../../addons/pod-images.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
-import { realSurroundings, webFetch } from '../../../app/environment/surroundings.ts';
+import { realEnvironment, webFetch } from '../../../app/environment/environment.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
 import { provide } from '../../../app/runs/image-factory.ts';
 import { decimalSize } from '../../../base/byte-size.ts';
@@ -41,7 +41,10 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const kept = nodes.filter(({ boot, meta }) => (boot.media ?? meta) !== undefined);
   const assets = flags.asset ?? assetsOf(nodes);
   const wanted = nodes.flatMap((node) =>
-    [requiredInstaller(cluster, node), requiredMedia(cluster, node)].map((wish) => ({ ...wish, installs: false })),
+    [requiredInstaller(cluster, node), requiredMedia(cluster, node)].map((requiredImage) => ({
+      ...requiredImage,
+      installs: false,
+    })),
   );
   await provide(
     this,
@@ -52,7 +55,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   const bundle = await exportBundle(
     {
       factory: createFactoryClient({ base, fetch, clock }),
-      cache: createAssetCache({ folder: realSurroundings(this).imageFolder, fetch, clock }),
+      cache: createAssetCache({ folder: realEnvironment(this).imageFolder, fetch, clock }),
       fetch,
       clock,
       insecure: base.startsWith('http:') ? [new URL(base).host] : [],

@@ -7,17 +7,17 @@ import { requireCluster } from '../../cluster-file.ts';
 import type { IchorContext } from '../../context.ts';
 import { Exit } from '../../failure.ts';
 import { stdoutColours, print, printJson } from '../../output.ts';
-import { openSurroundings } from '../../world.ts';
+import { openEnvironment } from '../../world.ts';
 import type { DiffFlags } from './route.ts';
 
 export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const selected = selectNodes(cluster, flags.node);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const lifecycle = await openLifecycle(this, {
     cluster,
     bundle: await openBundle(this, cluster),
-    surroundings,
+    environment,
     command: 'ichor image diff',
     at: flags.at,
   });

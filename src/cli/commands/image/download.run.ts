@@ -5,7 +5,7 @@ import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
 import { openImageFetcher } from '../../image-fetcher.ts';
 import { print, printJson, say } from '../../output.ts';
-import { openSurroundings } from '../../world.ts';
+import { openEnvironment } from '../../world.ts';
 import type { DownloadFlags } from './route.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
 
@@ -13,7 +13,7 @@ export async function runDownload(this: IchorContext, flags: DownloadFlags, name
   const cluster = await requireCluster(this, flags.file);
   const [node] = selectNodes(cluster, [name]);
   if (node === undefined) return;
-  const file = await openImageFetcher(this, openSurroundings(this, {}), flags.confirm)(cluster, node, flags.asset);
+  const file = await openImageFetcher(this, openEnvironment(this, {}), flags.confirm)(cluster, node, flags.asset);
   const copy = flags.to === undefined ? undefined : await copyTo(resolve(this.cwd, flags.to), file);
   if (flags.output === 'json') return printJson(this, { node: name, ...file, ...(copy !== undefined && { copy }) });
   say(this, `${file.wasCached ? 'Already cached' : 'Verified'}: ${file.sizeBytes} bytes, SHA-256 ${file.sha256}`);

@@ -3,7 +3,7 @@ import { requireCluster } from '../../cluster-file.ts';
 import { provide } from '../../../app/runs/image-factory.ts';
 import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';
 import { say } from '../../output.ts';
-import { openSurroundings } from '../../world.ts';
+import { openEnvironment } from '../../world.ts';
 import type { SubmitFlags } from './route.ts';
 import { createYesNoPrompt } from '../../cluster/approval.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
@@ -11,7 +11,7 @@ import { selectNodes } from '../../../app/project/cluster-file.ts';
 export async function runSubmit(this: IchorContext, flags: SubmitFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const nodes = selectNodes(cluster, flags.node);
-  const { fetchImages, simulated } = openSurroundings(this, flags);
+  const { fetchImages, simulated } = openEnvironment(this, flags);
   const access = {
     fetch: fetchImages,
     confirmed: flags.confirm,

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { promisify } from 'node:util';
-import { realSurroundings } from '../../../app/environment/surroundings.ts';
+import { realEnvironment } from '../../../app/environment/environment.ts';
 import { IchorError } from '../../../base/errors.ts';
 import {
   describeBlockDevice,
@@ -39,10 +39,10 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
       hint: `There are ${devices.map(({ path }) => path).join(', ')}.`,
     });
   // A USB drive is real hardware: it never gets a simulated image.
-  const surroundings = realSurroundings(this);
+  const environment = realEnvironment(this);
   const imagePath =
     flags.image === undefined
-      ? (await openImageFetcher(this, surroundings, flags.confirm)(cluster, node, 'iso')).path
+      ? (await openImageFetcher(this, environment, flags.confirm)(cluster, node, 'iso')).path
       : resolve(this.cwd, flags.image);
   const { size } = await stat(imagePath);
   const refusals = mediaRefusals(device, { imageBytes: size });

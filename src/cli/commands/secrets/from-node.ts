@@ -8,7 +8,7 @@ import { TALOS_API_PORT, type TalosTarget } from '../../../talos-api/port.ts';
 import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { talosNetwork } from '../../../app/nodes/access.ts';
 import type { IchorContext } from '../../context.ts';
-import { openSurroundings } from '../../world.ts';
+import { openEnvironment } from '../../world.ts';
 
 export interface FromNodeFlags {
   readonly talosconfig?: string;
@@ -19,7 +19,7 @@ export interface FromNodeFlags {
 export async function readNodeConfig(context: IchorContext, node: string, flags: FromNodeFlags): Promise<string> {
   const { ca, crt, key } = await openContext(context, flags);
   const credentials = { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) };
-  const session = talosNetwork(openSurroundings(context, flags)).connector.secure(parseTarget(node), credentials);
+  const session = talosNetwork(openEnvironment(context, flags)).connector.secure(parseTarget(node), credentials);
   try {
     const config = await readActiveMachineConfig(session, { signal: context.signal });
     if (config !== undefined) return config.text;

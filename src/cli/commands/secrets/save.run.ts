@@ -5,7 +5,7 @@ import { openBundle } from '../../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../../app/runs/session.ts';
 import type { IchorContext } from '../../context.ts';
 import { say } from '../../output.ts';
-import { openSurroundings } from '../../world.ts';
+import { openEnvironment } from '../../world.ts';
 import type { SaveFlags } from './route.ts';
 
 export async function runSave(this: IchorContext, flags: SaveFlags): Promise<void> {
@@ -16,11 +16,11 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
       hint: 'Set `keep: {secrets: [NAMESPACE/NAME, …]}` in the cluster file.',
     });
   const bundle = await openBundle(this, cluster);
-  const surroundings = openSurroundings(this, flags);
+  const environment = openEnvironment(this, flags);
   const lifecycle = await openLifecycle(this, {
     cluster,
     bundle,
-    surroundings,
+    environment,
     command: 'ichor secrets save',
     configs: 'samples',
   });
@@ -28,7 +28,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     const items = await lifecycle.keptSecrets(this.signal);
     const file = await writeKeptSecrets(
       this,
-      { cluster, simulated: surroundings.simulated, ...(flags.age === undefined ? {} : { recipients: flags.age }) },
+      { cluster, simulated: environment.simulated, ...(flags.age === undefined ? {} : { recipients: flags.age }) },
       items,
     );
     const names = items.flatMap(({ kind, metadata }) =>

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const clientCertificateUsage: Rule = {
   id: 'client-certificate-usage',
-  part: 'client',
+  component: 'client',
   title: 'Talos rejects an old client certificate',
   why: 'From Talos 1.12 on, a client certificate needs the key usage for client authentication, which old ones lack.',
   remedy: 'Run `ichor talosconfig`.',

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const insecureRefused: Rule = {
   id: 'insecure-refused',
-  part: 'client',
+  component: 'client',
   title: 'The node has a config, and refuses calls without a certificate',
   why: '`--insecure` works only in maintenance mode.',
   remedy: "Call the node with the cluster's talosconfig: `ichor talosctl NODE -- …`.",

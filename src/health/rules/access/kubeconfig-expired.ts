@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const kubeconfigExpired: Rule = {
   id: 'kubeconfig-expired',
-  part: 'client',
+  component: 'client',
   title: 'The API server rejects your kubeconfig',
   why: 'Its certificate has expired, or belongs to a CA that the cluster no longer has.',
   remedy: 'Run `ichor kubeconfig`.',

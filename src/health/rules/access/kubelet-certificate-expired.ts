@@ -3,7 +3,7 @@ import { inLogs, where } from '../../search.ts';
 
 export const kubeletCertificateExpired: Rule = {
   id: 'kubelet-certificate-expired',
-  part: 'kubelet',
+  component: 'kubelet',
   follows: ['time'],
   reads: ['logs'],
   title: "The kubelet's client certificate has expired",

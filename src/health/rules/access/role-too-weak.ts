@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const roleTooWeak: Rule = {
   id: 'role-too-weak',
-  part: 'client',
+  component: 'client',
   title: "The client certificate's role does not allow this call",
   why: 'Changes need the role os:admin, and a few calls exist only in maintenance mode.',
   remedy: '`ichor talosconfig` writes a certificate with os:admin.',

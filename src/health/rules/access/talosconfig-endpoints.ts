@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const talosconfigEndpoints: Rule = {
   id: 'talosconfig-endpoints',
-  part: 'client',
+  component: 'client',
   severity: 'warning',
   reads: ['observation'],
   title: 'Your talosconfig has the wrong endpoints',

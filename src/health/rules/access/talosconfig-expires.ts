@@ -4,7 +4,7 @@ import { expiryText } from '../../expiry.ts';
 
 export const talosconfigExpires: Rule = {
   id: 'talosconfig-expires',
-  part: 'client',
+  component: 'client',
   severity: 'warning',
   reads: ['observation'],
   title: 'The certificate in your talosconfig has expired, or will soon',

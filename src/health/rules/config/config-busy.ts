@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const configBusy: Rule = {
   id: 'config-busy',
-  part: 'machine',
+  component: 'machine',
   title: 'The node is applying another config',
   why: 'A second tool or person is changing the config, or the node is about to reboot.',
   remedy: 'Wait until `ichor status` shows the node as running, and try again.',

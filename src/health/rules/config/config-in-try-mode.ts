@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const configInTryMode: Rule = {
   id: 'config-in-try-mode',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['observation'],
   title: 'The node runs a config in try mode',
   why: 'Talos reverts the config when its timeout expires.',

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const configIsAPatch: Rule = {
   id: 'config-is-a-patch',
-  part: 'machine',
+  component: 'machine',
   title: 'A patch was sent as a whole config',
   why: 'A node accepts only complete configs.',
   remedy: 'Put the patch under `patches` in the cluster file, and run `ichor apply`.',

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const configSetTwice: Rule = {
   id: 'config-set-twice',
-  part: 'machine',
+  component: 'machine',
   title: 'A setting is in the config twice',
   why: 'A patch adds a document that exists, or sets an old field beside the document that replaces it. From Talos 1.12 on, generated configs have a HostnameConfig.',
   remedy: '`ichor check` names both places. Keep one.',

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const configUnknownKeys: Rule = {
   id: 'config-unknown-keys',
-  part: 'machine',
+  component: 'machine',
   title: 'The config has a key that Talos does not recognise',
   why: 'The key is misspelt, or newer than the Talos version on the node.',
   remedy: '`ichor check` names the file and line.',

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const bootstrapTooEarly: Rule = {
   id: 'bootstrap-too-early',
-  part: 'etcd',
+  component: 'etcd',
   title: 'The node cannot be bootstrapped yet',
   why: 'The node is still installing or booting, or it is a worker.',
   remedy: 'Run `ichor apply`, which waits for the right moment.',

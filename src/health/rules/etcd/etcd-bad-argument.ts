@@ -3,7 +3,7 @@ import { inCrashes } from '../../search.ts';
 
 export const etcdBadArgument: Rule = {
   id: 'etcd-bad-argument',
-  part: 'etcd-member',
+  component: 'etcd-member',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'etcd rejects an argument',

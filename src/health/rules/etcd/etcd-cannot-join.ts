@@ -3,7 +3,7 @@ import { namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdCannotJoin: Rule = {
   id: 'etcd-cannot-join',
-  part: 'etcd',
+  component: 'etcd',
   follows: ['machine', 'link', 'time', 'peers', 'images', 'etcd-member', 'etcd'],
   reads: ['observation'],
   normalDuring: ['boot', 'run'],

@@ -4,7 +4,7 @@ import { onCluster } from '../../search.ts';
 
 export const etcdCorrupt: Rule = {
   id: 'etcd-corrupt',
-  part: 'etcd',
+  component: 'etcd',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: "An etcd member's data is inconsistent with the other members",

@@ -3,7 +3,7 @@ import { crashesOf, onNodes } from '../../search.ts';
 
 export const etcdCrashes: Rule = {
   id: 'etcd-crashes',
-  part: 'etcd-member',
+  component: 'etcd-member',
   follows: ['disk', 'etcd-member'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

@@ -4,7 +4,7 @@ import { onCluster, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdFull: Rule = {
   id: 'etcd-full',
-  part: 'etcd',
+  component: 'etcd',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'etcd is over its quota, and the cluster rejects writes',

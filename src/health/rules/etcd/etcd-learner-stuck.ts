@@ -4,7 +4,7 @@ import { namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdLearnerStuck: Rule = {
   id: 'etcd-learner-stuck',
-  part: 'etcd',
+  component: 'etcd',
   follows: ['link', 'peers', 'disk'],
   reads: ['observation'],
   title: 'The etcd member is stuck as a learner',

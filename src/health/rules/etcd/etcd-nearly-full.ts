@@ -7,7 +7,7 @@ const WARNING_SHARE = 0.8;
 
 export const etcdNearlyFull: Rule = {
   id: 'etcd-nearly-full',
-  part: 'upkeep',
+  component: 'upkeep',
   severity: 'warning',
   reads: ['node-state'],
   fails: 'status',

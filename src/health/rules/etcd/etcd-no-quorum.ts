@@ -3,7 +3,7 @@ import { namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
 
 export const etcdNoQuorum: Rule = {
   id: 'etcd-no-quorum',
-  part: 'etcd',
+  component: 'etcd',
   follows: ['machine', 'link', 'peers', 'disk', 'etcd-member'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

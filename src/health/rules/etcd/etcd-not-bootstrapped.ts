@@ -3,7 +3,7 @@ import { isUp, namesOf, onCluster, controlPlaneEvidence, preferringRestore } fro
 
 export const etcdNotBootstrapped: Rule = {
   id: 'etcd-not-bootstrapped',
-  part: 'etcd',
+  component: 'etcd',
   follows: ['machine', 'time', 'images', 'etcd-member'],
   reads: ['observation'],
   title: 'etcd was not bootstrapped',

@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const etcdOldData: Rule = {
   id: 'etcd-old-data',
-  part: 'etcd-member',
+  component: 'etcd-member',
   reads: ['observation'],
   title: 'The control plane already has etcd data',
   why: 'The node was bootstrapped before, or was removed from etcd and kept its data.',

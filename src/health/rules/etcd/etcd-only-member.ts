@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const etcdOnlyMember: Rule = {
   id: 'etcd-only-member',
-  part: 'etcd',
+  component: 'etcd',
   title: 'The only etcd member cannot transfer leadership or leave',
   why: 'There is no other member.',
   remedy: 'Add control planes first. To wipe the only one anyway, use `ichor reset NODE --no-graceful`.',

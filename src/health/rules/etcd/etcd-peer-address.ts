@@ -3,7 +3,7 @@ import { isUp, logOf, namesOf, nodeAt, onNodes, controlPlaneEvidence } from '../
 
 export const etcdPeerAddress: Rule = {
   id: 'etcd-peer-address',
-  part: 'peers',
+  component: 'peers',
   reads: ['connections', 'logs', 'node-state'],
   title: 'An etcd member does not have its advertised peer address',
   why: 'The member advertised an address on a network that is gone, such as a tailnet or an old lease.',

@@ -3,7 +3,7 @@ import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 
 export const etcdSlowDisk: Rule = {
   id: 'etcd-slow-disk',
-  part: 'etcd-member',
+  component: 'etcd-member',
   severity: 'warning',
   reads: ['logs'],
   title: 'The disk is too slow for etcd',

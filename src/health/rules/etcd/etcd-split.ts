@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const etcdSplit: Rule = {
   id: 'etcd-split',
-  part: 'etcd',
+  component: 'etcd',
   reads: ['observation'],
   title: 'The control planes form separate etcd clusters',
   why: 'More than one control plane was bootstrapped. Each etcd cluster holds different Kubernetes objects.',

@@ -3,7 +3,7 @@ import { inLogs, where } from '../../search.ts';
 
 export const etcdTooManyLearners: Rule = {
   id: 'etcd-too-many-learners',
-  part: 'etcd',
+  component: 'etcd',
   severity: 'warning',
   reads: ['logs'],
   normalDuring: ['boot', 'run'],

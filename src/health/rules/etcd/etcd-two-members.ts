@@ -4,7 +4,7 @@ import { onCluster } from '../../search.ts';
 
 export const etcdTwoMembers: Rule = {
   id: 'etcd-two-members',
-  part: 'etcd',
+  component: 'etcd',
   severity: 'warning',
   reads: ['observation'],
   normalDuring: ['run'],

@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const etcdUnlistedMember: Rule = {
   id: 'etcd-unlisted-member',
-  part: 'etcd',
+  component: 'etcd',
   severity: 'warning',
   reads: ['observation'],
   title: 'etcd has a member that is not in the cluster file',

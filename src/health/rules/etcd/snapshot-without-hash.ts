@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const snapshotWithoutHash: Rule = {
   id: 'snapshot-without-hash',
-  part: 'etcd',
+  component: 'etcd',
   title: 'The snapshot has no checksum',
   why: "The snapshot is a raw copy of etcd's database file, or its download was interrupted.",
   remedy: '`ichor restore` checks the file, and accepts snapshots with or without a checksum.',

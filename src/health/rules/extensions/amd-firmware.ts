@@ -3,7 +3,7 @@ import { inKernelLog } from '../../search.ts';
 
 export const amdFirmware: Rule = {
   id: 'amd-firmware',
-  part: 'extensions',
+  component: 'extensions',
   reads: ['logs'],
   title: 'The AMD GPU lacks its firmware',
   why: 'The image has no `amdgpu` extension, or this Talos is too old for the chip.',

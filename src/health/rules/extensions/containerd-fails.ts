@@ -3,7 +3,7 @@ import { crashesOf, either, inCrashes, onNodes } from '../../search.ts';
 
 export const containerdFails: Rule = {
   id: 'containerd-fails',
-  part: 'runtime',
+  component: 'runtime',
   follows: ['disk'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

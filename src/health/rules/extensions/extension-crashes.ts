@@ -3,7 +3,7 @@ import { crashesOf, onNodes } from '../../search.ts';
 
 export const extensionCrashes: Rule = {
   id: 'extension-crashes',
-  part: 'extensions',
+  component: 'extensions',
   follows: ['link', 'gateway', 'dns', 'extensions'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

@@ -4,7 +4,7 @@ import { onNodes } from '../../search.ts';
 
 export const extensionMissing: Rule = {
   id: 'extension-missing',
-  part: 'extensions',
+  component: 'extensions',
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'The node lacks an extension that the cluster file lists',

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const extensionWaits: Rule = {
   id: 'extension-waits',
-  part: 'extensions',
+  component: 'extensions',
   follows: ['time', 'extensions'],
   reads: ['observation'],
   title: 'An extension service is waiting to start',

@@ -3,7 +3,7 @@ import { namesOf, onCluster } from '../../search.ts';
 
 export const gpuNotOffered: Rule = {
   id: 'gpu-not-offered',
-  part: 'workloads',
+  component: 'workloads',
   follows: ['extensions', 'node'],
   reads: ['pods'],
   title: 'Pods are waiting for a GPU, but no node offers one',

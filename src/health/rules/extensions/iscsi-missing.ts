@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const iscsiMissing: Rule = {
   id: 'iscsi-missing',
-  part: 'workloads',
+  component: 'workloads',
   follows: ['extensions'],
   reads: ['pods'],
   title: 'A storage driver needs iSCSI tools that the node lacks',

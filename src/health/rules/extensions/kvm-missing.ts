@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const kvmMissing: Rule = {
   id: 'kvm-missing',
-  part: 'workloads',
+  component: 'workloads',
   reads: ['pods'],
   title: 'A pod needs KVM, but its node does not provide it',
   why: 'The node is a VM without nested virtualization, or virtualization is off in the firmware.',

@@ -3,7 +3,7 @@ import { inLogs } from '../../search.ts';
 
 export const moduleNotLoaded: Rule = {
   id: 'module-not-loaded',
-  part: 'extensions',
+  component: 'extensions',
   reads: ['logs'],
   title: 'A kernel module cannot be loaded',
   why: 'The config lists the module, but the image lacks the extension that provides it.',

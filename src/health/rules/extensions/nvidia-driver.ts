@@ -3,7 +3,7 @@ import { either, inKernelLog, onNodes, serviceOf } from '../../search.ts';
 
 export const nvidiaDriver: Rule = {
   id: 'nvidia-driver',
-  part: 'extensions',
+  component: 'extensions',
   reads: ['logs'],
   title: 'The NVIDIA driver does not start',
   why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',

@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const runtimeUnknown: Rule = {
   id: 'runtime-unknown',
-  part: 'workloads',
+  component: 'workloads',
   follows: ['extensions'],
   reads: ['pods'],
   title: 'A pod asks for a container runtime that its node lacks',

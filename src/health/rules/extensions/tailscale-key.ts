@@ -3,7 +3,7 @@ import { inLogs } from '../../search.ts';
 
 export const tailscaleKey: Rule = {
   id: 'tailscale-key',
-  part: 'extensions',
+  component: 'extensions',
   reads: ['logs'],
   title: "Tailscale rejects the node's auth key",
   why: 'The key has expired, was single-use, or is an API key.',

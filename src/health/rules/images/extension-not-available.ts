@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const extensionNotAvailable: Rule = {
   id: 'extension-not-available',
-  part: 'images',
+  component: 'images',
   title: 'The Image Factory has no such extension for this Talos version',
   why: 'The extension is misspelt, was renamed, or came with a later version.',
   remedy: '`ichor check` suggests the correct name.',

@@ -3,7 +3,7 @@ import { inPulls } from '../../search.ts';
 
 export const imageNotFound: Rule = {
   id: 'image-not-found',
-  part: 'images',
+  component: 'images',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The registry does not have the image',

@@ -3,7 +3,7 @@ import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
 
 export const imagePullFails: Rule = {
   id: 'image-pull-fails',
-  part: 'images',
+  component: 'images',
   follows: ['link', 'gateway', 'dns', 'time', 'peers', 'disk', 'images'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

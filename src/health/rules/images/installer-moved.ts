@@ -3,7 +3,7 @@ import { inPulls } from '../../search.ts';
 
 export const installerMoved: Rule = {
   id: 'installer-moved',
-  part: 'images',
+  component: 'images',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'ghcr.io has no installer for Talos 1.14',

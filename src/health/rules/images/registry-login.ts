@@ -3,7 +3,7 @@ import { inPulls } from '../../search.ts';
 
 export const registryLogin: Rule = {
   id: 'registry-login',
-  part: 'images',
+  component: 'images',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The registry refuses the pull',

@@ -3,7 +3,7 @@ import { inPulls } from '../../search.ts';
 
 export const registryRateLimit: Rule = {
   id: 'registry-rate-limit',
-  part: 'images',
+  component: 'images',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The registry limits the number of pulls',

@@ -3,7 +3,7 @@ import { inPulls } from '../../search.ts';
 
 export const registryTls: Rule = {
   id: 'registry-tls',
-  part: 'images',
+  component: 'images',
   follows: ['time'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

@@ -3,7 +3,7 @@ import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
 
 export const registryUnreachable: Rule = {
   id: 'registry-unreachable',
-  part: 'images',
+  component: 'images',
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

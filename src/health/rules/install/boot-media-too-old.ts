@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const bootMediaTooOld: Rule = {
   id: 'boot-media-too-old',
-  part: 'install',
+  component: 'install',
   reads: ['observation'],
   title: "The boot image is too old for the node's config",
   why: 'The node in maintenance mode validates the config against its own Talos version, and rejects documents that it does not know.',

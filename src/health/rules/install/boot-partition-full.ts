@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const bootPartitionFull: Rule = {
   id: 'boot-partition-full',
-  part: 'install',
+  component: 'install',
   title: 'The EFI partition has no room for the new image',
   why: 'Nodes that were installed with Talos 1.10 or earlier have a small EFI partition, which never grows.',
   remedy: 'Use fewer extensions, or reinstall the node: `ichor reset NODE system-disk`, then `ichor apply`.',

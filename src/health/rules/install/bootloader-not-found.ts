@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const bootloaderNotFound: Rule = {
   id: 'bootloader-not-found',
-  part: 'install',
+  component: 'install',
   title: 'The installer finds no bootloader, or several',
   why: "The disk has a second EFI partition, or the board's overlay is missing from the image.",
   remedy: 'Remove the stray partition, or set the board in the file.',

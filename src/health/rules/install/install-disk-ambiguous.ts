@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const installDiskAmbiguous: Rule = {
   id: 'install-disk-ambiguous',
-  part: 'install',
+  component: 'install',
   reads: ['observation'],
   title: 'Several disks match the install disk selector',
   why: 'Talos overwrites the first one that it finds.',

@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const installDiskMissing: Rule = {
   id: 'install-disk-missing',
-  part: 'install',
+  component: 'install',
   reads: ['observation'],
   title: 'The install disk does not exist',
   why: 'No disk matches `install.disk`. Names such as /dev/sda depend on the bus, and a controller in RAID mode hides its disks. Talos then stays in its first stage without an error.',

@@ -3,7 +3,7 @@ import { lastQuotedLines, onAnyNode } from '../../search.ts';
 
 export const installFails: Rule = {
   id: 'install-fails',
-  part: 'install',
+  component: 'install',
   follows: ['link', 'gateway', 'dns', 'time', 'images'],
   reads: ['observation'],
   title: 'The install has failed',

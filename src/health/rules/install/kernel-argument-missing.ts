@@ -4,7 +4,7 @@ import { onNodes } from '../../search.ts';
 
 export const kernelArgumentMissing: Rule = {
   id: 'kernel-argument-missing',
-  part: 'install',
+  component: 'install',
   severity: 'warning',
   reads: ['observation'],
   normalDuring: ['run'],

@@ -3,7 +3,7 @@ import { onAnyNode } from '../../search.ts';
 
 export const platformDiffers: Rule = {
   id: 'platform-differs',
-  part: 'install',
+  component: 'install',
   severity: 'warning',
   reads: ['observation'],
   title: 'The node runs an image for a different platform',

@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const runsFromOtherDisk: Rule = {
   id: 'runs-from-other-disk',
-  part: 'install',
+  component: 'install',
   severity: 'warning',
   reads: ['observation'],
   title: 'Talos runs from a different disk than the cluster file specifies',

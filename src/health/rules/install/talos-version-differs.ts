@@ -4,7 +4,7 @@ import { onNodes } from '../../search.ts';
 
 export const talosVersionDiffers: Rule = {
   id: 'talos-version-differs',
-  part: 'install',
+  component: 'install',
   severity: 'warning',
   reads: ['observation'],
   normalDuring: ['run'],

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const upgradeInProgress: Rule = {
   id: 'upgrade-in-progress',
-  part: 'install',
+  component: 'install',
   title: 'Another upgrade is running',
   why: 'Talos upgrades one control plane at a time, and takes a lock in etcd for it.',
   remedy:

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const upgradeTooFar: Rule = {
   id: 'upgrade-too-far',
-  part: 'install',
+  component: 'install',
   title: 'The installer does not support this upgrade path',
   why: 'One Talos upgrade can span only a few minor versions.',
   remedy: 'Set the target version in the cluster file: `ichor apply` goes through the versions in between.',

@@ -3,7 +3,7 @@ import { onAnyNode } from '../../search.ts';
 
 export const wipesAtEveryBoot: Rule = {
   id: 'wipes-at-every-boot',
-  part: 'install',
+  component: 'install',
   severity: 'warning',
   reads: ['observation'],
   title: 'The node was booted with a kernel argument that wipes it',

@@ -3,7 +3,7 @@ import { crashesOf, namesOf, onNodes, controlPlaneEvidence } from '../../search.
 
 export const apiServerCrashes: Rule = {
   id: 'api-server-crashes',
-  part: 'control-plane',
+  component: 'control-plane',
   follows: ['machine', 'peers', 'disk', 'etcd-member', 'etcd', 'control-plane'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

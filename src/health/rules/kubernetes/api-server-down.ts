@@ -4,7 +4,7 @@ import { isTimeout } from '../../facts.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
-  part: 'api',
+  component: 'api',
   follows: [
     'machine',
     'link',

@@ -1,13 +1,15 @@
 import { optional } from '../../../base/record.ts';
-import { PARTS, type Rule } from '../../rule.ts';
+import { COMPONENTS, type Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
 import { isTimeout } from '../../facts.ts';
 
 /** A fallback, so that the doctor always reports something when `ichor status` fails. */
 export const checkFails: Rule = {
   id: 'check-fails',
-  part: 'health',
-  follows: PARTS.filter((part) => part !== 'bundle' && part !== 'client' && part !== 'upkeep' && part !== 'health'),
+  component: 'health',
+  follows: COMPONENTS.filter(
+    (component) => component !== 'bundle' && component !== 'client' && component !== 'upkeep' && component !== 'health',
+  ),
   reads: ['observation'],
   title: 'A health check fails',
   why: 'The doctor has no rule that identifies the cause.',

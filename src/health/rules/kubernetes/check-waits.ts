@@ -4,7 +4,7 @@ import { optional } from '../../../base/record.ts';
 
 export const checkWaits: Rule = {
   id: 'check-waits',
-  part: 'health',
+  component: 'health',
   reads: ['observation'],
   title: 'A health check needs attention',
   why: 'The cluster works, but something in it is not in the expected state.',

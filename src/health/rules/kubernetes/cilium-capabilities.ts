@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const ciliumCapabilities: Rule = {
   id: 'cilium-capabilities',
-  part: 'cni',
+  component: 'cni',
   reads: ['pods'],
   title: 'Cilium requests capabilities that Talos does not grant',
   why: 'Talos refuses the capability SYS_MODULE, and mounts the cgroup file system itself.',

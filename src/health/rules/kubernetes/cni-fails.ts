@@ -5,7 +5,7 @@ import { whyTroubled } from '../../object-facts.ts';
 
 export const cniFails: Rule = {
   id: 'cni-fails',
-  part: 'cni',
+  component: 'cni',
   follows: [
     'link',
     'peers',

@@ -4,7 +4,7 @@ import { onNodes } from '../../search.ts';
 
 export const cniMissing: Rule = {
   id: 'cni-missing',
-  part: 'cni',
+  component: 'cni',
   follows: ['images', 'api', 'manifests', 'endpoint'],
   reads: ['system-workloads'],
   title: 'No pod network is installed',

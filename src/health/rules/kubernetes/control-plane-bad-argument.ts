@@ -3,7 +3,7 @@ import { inCrashes } from '../../search.ts';
 
 export const controlPlaneBadArgument: Rule = {
   id: 'control-plane-bad-argument',
-  part: 'control-plane',
+  component: 'control-plane',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'A control plane component rejects an argument',

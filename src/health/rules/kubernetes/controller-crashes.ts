@@ -3,7 +3,7 @@ import { crashesOf, onNodes } from '../../search.ts';
 
 export const controllerCrashes: Rule = {
   id: 'controller-crashes',
-  part: 'controllers',
+  component: 'controllers',
   follows: ['etcd', 'control-plane', 'api'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

@@ -5,7 +5,7 @@ import { whyTroubled } from '../../object-facts.ts';
 
 export const corednsDown: Rule = {
   id: 'coredns-down',
-  part: 'workloads',
+  component: 'workloads',
   follows: [
     'machine',
     'images',

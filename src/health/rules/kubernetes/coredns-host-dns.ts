@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const corednsHostDns: Rule = {
   id: 'coredns-host-dns',
-  part: 'cni',
+  component: 'cni',
   follows: ['dns'],
   reads: ['pods'],
   title: "CoreDNS cannot reach the node's resolver",

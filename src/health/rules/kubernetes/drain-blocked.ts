@@ -3,7 +3,7 @@ import { onCluster } from '../../search.ts';
 
 export const drainBlocked: Rule = {
   id: 'drain-blocked',
-  part: 'node',
+  component: 'node',
   severity: 'warning',
   reads: ['pods'],
   title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',

@@ -3,7 +3,7 @@ import { onCluster } from '../../search.ts';
 
 export const gitopsNotInSync: Rule = {
   id: 'gitops-not-in-sync',
-  part: 'workloads',
+  component: 'workloads',
   reads: ['observation'],
   title: 'GitOps is not in sync',
   why: 'Argo CD or Flux cannot fetch its source, or cannot apply it.',

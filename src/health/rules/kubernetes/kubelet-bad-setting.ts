@@ -3,7 +3,7 @@ import { inCrashes } from '../../search.ts';
 
 export const kubeletBadSetting: Rule = {
   id: 'kubelet-bad-setting',
-  part: 'kubelet',
+  component: 'kubelet',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The kubelet rejects a setting',

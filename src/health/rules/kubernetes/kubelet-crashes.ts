@@ -3,7 +3,7 @@ import { crashesOf, onNodes, serviceOf } from '../../search.ts';
 
 export const kubeletCrashes: Rule = {
   id: 'kubelet-crashes',
-  part: 'kubelet',
+  component: 'kubelet',
   follows: ['disk', 'runtime', 'kubelet'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

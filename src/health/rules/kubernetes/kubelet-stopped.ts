@@ -3,7 +3,7 @@ import { onNodes, serviceOf } from '../../search.ts';
 
 export const kubeletStopped: Rule = {
   id: 'kubelet-stopped',
-  part: 'kubelet',
+  component: 'kubelet',
   follows: ['runtime', 'kubelet'],
   reads: ['observation'],
   title: 'The kubelet has stopped, and Talos no longer restarts it',

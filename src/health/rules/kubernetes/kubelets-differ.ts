@@ -3,7 +3,7 @@ import { namesOf, onCluster } from '../../search.ts';
 
 export const kubeletsDiffer: Rule = {
   id: 'kubelets-differ',
-  part: 'node',
+  component: 'node',
   severity: 'warning',
   reads: ['system-workloads'],
   normalDuring: ['run'],

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const kubernetesVersionRefused: Rule = {
   id: 'kubernetes-version-refused',
-  part: 'node',
+  component: 'node',
   title: 'Talos or Kubernetes does not support this upgrade path',
   why: 'Kubernetes upgrades one minor version at a time, and each Talos release supports only some Kubernetes versions.',
   remedy: 'Set the target versions in the cluster file: `ichor plan` shows the steps in between.',

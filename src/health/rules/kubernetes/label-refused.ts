@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const labelRefused: Rule = {
   id: 'label-refused',
-  part: 'node',
+  component: 'node',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'Kubernetes rejects a node label',

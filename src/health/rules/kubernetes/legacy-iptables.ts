@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const legacyIptables: Rule = {
   id: 'legacy-iptables',
-  part: 'cni',
+  component: 'cni',
   reads: ['pods'],
   title: 'A pod needs legacy iptables',
   why: 'The kernel of Talos 1.12 and later has only nftables.',

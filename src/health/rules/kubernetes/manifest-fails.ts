@@ -3,7 +3,7 @@ import { inLogs } from '../../search.ts';
 
 export const manifestFails: Rule = {
   id: 'manifest-fails',
-  part: 'workloads',
+  component: 'workloads',
   follows: ['gateway', 'dns', 'etcd', 'control-plane', 'api'],
   reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const nodeCordoned: Rule = {
   id: 'node-cordoned',
-  part: 'node',
+  component: 'node',
   reads: ['observation'],
   restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',

@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const nodeLeftOver: Rule = {
   id: 'node-left-over',
-  part: 'node',
+  component: 'node',
   severity: 'warning',
   reads: ['observation'],
   title: 'Kubernetes has a Node that is not in the cluster file',

@@ -3,7 +3,7 @@ import { onAnyNode } from '../../search.ts';
 
 export const nodeNotReady: Rule = {
   id: 'node-not-ready',
-  part: 'node',
+  component: 'node',
   follows: [
     'machine',
     'link',

@@ -3,7 +3,7 @@ import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 
 export const nodeNotRegistered: Rule = {
   id: 'node-not-registered',
-  part: 'node',
+  component: 'node',
   follows: [
     'machine',
     'link',

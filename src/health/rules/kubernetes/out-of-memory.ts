@@ -3,7 +3,7 @@ import { onPods } from '../../search.ts';
 
 export const outOfMemory: Rule = {
   id: 'out-of-memory',
-  part: 'workloads',
+  component: 'workloads',
   reads: ['pods'],
   title: 'A container was killed for lack of memory',
   why: 'It went over its limit, or the node ran out.',

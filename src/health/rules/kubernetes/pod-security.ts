@@ -4,7 +4,7 @@ import { onCluster } from '../../search.ts';
 
 export const podSecurity: Rule = {
   id: 'pod-security',
-  part: 'workloads',
+  component: 'workloads',
   reads: ['pods'],
   title: 'Pod Security rejects pods',
   why: 'Talos enforces the baseline level outside kube-system, which forbids host paths and privileged pods.',

@@ -4,7 +4,7 @@ import type { Evidence } from '../../evidence.ts';
 
 export const podUnschedulable: Rule = {
   id: 'pod-unschedulable',
-  part: 'workloads',
+  component: 'workloads',
   follows: ['machine', 'disk', 'kubelet', 'extensions', 'cni', 'node', 'workloads'],
   reads: ['pods'],
   normalDuring: ['run'],

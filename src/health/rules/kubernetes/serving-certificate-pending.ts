@@ -3,7 +3,7 @@ import { either, inDiagnostics, onNodes } from '../../search.ts';
 
 export const servingCertificatePending: Rule = {
   id: 'serving-certificate-pending',
-  part: 'node',
+  component: 'node',
   reads: ['symptoms', 'system-workloads'],
   restates: ['no-diagnostics', 'certificates'],
   title: "The kubelet's serving certificate has not been approved",

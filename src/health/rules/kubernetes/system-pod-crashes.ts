@@ -7,7 +7,7 @@ const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|schedu
 
 export const systemPodCrashes: Rule = {
   id: 'system-pod-crashes',
-  part: 'workloads',
+  component: 'workloads',
   follows: [
     'machine',
     'link',

@@ -3,7 +3,7 @@ import { onCluster } from '../../search.ts';
 
 export const twoProxies: Rule = {
   id: 'two-proxies',
-  part: 'cni',
+  component: 'cni',
   severity: 'warning',
   reads: ['system-workloads'],
   title: "kube-proxy runs beside Cilium's replacement for it",

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const bootStuck: Rule = {
   id: 'boot-stuck',
-  part: 'kubelet',
+  component: 'kubelet',
   reads: ['observation'],
   title: 'The boot stops before the kubelet starts',
   why: 'A task of the boot sequence has failed or hangs: often a file of `machine.files` that cannot be written.',

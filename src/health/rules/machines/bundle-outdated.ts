@@ -1,11 +1,11 @@
 import { isOutdated } from '../../../observe/facts/bundle-state.ts';
 import type { Evidence } from '../../evidence.ts';
-import { PARTS, type Part, type Rule } from '../../rule.ts';
+import { COMPONENTS, type Component, type Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
 
 export const bundleOutdated: Rule = {
   id: 'bundle-outdated',
-  part: 'bundle',
+  component: 'bundle',
   reads: ['observation'],
   restates: ['talos-api'],
   fails: 'status',
@@ -13,10 +13,11 @@ export const bundleOutdated: Rule = {
   why: 'The nodes use other secrets. Usually they were rotated from another checkout, or the new bundle was not committed. The cluster itself may be healthy.',
   remedy: 'Pull the current bundle, or read it back with `ichor secrets import --from-node`.',
   find: (evidence, matches) =>
-    inFindings('bundle-outdated')(evidence, matches).map((one) => ({ ...one, hides: hiddenParts(evidence) })),
+    inFindings('bundle-outdated')(evidence, matches).map((one) => ({ ...one, hides: hiddenComponents(evidence) })),
 };
 
-function hiddenParts({ bundle }: Evidence): readonly Part[] {
-  if (isOutdated(bundle, 'talos-ca')) return PARTS.filter((part) => part !== 'bundle' && part !== 'machine');
+function hiddenComponents({ bundle }: Evidence): readonly Component[] {
+  if (isOutdated(bundle, 'talos-ca'))
+    return COMPONENTS.filter((component) => component !== 'bundle' && component !== 'machine');
   return isOutdated(bundle, 'kubernetes-ca') ? ['api', 'endpoint', 'health'] : [];
 }

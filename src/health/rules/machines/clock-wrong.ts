@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const clockWrong: Rule = {
   id: 'clock-wrong',
-  part: 'time',
+  component: 'time',
   reads: ['logs'],
   title: "The node's clock differs from this computer's",
   why: 'Certificates are not yet valid, or have expired, for the side with the wrong clock.',

@@ -3,7 +3,7 @@ import { onNodes, nodesWithSameValue } from '../../search.ts';
 
 export const clonedMachine: Rule = {
   id: 'cloned-machine',
-  part: 'machine',
+  component: 'machine',
   severity: 'warning',
   reads: ['observation'],
   title: 'Several machines have the same UUID',

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const cpuTooOld: Rule = {
   id: 'cpu-too-old',
-  part: 'machine',
+  component: 'machine',
   title: 'The CPU lacks x86-64-v2',
   why: 'Talos requires x86-64-v2. The default CPU type of older Proxmox VE, kvm64, does not have it.',
   remedy: "Set the VM's CPU type to `host` or `x86-64-v2-AES`.",

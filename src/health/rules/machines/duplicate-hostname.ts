@@ -3,7 +3,7 @@ import { onNodes, nodesWithSameValue } from '../../search.ts';
 
 export const duplicateHostname: Rule = {
   id: 'duplicate-hostname',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   title: 'Several machines have the same hostname',
   why: 'Their kubelets write to one Node, which then flips between them.',

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const factsUnreported: Rule = {
   id: 'facts-unreported',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   title: 'The node did not answer every query',
   why: 'The node is overloaded, or a Talos service hangs.',

@@ -3,7 +3,7 @@ import { onNodes, serviceOf } from '../../search.ts';
 
 export const guestAgentWaits: Rule = {
   id: 'guest-agent-waits',
-  part: 'extensions',
+  component: 'extensions',
   reads: ['observation'],
   title: 'The QEMU guest agent is not running',
   why: "The agent needs both the extension in the image and the VM's agent option. The device appears only after a stop and start of the VM.",

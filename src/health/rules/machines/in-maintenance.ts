@@ -3,7 +3,7 @@ import { onAnyNode, preferringRestore } from '../../search.ts';
 
 export const inMaintenance: Rule = {
   id: 'in-maintenance',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The node is in maintenance mode',

@@ -3,7 +3,7 @@ import { onAnyNode } from '../../search.ts';
 
 export const inventoryConflict: Rule = {
   id: 'inventory-conflict',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['observation'],
   title: 'The machine does not match the cluster file',
   why: 'Its name, role or address belongs to another node, so Ichor changes nothing on it.',

@@ -4,7 +4,7 @@ import { onNodes } from '../../search.ts';
 
 export const memoryLow: Rule = {
   id: 'memory-low',
-  part: 'machine',
+  component: 'machine',
   severity: 'warning',
   reads: ['node-state'],
   title: 'The node has almost no free memory',

@@ -5,7 +5,7 @@ import { asUnreachable } from '../unreachable.ts';
 
 export const nodeDown: Rule = {
   id: 'node-down',
-  part: 'machine',
+  component: 'machine',
   follows: ['machine'],
   reads: ['observation'],
   restates: ['talos-api'],

@@ -6,7 +6,7 @@ const BOOT_MS = 5 * 60_000;
 
 export const nodeStarting: Rule = {
   id: 'node-starting',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   title: 'The node is installing or starting',
   why: 'Its services, its Node and its pods come up one after another.',

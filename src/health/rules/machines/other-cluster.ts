@@ -4,7 +4,7 @@ import { isOutdated } from '../../../observe/facts/bundle-state.ts';
 
 export const otherCluster: Rule = {
   id: 'other-cluster',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The machine belongs to another cluster',

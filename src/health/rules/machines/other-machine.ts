@@ -3,7 +3,7 @@ import { either, inFindings, onAnyNode } from '../../search.ts';
 
 export const otherMachine: Rule = {
   id: 'other-machine',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   restates: ['talos-api'],
   title: "Another machine has the node's address",

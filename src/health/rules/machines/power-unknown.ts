@@ -4,7 +4,7 @@ import { powerOf } from '../../facts.ts';
 
 export const powerUnknown: Rule = {
   id: 'power-unknown',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   title: 'Ichor cannot tell whether the node is powered on',
   why: 'Its BMC or plug does not answer, or controls another machine.',

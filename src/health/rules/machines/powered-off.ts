@@ -4,7 +4,7 @@ import { isDisruptedByRun, powerOf, quorumNote } from '../../facts.ts';
 
 export const poweredOff: Rule = {
   id: 'powered-off',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The node is powered off',

@@ -3,7 +3,7 @@ import { inFindings } from '../../search.ts';
 
 export const strayCa: Rule = {
   id: 'stray-ca',
-  part: 'bundle',
+  component: 'bundle',
   severity: 'warning',
   reads: ['observation'],
   title: 'Nodes accept a CA that is in neither the secrets bundle nor the cluster file',

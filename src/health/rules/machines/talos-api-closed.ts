@@ -5,7 +5,7 @@ import { asUnreachable } from '../unreachable.ts';
 
 export const talosApiClosed: Rule = {
   id: 'talos-api-closed',
-  part: 'talos-api',
+  component: 'talos-api',
   follows: ['machine', 'link', 'time', 'peers'],
   reads: ['observation'],
   restates: ['talos-api'],

@@ -4,7 +4,7 @@ import { asUnreachable } from '../unreachable.ts';
 
 export const talosApiUnusable: Rule = {
   id: 'talos-api-unusable',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The machine answers, but no Talos API session can be opened',

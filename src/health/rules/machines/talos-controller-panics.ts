@@ -3,7 +3,7 @@ import { logOf, onNodes } from '../../search.ts';
 
 export const talosControllerPanics: Rule = {
   id: 'talos-controller-panics',
-  part: 'machine',
+  component: 'machine',
   reads: ['logs'],
   title: 'A Talos controller keeps crashing',
   why: 'This is a bug in Talos. The resources that the controller manages, such as volumes or links, are no longer updated.',

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const timeNotSynced: Rule = {
   id: 'time-not-synced',
-  part: 'time',
+  component: 'time',
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
   restates: ['no-diagnostics'],

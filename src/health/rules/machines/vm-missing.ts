@@ -3,7 +3,7 @@ import { onAnyNode } from '../../search.ts';
 
 export const vmMissing: Rule = {
   id: 'vm-missing',
-  part: 'machine',
+  component: 'machine',
   reads: ['observation'],
   title: 'The node has no VM in Proxmox',
   why: 'The VM was not created yet, or was deleted.',

@@ -3,7 +3,7 @@ import { ipsOf, onNodes } from '../../search.ts';
 
 export const addressMissing: Rule = {
   id: 'address-missing',
-  part: 'link',
+  component: 'link',
   severity: 'warning',
   reads: ['node-state'],
   fails: 'run',

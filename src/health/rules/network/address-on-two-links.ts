@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const addressOnTwoLinks: Rule = {
   id: 'address-on-two-links',
-  part: 'link',
+  component: 'link',
   reads: ['node-state'],
   title: 'One address is on several links',
   why: 'A link selector matches more than one network card, so replies leave by the wrong one.',

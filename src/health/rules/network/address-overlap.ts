@@ -3,7 +3,7 @@ import { inDiagnostics } from '../../search.ts';
 
 export const addressOverlap: Rule = {
   id: 'address-overlap',
-  part: 'link',
+  component: 'link',
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: "The node's network overlaps the pod or service range",

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const addressTaken: Rule = {
   id: 'address-taken',
-  part: 'link',
+  component: 'link',
   reads: ['connections', 'node-state'],
   restates: ['endpoint'],
   title: 'Another machine answers ARP for an address of the cluster',

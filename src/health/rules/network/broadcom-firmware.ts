@@ -3,7 +3,7 @@ import { inKernelLog } from '../../search.ts';
 
 export const broadcomFirmware: Rule = {
   id: 'broadcom-firmware',
-  part: 'link',
+  component: 'link',
   reads: ['logs'],
   title: 'A Broadcom network card lacks its firmware',
   why: 'The drivers bnx2 and bnx2x do not bring a link up without it.',

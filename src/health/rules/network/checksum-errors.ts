@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const checksumErrors: Rule = {
   id: 'checksum-errors',
-  part: 'peers',
+  component: 'peers',
   reads: ['connections'],
   title: 'TCP packets arrive with wrong checksums',
   why: 'With virtio and VXLAN, checksum offload leaves inner packets incomplete. TCP between pods on different nodes fails, while ping works and all Nodes are Ready.',

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const dhcpBesideStatic: Rule = {
   id: 'dhcp-beside-static',
-  part: 'link',
+  component: 'link',
   severity: 'warning',
   reads: ['node-state'],
   title: 'A link has a static address and runs DHCP too',

@@ -9,7 +9,7 @@ const SOURCES: Readonly<Record<string, string>> = {
 
 export const dnsFails: Rule = {
   id: 'dns-fails',
-  part: 'dns',
+  component: 'dns',
   follows: ['link', 'gateway'],
   reads: ['connections'],
   title: 'No name server answers the node',

@@ -21,7 +21,7 @@ const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | '
 
 export const endpointDown: Rule = {
   id: 'endpoint-down',
-  part: 'endpoint',
+  component: 'endpoint',
   reads: ['observation'],
   title: 'The endpoint does not answer',
   why: 'An API server is ready, but clients and joining nodes cannot reach it at the address in `endpoint`.',

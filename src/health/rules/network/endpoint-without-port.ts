@@ -3,7 +3,7 @@ import { nodeAt, onCluster } from '../../search.ts';
 
 export const endpointWithoutPort: Rule = {
   id: 'endpoint-without-port',
-  part: 'endpoint',
+  component: 'endpoint',
   reads: ['node-state'],
   restates: ['endpoint'],
   title: 'The endpoint uses port 443, but the API server listens on 6443',

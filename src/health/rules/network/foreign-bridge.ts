@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const foreignBridge: Rule = {
   id: 'foreign-bridge',
-  part: 'link',
+  component: 'link',
   severity: 'warning',
   reads: ['node-state'],
   title: 'The node has a Docker network bridge',

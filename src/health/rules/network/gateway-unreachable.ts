@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const gatewayUnreachable: Rule = {
   id: 'gateway-unreachable',
-  part: 'gateway',
+  component: 'gateway',
   follows: ['link'],
   reads: ['connections'],
   title: 'The gateway does not answer',

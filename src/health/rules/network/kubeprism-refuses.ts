@@ -3,7 +3,7 @@ import { inPods } from '../../search.ts';
 
 export const kubeprismRefuses: Rule = {
   id: 'kubeprism-refuses',
-  part: 'cni',
+  component: 'cni',
   follows: ['api'],
   reads: ['pods'],
   title: 'Pods cannot reach KubePrism',

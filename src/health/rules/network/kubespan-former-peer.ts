@@ -4,7 +4,7 @@ import { blameNodes } from '../paths.ts';
 
 export const kubespanFormerPeer: Rule = {
   id: 'kubespan-former-peer',
-  part: 'peers',
+  component: 'peers',
   follows: ['machine', 'link'],
   reads: ['node-state'],
   title: "KubeSpan routes to a node's former identity",

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const kubespanPeerDown: Rule = {
   id: 'kubespan-peer-down',
-  part: 'peers',
+  component: 'peers',
   follows: ['machine', 'link'],
   reads: ['node-state'],
   normalDuring: ['boot', 'run'],

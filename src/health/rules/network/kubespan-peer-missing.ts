@@ -4,7 +4,7 @@ import { blameNodes } from '../paths.ts';
 
 export const kubespanPeerMissing: Rule = {
   id: 'kubespan-peer-missing',
-  part: 'peers',
+  component: 'peers',
   follows: ['machine', 'link'],
   reads: ['node-state'],
   normalDuring: ['boot', 'run'],

@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const linkMissing: Rule = {
   id: 'link-missing',
-  part: 'link',
+  component: 'link',
   reads: ['node-state'],
   title: 'The config names a network link that the node does not have',
   why: 'Talos ignores the settings of a missing link. Names such as eth0 differ between machines, and change with firmware.',

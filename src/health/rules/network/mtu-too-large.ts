@@ -7,7 +7,7 @@ const FULL_PACKET = 1_200;
 
 export const mtuTooLarge: Rule = {
   id: 'mtu-too-large',
-  part: 'peers',
+  component: 'peers',
   follows: ['link'],
   reads: ['connections', 'node-state'],
   title: 'Large packets get lost between nodes',

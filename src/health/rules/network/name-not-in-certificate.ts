@@ -3,7 +3,7 @@ import { inLogs } from '../../search.ts';
 
 export const nameNotInCertificate: Rule = {
   id: 'name-not-in-certificate',
-  part: 'endpoint',
+  component: 'endpoint',
   reads: ['logs'],
   title: "The API's certificate lacks the name that the client connects to",
   why: "The name or address was added after the certificate's names were set.",

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const packetLoss: Rule = {
   id: 'packet-loss',
-  part: 'peers',
+  component: 'peers',
   follows: ['link'],
   reads: ['connections', 'node-state'],
   normalDuring: ['boot', 'run'],

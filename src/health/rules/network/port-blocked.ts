@@ -5,7 +5,7 @@ import { nodeNames } from '../../../base/node-names.ts';
 
 export const portBlocked: Rule = {
   id: 'port-blocked',
-  part: 'peers',
+  component: 'peers',
   follows: ['link'],
   reads: ['connections', 'node-state'],
   title: 'Nodes cannot connect to a port of another node',

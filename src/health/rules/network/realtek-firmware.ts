@@ -3,7 +3,7 @@ import { inKernelLog } from '../../search.ts';
 
 export const realtekFirmware: Rule = {
   id: 'realtek-firmware',
-  part: 'link',
+  component: 'link',
   severity: 'warning',
   reads: ['logs'],
   title: 'A Realtek network card lacks its firmware or driver',

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const routeDiscards: Rule = {
   id: 'route-discards',
-  part: 'link',
+  component: 'link',
   reads: ['connections', 'node-state'],
   title: 'A route discards cluster traffic',
   why: 'The node has a blackhole, unreachable or prohibit route for another node or for a system Service.',

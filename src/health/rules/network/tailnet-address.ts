@@ -3,7 +3,7 @@ import { onNodes } from '../../search.ts';
 
 export const tailnetAddress: Rule = {
   id: 'tailnet-address',
-  part: 'link',
+  component: 'link',
   severity: 'warning',
   reads: ['node-state'],
   title: "Kubernetes or etcd uses the node's tailnet address",

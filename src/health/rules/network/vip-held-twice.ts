@@ -4,7 +4,7 @@ import { either, inFindings, onCluster } from '../../search.ts';
 
 export const vipHeldTwice: Rule = {
   id: 'vip-held-twice',
-  part: 'endpoint',
+  component: 'endpoint',
   follows: ['peers', 'etcd'],
   reads: ['node-state'],
   restates: ['endpoint'],

@@ -5,7 +5,7 @@ import type { Evidence } from '../../evidence.ts';
 
 export const vipNotHeld: Rule = {
   id: 'vip-not-held',
-  part: 'endpoint',
+  component: 'endpoint',
   follows: ['machine', 'link', 'peers', 'etcd-member', 'etcd', 'api'],
   reads: ['node-state'],
   restates: ['endpoint'],

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const agentSkipsNodes: Rule = {
   id: 'agent-skips-nodes',
-  part: 'cni',
+  component: 'cni',
   follows: ['machine', 'kubelet', 'controllers'],
   reads: ['system-workloads'],
   normalDuring: ['boot', 'run'],

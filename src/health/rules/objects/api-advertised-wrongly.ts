@@ -5,7 +5,7 @@ import type { Rule } from '../../rule.ts';
 
 export const apiAdvertisedWrongly: Rule = {
   id: 'api-advertised-wrongly',
-  part: 'endpoint',
+  component: 'endpoint',
   follows: ['machine', 'link'],
   reads: ['objects', 'node-state'],
   normalDuring: ['boot', 'run'],

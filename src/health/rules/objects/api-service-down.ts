@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const apiServiceDown: Rule = {
   id: 'api-service-down',
-  part: 'aggregation',
+  component: 'aggregation',
   follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
   reads: ['system-workloads'],
   normalDuring: ['boot', 'run'],

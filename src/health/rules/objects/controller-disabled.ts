@@ -6,7 +6,7 @@ const ESSENTIAL =
 
 export const controllerDisabled: Rule = {
   id: 'controller-disabled',
-  part: 'controllers',
+  component: 'controllers',
   reads: ['objects'],
   title: 'An essential controller is switched off',
   why: 'Objects of its kind are accepted, and nothing acts on them.',

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const controllerIdle: Rule = {
   id: 'controller-idle',
-  part: 'controllers',
+  component: 'controllers',
   follows: ['machine', 'peers', 'etcd', 'control-plane', 'api', 'permissions', 'controllers'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

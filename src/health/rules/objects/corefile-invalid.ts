@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const corefileInvalid: Rule = {
   id: 'corefile-invalid',
-  part: 'services',
+  component: 'services',
   reads: ['objects'],
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',

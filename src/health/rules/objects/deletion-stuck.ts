@@ -9,7 +9,7 @@ const CLEANUP_MS = 10 * 60_000;
 
 export const deletionStuck: Rule = {
   id: 'deletion-stuck',
-  part: 'deletions',
+  component: 'deletions',
   follows: ['machine', 'runtime', 'kubelet', 'controllers', 'admission', 'aggregation'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const dnsPolicyBlocks: Rule = {
   id: 'dns-policy-blocks',
-  part: 'services',
+  component: 'services',
   reads: ['objects'],
   title: 'A NetworkPolicy blocks CoreDNS traffic',
   why: 'The policy isolates CoreDNS, and no other NetworkPolicy allows its incoming queries or its egress. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const dnsServiceBroken: Rule = {
   id: 'dns-service-broken',
-  part: 'services',
+  component: 'services',
   follows: ['machine', 'images', 'kubelet', 'manifests', 'permissions', 'controllers', 'cni', 'workloads'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const kubeletSilent: Rule = {
   id: 'kubelet-silent',
-  part: 'node',
+  component: 'node',
   follows: ['machine', 'link', 'time', 'peers', 'runtime', 'etcd', 'kubelet', 'control-plane', 'api', 'endpoint'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const kubeletUnreachable: Rule = {
   id: 'kubelet-unreachable',
-  part: 'node',
+  component: 'node',
   follows: ['machine', 'link', 'peers', 'runtime', 'kubelet', 'node'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

@@ -6,7 +6,7 @@ import type { Rule } from '../../rule.ts';
 
 export const manifestObjectMissing: Rule = {
   id: 'manifest-object-missing',
-  part: 'manifests',
+  component: 'manifests',
   reads: ['observation', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: "An object of Talos' own manifests is missing",

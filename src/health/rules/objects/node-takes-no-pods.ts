@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const nodeTakesNoPods: Rule = {
   id: 'node-takes-no-pods',
-  part: 'node',
+  component: 'node',
   follows: ['machine', 'disk', 'controllers', 'cni'],
   reads: ['objects', 'system-workloads'],
   normalDuring: ['boot', 'run'],

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const permissionMissing: Rule = {
   id: 'permission-missing',
-  part: 'permissions',
+  component: 'permissions',
   follows: ['manifests'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podDnsMismatch: Rule = {
   id: 'pod-dns-mismatch',
-  part: 'services',
+  component: 'services',
   reads: ['objects', 'connections', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",

@@ -12,7 +12,7 @@ const STATIC_POD = /^kube-system\/kube-(apiserver|controller-manager|scheduler)-
 
 export const podStuck: Rule = {
   id: 'pod-stuck',
-  part: 'workloads',
+  component: 'workloads',
   follows: [
     'machine',
     'link',

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podsRefused: Rule = {
   id: 'pods-refused',
-  part: 'admission',
+  component: 'admission',
   follows: ['manifests', 'permissions'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

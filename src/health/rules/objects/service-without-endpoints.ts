@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const serviceWithoutEndpoints: Rule = {
   id: 'service-without-endpoints',
-  part: 'services',
+  component: 'services',
   follows: ['machine', 'images', 'kubelet', 'api', 'controllers', 'cni', 'admission', 'aggregation', 'workloads'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

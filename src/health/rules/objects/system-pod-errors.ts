@@ -11,7 +11,7 @@ const REPEATED_MS = 5_000;
 
 export const systemPodErrors: Rule = {
   id: 'system-pod-errors',
-  part: 'services',
+  component: 'services',
   follows: [
     'machine',
     'link',

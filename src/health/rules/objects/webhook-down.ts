@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const webhookDown: Rule = {
   id: 'webhook-down',
-  part: 'admission',
+  component: 'admission',
   follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],

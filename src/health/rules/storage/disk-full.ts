@@ -5,7 +5,7 @@ import { onNodes } from '../../search.ts';
 
 export const diskFull: Rule = {
   id: 'disk-full',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   title: "The node's disk is full",
   why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods once it is 90% full.",

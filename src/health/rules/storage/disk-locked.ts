@@ -3,7 +3,7 @@ import { either, inLogs, inVolumes } from '../../search.ts';
 
 export const diskLocked: Rule = {
   id: 'disk-locked',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   title: 'A disk is locked, so its volume is not created',
   why: 'A wipe is still writing to the disk.',

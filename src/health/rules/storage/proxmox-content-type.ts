@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const proxmoxContentType: Rule = {
   id: 'proxmox-content-type',
-  part: 'machine',
+  component: 'machine',
   title: 'The Proxmox storage does not allow this content type',
   why: 'Each storage has a list of content types, and this one lacks iso, import or images.',
   remedy: 'Allow the type under Datacenter, Storage, or choose another storage in the cluster file.',

@@ -3,7 +3,7 @@ import { inVolumes } from '../../search.ts';
 
 export const tpmRefuses: Rule = {
   id: 'tpm-refuses',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'The TPM does not unlock an encrypted volume',

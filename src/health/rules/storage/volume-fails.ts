@@ -5,7 +5,7 @@ import { waitsForInstall } from '../../../observe/symptoms/machine.ts';
 
 export const volumeFails: Rule = {
   id: 'volume-fails',
-  part: 'disk',
+  component: 'disk',
   follows: ['disk'],
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],

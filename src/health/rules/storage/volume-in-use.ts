@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 
 export const volumeInUse: Rule = {
   id: 'volume-in-use',
-  part: 'disk',
+  component: 'disk',
   title: 'A disk cannot be wiped while its volume is in use',
   why: 'The config still declares the volume, or a pod has it mounted.',
   remedy: 'Use `ichor wipe NODE VOLUME`, which releases it first.',

@@ -5,7 +5,7 @@ import { tpmRefuses } from './tpm-refuses.ts';
 
 export const volumeLocked: Rule = {
   id: 'volume-locked',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'An encrypted volume is locked',

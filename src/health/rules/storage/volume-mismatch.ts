@@ -3,7 +3,7 @@ import { inVolumes } from '../../search.ts';
 
 export const volumeMismatch: Rule = {
   id: 'volume-mismatch',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: "A volume's format on disk differs from the config",

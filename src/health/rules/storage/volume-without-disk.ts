@@ -3,7 +3,7 @@ import { inVolumes } from '../../search.ts';
 
 export const volumeWithoutDisk: Rule = {
   id: 'volume-without-disk',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk matches a volume',

@@ -3,7 +3,7 @@ import { inVolumes } from '../../search.ts';
 
 export const volumeWithoutRoom: Rule = {
   id: 'volume-without-room',
-  part: 'disk',
+  component: 'disk',
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk has room for a volume',

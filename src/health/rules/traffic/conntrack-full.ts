@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const conntrackFull: Rule = {
   id: 'conntrack-full',
-  part: 'link',
+  component: 'link',
   reads: ['connections'],
   title: 'The connection tracking table is full',
   why: 'The kernel drops the first packet of each new connection.',

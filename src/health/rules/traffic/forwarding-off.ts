@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const forwardingOff: Rule = {
   id: 'forwarding-off',
-  part: 'cni',
+  component: 'cni',
   reads: ['connections', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: 'A kernel setting that pod traffic needs is off',

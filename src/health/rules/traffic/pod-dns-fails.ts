@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podDnsFails: Rule = {
   id: 'pod-dns-fails',
-  part: 'lookups',
+  component: 'lookups',
   follows: ['link', 'peers', 'manifests', 'permissions', 'cni', 'pod-traffic', 'workloads', 'services'],
   reads: ['probe'],
   title: 'Pods cannot resolve names of Services',

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podMtuTooLarge: Rule = {
   id: 'pod-mtu-too-large',
-  part: 'cni',
+  component: 'cni',
   reads: ['connections', 'node-state'],
   title: "The pod network has a larger MTU than the node's link",
   why: "The CNI chose its MTU before the link's was lowered, so large packets of pods no longer fit.",

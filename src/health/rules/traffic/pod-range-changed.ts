@@ -5,7 +5,7 @@ import { onNodes } from '../../search.ts';
 
 export const podRangeChanged: Rule = {
   id: 'pod-range-changed',
-  part: 'cni',
+  component: 'cni',
   reads: ['node-state', 'objects', 'system-workloads'],
   normalDuring: ['run'],
   title: "The node's pod bridge is not in its pod range",

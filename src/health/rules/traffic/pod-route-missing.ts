@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podRouteMissing: Rule = {
   id: 'pod-route-missing',
-  part: 'cni',
+  component: 'cni',
   follows: ['machine', 'link', 'kubelet', 'manifests', 'permissions'],
   reads: ['connections', 'node-state', 'objects', 'system-workloads'],
   normalDuring: ['boot', 'run'],

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podTrafficFails: Rule = {
   id: 'pod-traffic-fails',
-  part: 'pod-traffic',
+  component: 'pod-traffic',
   follows: ['link', 'peers', 'cni'],
   reads: ['probe'],
   title: 'Pods cannot reach each other',

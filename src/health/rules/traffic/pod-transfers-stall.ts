@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const podTransfersStall: Rule = {
   id: 'pod-transfers-stall',
-  part: 'pod-traffic',
+  component: 'pod-traffic',
   follows: ['link', 'peers', 'cni'],
   reads: ['probe'],
   title: 'Large packets get lost between pods',

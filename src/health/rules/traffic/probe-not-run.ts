@@ -4,7 +4,7 @@ import type { Rule } from '../../rule.ts';
 
 export const probeNotRun: Rule = {
   id: 'probe-not-run',
-  part: 'lookups',
+  component: 'lookups',
   follows: ['disk', 'images', 'runtime', 'kubelet', 'cni', 'admission'],
   reads: ['probe'],
   title: "The probe's pod did not run",

@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const serviceTrafficFails: Rule = {
   id: 'service-traffic-fails',
-  part: 'services',
+  component: 'services',
   follows: ['link', 'peers', 'api', 'manifests', 'permissions', 'controllers', 'endpoint', 'cni', 'pod-traffic'],
   reads: ['probe'],
   title: 'Pods cannot reach Services',

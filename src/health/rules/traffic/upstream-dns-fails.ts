@@ -3,7 +3,7 @@ import type { Rule } from '../../rule.ts';
 
 export const upstreamDnsFails: Rule = {
   id: 'upstream-dns-fails',
-  part: 'lookups',
+  component: 'lookups',
   follows: ['gateway', 'dns', 'cni', 'pod-traffic', 'services'],
   reads: ['probe'],
   title: 'Pods cannot resolve names outside the cluster',

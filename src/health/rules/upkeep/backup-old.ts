@@ -4,7 +4,7 @@ import { ageText, goodBackups } from '../../../backup/names.ts';
 
 export const backupOld: Rule = {
   id: 'backup-old',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['upkeep'],
   title: 'The newest backup is older than `backup.maxAge`',
   why: 'A restore loses everything written since the backup.',

@@ -3,7 +3,7 @@ import { onCluster } from '../../search.ts';
 
 export const backupsUnreadable: Rule = {
   id: 'backups-unreadable',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['upkeep'],
   title: 'The backups cannot be listed',
   why: 'Their age is unknown, and a restore could not read them from this computer.',

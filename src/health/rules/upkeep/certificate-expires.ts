@@ -3,7 +3,7 @@ import { expiryText } from '../../expiry.ts';
 
 export const certificateExpires: Rule = {
   id: 'certificate-expires',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['upkeep'],
   title: 'A certificate has expired, or will soon',
   why: 'TLS connections that use an expired certificate fail.',

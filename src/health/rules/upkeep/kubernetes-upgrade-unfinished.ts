@@ -4,7 +4,7 @@ import { kubernetesVersions } from '../../facts.ts';
 
 export const kubernetesUpgradeUnfinished: Rule = {
   id: 'kubernetes-upgrade-unfinished',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['observation'],
   title: 'The Kubernetes upgrade is incomplete',
   why: 'The components run different versions.',

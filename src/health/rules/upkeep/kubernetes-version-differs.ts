@@ -4,7 +4,7 @@ import { kubernetesVersions } from '../../facts.ts';
 
 export const kubernetesVersionDiffers: Rule = {
   id: 'kubernetes-version-differs',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['observation'],
   title: 'The Kubernetes version differs from the cluster file',
   why: 'The cluster file was changed, but the upgrade has not begun.',

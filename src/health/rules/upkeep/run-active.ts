@@ -3,7 +3,7 @@ import { onCluster } from '../../search.ts';
 
 export const runActive: Rule = {
   id: 'run-active',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['observation'],
   title: 'An Ichor run is changing the cluster',
   why: 'It restarts components and nodes, so some checks fail for a while.',

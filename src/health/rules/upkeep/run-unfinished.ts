@@ -3,7 +3,7 @@ import { either, onCluster } from '../../search.ts';
 
 export const runUnfinished: Rule = {
   id: 'run-unfinished',
-  part: 'upkeep',
+  component: 'upkeep',
   reads: ['observation'],
   title: 'An Ichor run has not finished',
   why: 'The run was stopped or failed before it could revert its temporary changes.',

@@ -107,9 +107,9 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
   const isInstalled = platform?.addons.some((addon) => addon.name === name) === true;
   // The test uses Kubernetes node names, which may differ from the file's in an adopted cluster.
-  const able = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
-  if (able?.length === 0 && proof.nodes?.length !== 0) return;
-  const nodes = (able ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
+  const eligible = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
+  if (eligible?.length === 0 && proof.nodes?.length !== 0) return;
+  const nodes = (eligible ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
   const args = { addon: name, title, what: proof.what, nodes };
   const untried = untriedNodes({ args }, observation);
   if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;

@@ -160,10 +160,10 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
 
 /** Checks the node's links before the config is sent. The planner could not check a machine that was off, or a VM that this run created. */
 async function assertLinks(context: StepContext, { name, session, options }: OpenNode): Promise<void> {
-  const remarks = checkLinks(context.cluster, specOf(context, name), await readLinks(session, options));
-  const barring = remarks.find(({ severity }) => severity === 'error');
-  if (barring !== undefined)
-    throw new IchorError('refused', barring.message, { hint: `Nothing was sent to the machine. ${barring.hint}` });
+  const findings = checkLinks(context.cluster, specOf(context, name), await readLinks(session, options));
+  const blocker = findings.find(({ severity }) => severity === 'error');
+  if (blocker !== undefined)
+    throw new IchorError('refused', blocker.message, { hint: `Nothing was sent to the machine. ${blocker.hint}` });
 }
 
 /** Verifies the machine's identity again, since it may have been swapped after it was found. */
@@ -205,11 +205,11 @@ async function assertDisks(
     talos: read(talos, 'Version'),
   };
   const observed = { node: name, reached, facts };
-  const barring = diskFindings(context.cluster, { node, observed, config }).find(
+  const blocker = diskFindings(context.cluster, { node, observed, config }).find(
     ({ severity }) => severity === 'error',
   );
-  if (barring !== undefined)
-    throw new IchorError('refused', barring.message, barring.hint === undefined ? {} : { hint: barring.hint });
+  if (blocker !== undefined)
+    throw new IchorError('refused', blocker.message, blocker.hint === undefined ? {} : { hint: blocker.hint });
   const { losses, names, unread } = installLosses(node, observed, config);
   const missing = names.map((lost): ConsentToken => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
   if (losses.length > 0 && missing.length > 0)

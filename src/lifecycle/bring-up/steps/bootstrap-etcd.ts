@@ -95,8 +95,8 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
       `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
     );
   // A node forgets a Bootstrap when it reboots.
-  const isAtWork = accepted > 0 && !(node !== undefined && hasRebooted(node, before));
-  return (isAtWork ? pending : due)(startText(step));
+  const isInProgress = accepted > 0 && !(node !== undefined && hasRebooted(node, before));
+  return (isInProgress ? pending : due)(startText(step));
 }
 
 /** Decides whether the observed state allows a bootstrap. The planner and the invariants also call this. */
@@ -105,15 +105,15 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
   const unknown = new Map<ConsentToken, string>();
   for (const name of step.args.controlPlanes) {
     const node = nodeIn(observation, name);
-    const standing = etcdPresence(node);
+    const presence = etcdPresence(node);
     // Never create a second etcd cluster. The step is done once the existing one answers.
-    if (standing.kind === 'has-etcd')
+    if (presence.kind === 'has-etcd')
       return {
         kind: 'wait',
-        waitingFor: `etcd on ${name} to answer (${standing.why})`,
+        waitingFor: `etcd on ${name} to answer (${presence.why})`,
         hint: `\`ichor status --node ${name}\` shows the state of its etcd service.`,
       };
-    if (standing.kind === 'unknown' && !confirmed.has(name)) unknown.set(`forget:${name}`, `${name} (${standing.why})`);
+    if (presence.kind === 'unknown' && !confirmed.has(name)) unknown.set(`forget:${name}`, `${name} (${presence.why})`);
   }
   if (unknown.size > 0) {
     return {

@@ -120,7 +120,7 @@ function settles(step: ChangeStep, difference: ConfigDifference, { differences }
 /** Changes the canary first, then each wave: control planes one by one, then workers. A mistake shows up on the first node. */
 export function planConfigChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  const unrest = whyNotUp(cluster, observation);
+  const whyUnhealthy = whyNotUp(cluster, observation);
   const endpoint = missingEndpoint(cluster, observation);
   const { canary } = cluster.limits;
   const failing = failingServices(draft, (node, observed) =>
@@ -139,7 +139,7 @@ export function planConfigChanges(draft: Draft): void {
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
     const differences = changesWithoutReboot(observed, () => requestManifestSyncConsent(draft)).filter(
       (difference) =>
-        (unrest === undefined ||
+        (whyUnhealthy === undefined ||
           mayRepair(observed, difference) ||
           (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
         !isRegistrationOnlyTaint(node.role, difference) &&
@@ -280,7 +280,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
       `${sysctl.part} on ${name} (${sysctl.why})`,
       'The config is stored, but the kernel has not applied the sysctl: its name or value may be wrong.',
     );
-  const judgement = judgeRestarts(node, { parts: restarts, before, evidence: evidenceOf(step, node) });
+  const judgement = judgeRestarts(node, { components: restarts, before, evidence: evidenceOf(step, node) });
   // After a repair, the bring-up steps do the remaining waits.
   if (judgement.kind !== 'done' || isRepair(step)) return judgement;
   const kubernetes = valueOf(node.facts.kubernetesNode);
@@ -377,7 +377,7 @@ async function refuseSilentTimeServers(
   });
 }
 
-interface ChangeParts {
+interface PlannedChangesInput {
   readonly wanted: WantedConfig;
   readonly talos: string;
   readonly digest: Digest;
@@ -386,7 +386,11 @@ interface ChangeParts {
 }
 
 /** `config` with the settings that the step names in its `places`, and no others. */
-export function withPlannedChanges(config: string, step: Step, { wanted, talos, digest, links }: ChangeParts): string {
+export function withPlannedChanges(
+  config: string,
+  step: Step,
+  { wanted, talos, digest, links }: PlannedChangesInput,
+): string {
   const places = new Set(traitsOf(step).sends);
   if (places.size === 0) return config;
   const running = inWantedFormat(wanted, config);

@@ -74,8 +74,8 @@ function hasSameSetting(draft: Draft, failing: FailingService, { node, differenc
   if (node.role === 'worker' && failing.service.startsWith('kube-')) return false;
   const changes = differences.filter(({ effect }) => effect?.services?.includes(failing.service) === true);
   if (changes.length === 0 || failing.node === node.name) return false;
-  const apart = diffConfigs(configOf(draft, failing.node), configOf(draft, node.name));
-  return changes.some((change) => !apart.some((other) => overlap(change, other)));
+  const configDiff = diffConfigs(configOf(draft, failing.node), configOf(draft, node.name));
+  return changes.some((change) => !configDiff.some((other) => overlap(change, other)));
 }
 
 function overlap(one: ConfigDifference, other: ConfigDifference): boolean {

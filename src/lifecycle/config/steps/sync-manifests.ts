@@ -67,8 +67,8 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
   return done(`${versions.length === 0 ? 'no versioned workload is managed by Talos' : versions.join(', ')}${missing}`);
 }
 
-function namesOf(looks: readonly ManifestStatus[]): string {
-  return looks.map(({ object }) => object).join(', ');
+function namesOf(statuses: readonly ManifestStatus[]): string {
+  return statuses.map(({ object }) => object).join(', ');
 }
 
 async function run(_step: SyncStep, context: StepContext): Promise<ActionOutcome> {

@@ -68,8 +68,8 @@ export function withoutCover(consent: Consent): Consent {
 }
 
 /** Formats the flag for a hint, optionally after `command`: `` `--confirm reboot:w-1,reboot:w-2` ``. */
-export function confirmText(words: readonly ConsentToken[], command = ''): string {
-  return `\`${command === '' ? '' : `${command} `}--confirm ${[...new Set(words)].map(shellWord).join(',')}\``;
+export function confirmText(tokens: readonly ConsentToken[], command = ''): string {
+  return `\`${command === '' ? '' : `${command} `}--confirm ${[...new Set(tokens)].map(shellWord).join(',')}\``;
 }
 
 export const SYNC_MANIFESTS = 'sync:manifests';

@@ -35,23 +35,23 @@ export class GivenConsents {
 
   constructor(typed: Iterable<string>, nodes: readonly { readonly name: string }[]) {
     const names = new Set(nodes.map(({ name }) => name));
-    for (const word of typed) this.#mean(word, hasAction(word) ? [word] : meaningsOf(word, names));
+    for (const token of typed) this.#setMeanings(token, hasAction(token) ? [token] : meaningsOf(token, names));
   }
 
   grant(consent: Consent): void {
-    this.#mean(consentToken(consent), [consentToken(consent)]);
+    this.#setMeanings(consentToken(consent), [consentToken(consent)]);
   }
 
   /** Pairs each consent with the value that grants it. A covering value grants only consents that were passed to this method. */
   match(consents: readonly Consent[]): readonly PlannedConsent[] {
     return consents.map((consent) => {
-      const word = consentToken(consent);
+      const token = consentToken(consent);
       if (consent.coveredBy !== undefined && this.#meanings.has(consent.coveredBy)) {
-        this.#covered.add(word);
-        this.words.add(word);
+        this.#covered.add(token);
+        this.words.add(token);
         return { ...consent, givenAs: consent.coveredBy };
       }
-      const typed = this.#meanings.has(word) ? word : [...this.#meanings].find(([, all]) => all.includes(word))?.[0];
+      const typed = this.#meanings.has(token) ? token : [...this.#meanings].find(([, all]) => all.includes(token))?.[0];
       return { ...consent, ...optional('givenAs', typed) };
     });
   }
@@ -63,9 +63,9 @@ export class GivenConsents {
       const words = [...new Set(meant.map(consentToken))];
       const kinds = new Set(words.map(kindOf));
       if (kinds.size === 1)
-        this.#mean(
+        this.#setMeanings(
           typed,
-          meanings.filter((word) => kinds.has(kindOf(word))),
+          meanings.filter((token) => kinds.has(kindOf(token))),
         );
       if (kinds.size > 1)
         return new IchorError(
@@ -81,7 +81,7 @@ export class GivenConsents {
   unknownWords(subjects: Subjects, consents: readonly Consent[]): readonly Finding[] {
     const needed = new Set<string>(consents.map(consentToken));
     return [...this.#meanings]
-      .filter(([, meanings]) => !meanings.some((word) => needed.has(word) || namesSomething(word, subjects)))
+      .filter(([, meanings]) => !meanings.some((token) => needed.has(token) || namesSomething(token, subjects)))
       .map(([typed]) => ({
         ...byRule('confirm-unknown'),
         message: `\`--confirm ${typed}\` has no effect: it matches nothing in this cluster`,
@@ -91,30 +91,30 @@ export class GivenConsents {
       }));
   }
 
-  #mean(typed: string, meanings: readonly string[]): void {
+  #setMeanings(typed: string, meanings: readonly string[]): void {
     this.#meanings.set(typed, meanings);
     this.words.clear();
-    for (const word of [...this.#meanings.values(), ...this.#covered].flat()) this.words.add(word);
+    for (const token of [...this.#meanings.values(), ...this.#covered].flat()) this.words.add(token);
   }
 }
 
 /** `interrupt` and `reboot` count as one kind: on the only control plane, both risk a few minutes of downtime. */
-function kindOf(word: string): string {
-  return word.replace(/^interrupt:/, 'reboot:');
+function kindOf(token: string): string {
+  return token.replace(/^interrupt:/, 'reboot:');
 }
 
-function hasAction(word: string): boolean {
-  return CONSENT_ACTIONS.some((action) => word.startsWith(`${action}:`));
+function hasAction(token: string): boolean {
+  return CONSENT_ACTIONS.some((action) => token.startsWith(`${action}:`));
 }
 
-function namesSomething(word: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
-  if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT].includes(word)) return true;
-  const [action = '', subject = ''] = word.split(/:(.*)/s);
+function namesSomething(token: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
+  if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT].includes(token)) return true;
+  const [action = '', subject = ''] = token.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
   switch (action) {
     case 'destroy':
-      return subject === cluster || word === systemDisksToken(cluster);
+      return subject === cluster || token === systemDisksToken(cluster);
     case 'publish':
       return factories.includes(subject);
     case 'remove':

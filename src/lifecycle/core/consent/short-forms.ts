@@ -24,16 +24,16 @@ const PREFIXES = new Map<string, (rest: string) => ConsentToken>([
 ]);
 
 /** Every consent that a short form may stand for. A node name from the file always refers to that node. */
-export function meaningsOf(word: string, nodes: ReadonlySet<string>): readonly ConsentToken[] {
-  const [head = '', ...parts] = word.split('/');
+export function meaningsOf(token: string, nodes: ReadonlySet<string>): readonly ConsentToken[] {
+  const [head = '', ...parts] = token.split('/');
   const rest = parts.join('/');
   if (parts.length > 0) {
     const prefix = nodes.has(head) && !nodes.has(rest) ? undefined : PREFIXES.get(head);
-    return [prefix?.(rest) ?? `erase:${word}`];
+    return [prefix?.(rest) ?? `erase:${token}`];
   }
-  const ofNode = NODE_ACTIONS.map((action): ConsentToken => `${action}:${word}`);
-  if (nodes.has(word)) return ofNode;
-  const keyword = KEYWORDS.get(word);
+  const ofNode = NODE_ACTIONS.map((action): ConsentToken => `${action}:${token}`);
+  if (nodes.has(token)) return ofNode;
+  const keyword = KEYWORDS.get(token);
   if (keyword !== undefined) return [keyword];
-  return [...ofNode, `remove:addon/${word}`, `overwrite:addon/${word}`, `publish:${word}`];
+  return [...ofNode, `remove:addon/${token}`, `overwrite:addon/${token}`, `publish:${token}`];
 }

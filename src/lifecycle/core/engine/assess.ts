@@ -21,7 +21,7 @@ export interface Assessment extends Planned {
   readonly causes: readonly Cause[];
 }
 
-export interface AssessParts {
+export interface AssessDeps {
   readonly clock: Clock;
   read(): Promise<Planned>;
   verify(patienceMs: number): Promise<Verified>;
@@ -29,7 +29,7 @@ export interface AssessParts {
   readUpkeep(observation: Observation): Promise<Upkeep | undefined>;
 }
 
-export interface Patience {
+export interface AssessTimeouts {
   /** How long to wait for the health checks. */
   readonly checksMs: number;
   /** How long to keep reassessing while `isOpen` returns true. */
@@ -42,27 +42,27 @@ const PAUSE_MS = 3_000;
 
 /** Pass `known` to reuse a fresh observation and plan. */
 export async function assess(
-  parts: AssessParts,
-  { checksMs, causesMs, isOpen }: Patience,
+  deps: AssessDeps,
+  { checksMs, causesMs, isOpen }: AssessTimeouts,
   signal: AbortSignal,
   known?: Planned,
 ): Promise<Assessment> {
-  let result = await assessOnce(parts, checksMs, known);
-  const until = monotonic(parts.clock) + causesMs;
-  while (isOpen(result) && monotonic(parts.clock) < until) {
-    await sleep(parts.clock, PAUSE_MS, signal);
-    result = await assessOnce(parts, Math.min(checksMs, causesMs));
+  let result = await assessOnce(deps, checksMs, known);
+  const until = monotonic(deps.clock) + causesMs;
+  while (isOpen(result) && monotonic(deps.clock) < until) {
+    await sleep(deps.clock, PAUSE_MS, signal);
+    result = await assessOnce(deps, Math.min(checksMs, causesMs));
   }
   return result;
 }
 
-async function assessOnce(parts: AssessParts, checksMs: number, known?: Planned): Promise<Assessment> {
-  const first = known ?? (await parts.read());
-  const { conditions, input, hasWaited } = await parts.verify(checksMs);
-  const { observation, plan } = hasWaited ? await parts.read() : first;
+async function assessOnce(deps: AssessDeps, checksMs: number, known?: Planned): Promise<Assessment> {
+  const first = known ?? (await deps.read());
+  const { conditions, input, hasWaited } = await deps.verify(checksMs);
+  const { observation, plan } = hasWaited ? await deps.read() : first;
   const [run, upkeep] = await Promise.all([
-    parts.findRun({ observation, plan, conditions }),
-    parts.readUpkeep(observation),
+    deps.findRun({ observation, plan, conditions }),
+    deps.readUpkeep(observation),
   ]);
   const evidence = await gatherBasics(input, {
     observation,

@@ -4,7 +4,7 @@ import type { Observer } from '../../../observe/observer/observer.ts';
 import type { Step } from '../step/step.ts';
 import type { Fleet } from '../../../observe/facts/machine-spec.ts';
 
-export interface GateParts {
+export interface GateDeps {
   readonly cluster: Fleet;
   readonly observer: Observer;
 }
@@ -21,7 +21,7 @@ const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = 
 
 /** Observes the node's peers and merges the result into `known`, the earlier observation. */
 export async function observeBeforeDisruption(
-  { cluster, observer }: GateParts,
+  { cluster, observer }: GateDeps,
   known: Observation,
   step: Step,
   signal: AbortSignal,

@@ -57,9 +57,9 @@ export async function runSteps(
   signal: AbortSignal,
 ): Promise<readonly StepOutcome[]> {
   const outcomes = new Map<string, Promise<StepOutcome>>();
-  const shared: Shared = {
+  const shared: SharedRunState = {
     engine,
-    looks: {
+    polls: {
       controlplane: createLimiter(MAX_CONCURRENT_POLLS.controlplane),
       worker: createLimiter(MAX_CONCURRENT_POLLS.worker),
     },
@@ -83,9 +83,9 @@ export async function runSteps(
  */
 const MAX_CONCURRENT_POLLS = { controlplane: 256, worker: 32 } as const;
 
-interface Shared {
+interface SharedRunState {
   readonly engine: Engine;
-  readonly looks: Readonly<Record<NodeSpec['role'], Limiter>>;
+  readonly polls: Readonly<Record<NodeSpec['role'], Limiter>>;
   /** One limiter per role, so that control planes do not queue behind a hundred workers. */
   readonly actions: Readonly<Record<NodeSpec['role'], Limiter>>;
   readonly disruptions: DisruptionLog;
@@ -108,7 +108,7 @@ function roleOf(engine: Engine, step: Step): NodeSpec['role'] {
 }
 
 async function runInTurn(
-  shared: Shared,
+  shared: SharedRunState,
   step: Step,
   before: readonly Promise<StepOutcome>[],
   signal: AbortSignal,
@@ -128,7 +128,7 @@ async function runInTurn(
     const role = roleOf(engine, step);
     outcome = await new StepRun({
       ...shared,
-      looks: shared.looks[role],
+      polls: shared.polls[role],
       actions: shared.actions[role],
       role,
       step,

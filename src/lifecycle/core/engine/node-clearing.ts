@@ -31,7 +31,7 @@ import type { DisruptionLog } from './disrupted-nodes.ts';
 import type { Engine } from './engine.ts';
 import { NodeCommands } from './node-commands.ts';
 
-export interface ClearingParts extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
+export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
   /** Name of the node in the file. */
   readonly node: string;
   readonly budgets: BudgetHolds;
@@ -44,12 +44,12 @@ const UNCORDON_RETRY_MS = 20_000;
 const PAUSE_MS = 1_000;
 
 export class NodeClearing {
-  readonly #parts: ClearingParts;
+  readonly #deps: ClearingDeps;
   readonly #commands: NodeCommands;
   /** The name of the Node that this step has cordoned. */
   #cordoned: string | undefined;
   /** The name of the Node on which this step has noted that the gates are due. */
-  #noted: string | undefined;
+  #gatesDueOn: string | undefined;
   #before: WorkloadSnapshot | undefined;
   /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
@@ -57,14 +57,14 @@ export class NodeClearing {
   /** The node's Talos volumes before the disruption; undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
 
-  constructor(parts: ClearingParts) {
-    this.#parts = parts;
-    this.#commands = new NodeCommands(parts);
+  constructor(deps: ClearingDeps) {
+    this.#deps = deps;
+    this.#commands = new NodeCommands(deps);
   }
 
   /** Returns a reason not to disrupt the node yet, if any. Otherwise records the cluster's state for later comparison. */
   async whyNotYet(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
-    const { node, tools } = this.#parts;
+    const { node, tools } = this.#deps;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
     // Skip the gates once their commands have run: a command may close its own gate, as Ceph's `noout` does.
     if (registered === undefined || session === undefined || this.#commands.haveBegun) return undefined;
@@ -89,20 +89,20 @@ export class NodeClearing {
   }
 
   /** Names something that was healthy before the disruption and has not recovered yet. */
-  async whyNotAsBefore(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
-    const { node, tools } = this.#parts;
+  async whyNotRecovered(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+    const { node, tools } = this.#deps;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
     if (this.#before === undefined || registered === undefined || session === undefined) return undefined;
     try {
-      const shape = await readWorkloadSnapshot(session, { node: registered.name, before: this.#before, signal });
-      const worse =
-        lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? describeRegression(this.#before, shape);
-      const open = worse ?? (await this.#commands.finish(registered.name, signal));
+      const snapshot = await readWorkloadSnapshot(session, { node: registered.name, before: this.#before, signal });
+      const regression =
+        lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? describeRegression(this.#before, snapshot);
+      const open = regression ?? (await this.#commands.finish(registered.name, signal));
       if (open !== undefined) return open;
       const why = await this.#whyGatesWait(session.objects, observation, 'after', signal);
       if (why !== undefined) return `${why} ${WITHOUT_GATES}`;
-      for (const [name, { by }] of shape.barred ?? [])
-        this.#parts.report(`${node} is back, but ${barrierText(by)} keeps pods of ${name} Pending`);
+      for (const [name, { by }] of snapshot.barred ?? [])
+        this.#deps.report(`${node} is back, but ${barrierText(by)} keeps pods of ${name} Pending`);
       return undefined;
     } catch (reason) {
       signal.throwIfAborted();
@@ -116,7 +116,7 @@ export class NodeClearing {
     when: 'before' | 'after',
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const { node, tools } = this.#parts;
+    const { node, tools } = this.#deps;
     const skips = skippedGates(tools.confirmed);
     // Storage cannot recover on a cordoned node, so skip the check. It runs again before the next disruption.
     const asksStorage = hasOtherNodes(observation) && !(when === 'after' && this.#wasCordoned);
@@ -128,19 +128,19 @@ export class NodeClearing {
   /** Clears the Node's gate marker once the gates pass or the node stays down. If that fails, the next run checks the gates again. */
   async endGates(signal: AbortSignal): Promise<void> {
     const objects = this.#objects();
-    if (this.#noted === undefined || objects === undefined) return;
-    await noteGates(objects, this.#noted, 'passed', { signal }).catch(() => signal.throwIfAborted());
-    this.#parts.tools.expireNodes?.();
+    if (this.#gatesDueOn === undefined || objects === undefined) return;
+    await noteGates(objects, this.#gatesDueOn, 'passed', { signal }).catch(() => signal.throwIfAborted());
+    this.#deps.tools.expireNodes?.();
   }
 
   /** Cordons and drains the node. Returns false if no other node could take its pods or the step needs no drain. */
   async clear(observation: Observation, signal: AbortSignal, { drains, leavesCluster }: Traits): Promise<boolean> {
-    const { clock, lease, node, report, tools } = this.#parts;
+    const { clock, lease, node, report, tools } = this.#deps;
     const registered = registeredNode(node, observation);
     const objects = this.#objects();
     if (registered === undefined || objects === undefined) return false;
     if (tools.gates !== undefined && !tools.confirmed.has(SKIP_GATES)) {
-      this.#noted = registered.name;
+      this.#gatesDueOn = registered.name;
       await noteGates(objects, registered.name, 'due', { signal });
     }
     if (leavesCluster !== true) await this.#commands.begin(registered.name, signal);
@@ -149,20 +149,20 @@ export class NodeClearing {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
       return false;
     }
-    const isAgain = this.#cordoned !== undefined;
+    const isRetry = this.#cordoned !== undefined;
     // Record the cordon before the call, since the response may be lost.
     this.#cordoned = registered.name;
     const holder = lease?.holder ?? 'ichor';
     await cordonNode(objects, registered.name, holder, { signal });
-    const suspended = await this.#parts.budgets.take(objects, registered.name, holder, signal);
+    const suspended = await this.#deps.budgets.take(objects, registered.name, holder, signal);
     if (suspended.length > 0) report(`suspended until ${node} is back: ${suspended.join(', ')}`);
     const count = await drainNode(registered.name, { clock, objects: () => this.#objects(), signal, report });
-    if (!isAgain || count > 0) report(`${node} is cordoned and drained (${counted(count, 'pod')})`);
+    if (!isRetry || count > 0) report(`${node} is cordoned and drained (${counted(count, 'pod')})`);
     return true;
   }
 
   /** Marks the node as possibly down, regardless of the last observation. */
-  letGo(): void {
+  markPossiblyDown(): void {
     this.#mayBeDown = true;
   }
 
@@ -174,8 +174,8 @@ export class NodeClearing {
     if (objects === undefined) return `an API server that uncordons ${name}`;
     try {
       await uncordonNode(objects, name, { isOff, signal });
-      this.#parts.tools.expireNodes?.();
-      await this.#parts.budgets.release(objects, name, signal);
+      this.#deps.tools.expireNodes?.();
+      await this.#deps.budgets.release(objects, name, signal);
       this.#cordoned = undefined;
       return undefined;
     } catch (reason) {
@@ -191,7 +191,7 @@ export class NodeClearing {
   }
 
   async #uncordonAnyway(isOff: boolean): Promise<void> {
-    const { clock, observer, report } = this.#parts;
+    const { clock, observer, report } = this.#deps;
     if (this.#cordoned === undefined) return;
     const deadline = withDeadline(clock, UNCORDON_RETRY_MS);
     const { signal } = deadline;
@@ -209,14 +209,14 @@ export class NodeClearing {
   }
 
   async #readVolumes(signal: AbortSignal): Promise<readonly ObservedVolume[] | undefined> {
-    const { node, observer } = this.#parts;
+    const { node, observer } = this.#deps;
     const seen = await observer.observe({ nodes: [node], facts: ['volumes'], kubernetes: false }, signal);
     const facts = nodeIn(seen, node)?.facts;
     return facts === undefined ? undefined : valueOf(facts.volumes);
   }
 
   #objects(): ObjectServer | undefined {
-    return this.#parts.tools.kubernetes?.()?.objects;
+    return this.#deps.tools.kubernetes?.()?.objects;
   }
 }
 

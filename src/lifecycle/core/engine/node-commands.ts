@@ -7,7 +7,7 @@ import { nodeIn, type Observation } from '../../../observe/facts/observation.ts'
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import type { Engine } from './engine.ts';
 
-interface CommandParts extends Pick<Engine, 'clock' | 'tools' | 'observer'> {
+interface CommandDeps extends Pick<Engine, 'clock' | 'tools' | 'observer'> {
   readonly node: string;
   readonly disruptions: DisruptionLog;
   report(message: string): void;
@@ -17,14 +17,14 @@ interface CommandParts extends Pick<Engine, 'clock' | 'tools' | 'observer'> {
 const AFTER_COMMANDS_TIMEOUT_MS = 30_000;
 
 export class NodeCommands {
-  readonly #parts: CommandParts;
+  readonly #deps: CommandDeps;
   readonly #begun = new Set<string>();
   /** The name of the Node on which the started commands are recorded. */
   #registeredAs: string | undefined;
   #haveBegun = false;
 
-  constructor(parts: CommandParts) {
-    this.#parts = parts;
+  constructor(deps: CommandDeps) {
+    this.#deps = deps;
   }
 
   /** All `before` commands have run. */
@@ -34,7 +34,7 @@ export class NodeCommands {
 
   /** Runs overdue `after` commands for nodes that were down at planning time and are back now. Resolves with the reason if a command fails. */
   async finishEarlier(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
-    const { disruptions, observer, tools } = this.#parts;
+    const { disruptions, observer, tools } = this.#deps;
     if (!this.#hasCommands()) return undefined;
     for (const { name } of tools.cluster.nodes) {
       const registered = registeredNode(name, observation);
@@ -51,20 +51,20 @@ export class NodeCommands {
   async begin(registeredAs: string, signal: AbortSignal): Promise<void> {
     if (this.#haveBegun || !this.#hasCommands()) return;
     this.#registeredAs = registeredAs;
-    this.#parts.disruptions.gated.add(this.#parts.node);
-    await runBefore({ ...this.#gated(this.#parts.node, registeredAs, signal), begun: this.#begun });
+    this.#deps.disruptions.gated.add(this.#deps.node);
+    await runBefore({ ...this.#gated(this.#deps.node, registeredAs, signal), begun: this.#begun });
     this.#haveBegun = true;
   }
 
   /** Runs the `after` commands once the node is back. Resolves with the reason if one fails. */
   async finish(registeredAs: string, signal: AbortSignal): Promise<string | undefined> {
     if (this.#begun.size === 0) return undefined;
-    return runAfter({ ...this.#gated(this.#parts.node, registeredAs, signal), begun: this.#begun });
+    return runAfter({ ...this.#gated(this.#deps.node, registeredAs, signal), begun: this.#begun });
   }
 
   /** Called when the step ends. Runs the `after` commands if the node never went down; otherwise they wait for its return. */
   async end(mayBeDown: boolean): Promise<void> {
-    const { clock, node, report } = this.#parts;
+    const { clock, node, report } = this.#deps;
     if (!mayBeDown && this.#registeredAs !== undefined) {
       const deadline = withDeadline(clock, AFTER_COMMANDS_TIMEOUT_MS);
       // A failure leaves the gate due, which is reported below.
@@ -76,11 +76,11 @@ export class NodeCommands {
   }
 
   #hasCommands(): boolean {
-    return (this.#parts.tools.gateCommands ?? []).length > 0;
+    return (this.#deps.tools.gateCommands ?? []).length > 0;
   }
 
   #gated(node: string, registeredAs: string, signal: AbortSignal): GatedNode {
-    const { report, tools } = this.#parts;
+    const { report, tools } = this.#deps;
     const objects = tools.kubernetes?.()?.objects;
     if (objects === undefined) throw new IchorError('unreachable', 'no API server answers');
     return { ...tools, objects, node, registeredAs, signal, report };

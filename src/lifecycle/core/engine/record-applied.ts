@@ -23,7 +23,7 @@ import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 /** At `begun` the file's former settings stay in the record, since a staged config may still apply them. */
 export type ApplyStage = 'begun' | 'done';
 
-export interface RecordParts {
+export interface RecordDeps {
   readonly stage: ApplyStage;
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
@@ -32,23 +32,23 @@ export interface RecordParts {
 }
 
 /** Errors are ignored: without the record, settings deleted from the file are reported instead of removed. */
-export async function recordApplied(parts: RecordParts, observation: Observation, signal: AbortSignal): Promise<void> {
-  if (parts.notes !== undefined)
-    await noteSentSettings(parts.notes, desiredSettingMarks(parts, observation), parts.stage === 'done');
-  const session = parts.observer.kubernetes.session();
+export async function recordApplied(deps: RecordDeps, observation: Observation, signal: AbortSignal): Promise<void> {
+  if (deps.notes !== undefined)
+    await noteSentSettings(deps.notes, desiredSettingMarks(deps, observation), deps.stage === 'done');
+  const session = deps.observer.kubernetes.session();
   if (session === undefined) return;
   try {
-    const [before, sent] = [await readRecord(session, signal), await readSentSettings(parts.notes)];
+    const [before, sent] = [await readRecord(session, signal), await readSentSettings(deps.notes)];
     // Nodes that are not in the file any more are left out.
     const stillThere = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
-      new Map([...settings].filter(([node]) => parts.rendered.has(node)));
+      new Map([...settings].filter(([node]) => deps.rendered.has(node)));
     const [applied, found] = [stillThere(before?.applied), stillThere(before?.found)];
     for (const seen of observation.nodes) {
       const { node, facts } = seen;
       const config = valueOf(facts.config);
-      const wanted = parts.rendered.get(node);
+      const wanted = deps.rendered.get(node);
       if (config === undefined || wanted === undefined) continue;
-      const marks = marksOf(config, wanted, parts.digest);
+      const marks = marksOf(config, wanted, deps.digest);
       if (marks === undefined) continue;
       const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
       const left = config.differences.filter(isUnasked);
@@ -60,16 +60,16 @@ export async function recordApplied(parts: RecordParts, observation: Observation
       const history = settingProvenance(seen, before);
       const isKnown = before?.applied.has(recordedName(seen, before)) === true;
       const isSent = (one: { readonly place: string }): boolean => sent.has(sentSettingKey(node, markOfPlace(one)));
-      const going = [...gone, ...stored].filter(
+      const removing = [...gone, ...stored].filter(
         (one) => former.has(markOfPlace(one)) || history(one).mayGo === true || (!isKnown && isSent(one)),
       );
-      const kept = [...(parts.stage === 'begun' ? former : []), ...going.map(markOfPlace)];
+      const kept = [...(deps.stage === 'begun' ? former : []), ...removing.map(markOfPlace)];
       const others = left
-        .filter((one) => !going.includes(one) && (one.wasFound ?? history(one).wasFound))
+        .filter((one) => !removing.includes(one) && (one.wasFound ?? history(one).wasFound))
         .map(markOfPlace);
       // Record both names until a rename takes effect, since the user may revert it in the file.
       const running = valueOf(facts.identity)?.hostname ?? node;
-      const isRenamed = !parts.rendered.has(running) && before?.applied.has(running) === true;
+      const isRenamed = !deps.rendered.has(running) && before?.applied.has(running) === true;
       for (const name of isRenamed ? [node, running] : [node]) {
         applied.set(name, new Set([...marks, ...kept]));
         found.set(name, new Set(others));
@@ -84,7 +84,7 @@ export async function recordApplied(parts: RecordParts, observation: Observation
 }
 
 /** The marks of the file's settings for all nodes. An unconfigured node uses the config that it will get. */
-function desiredSettingMarks({ rendered, digest }: RecordParts, { nodes }: Observation): readonly string[] {
+function desiredSettingMarks({ rendered, digest }: RecordDeps, { nodes }: Observation): readonly string[] {
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
     if (wanted === undefined) return [];

@@ -13,7 +13,7 @@ import { isRepair, clusterAcceptsWrites } from '../step/repairs.ts';
 import { onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-export interface RunLeaseParts {
+export interface RunLeaseDeps {
   readonly cluster: string;
   readonly clock: Clock;
   readonly lock: Pick<LeaseLock, 'take' | 'release' | 'holder' | 'latest' | 'overrideNext'>;
@@ -46,25 +46,25 @@ export function whyNoLease(observation: Observation): string | undefined {
 }
 
 export class RunLease {
-  readonly #parts: RunLeaseParts;
+  readonly #deps: RunLeaseDeps;
   #isWanted = false;
   /** When this run began to wait for another holder. */
   #waitingSince: number | undefined;
   /** Steps that run in parallel share one attempt. */
   #retry: { readonly at: number; readonly attempt: Promise<unknown> } | undefined;
 
-  constructor(parts: RunLeaseParts) {
-    this.#parts = parts;
+  constructor(deps: RunLeaseDeps) {
+    this.#deps = deps;
   }
 
   /** This run's display name. */
   get holder(): string {
-    return this.#parts.lock.holder;
+    return this.#deps.lock.holder;
   }
 
   /** Waits until a killed run's Lease has expired. Rejects with a BusyError if the holder is alive, or at the deadline. */
   async acquire(observation: Observation, signal: AbortSignal): Promise<Acquisition> {
-    const { clock, report } = this.#parts;
+    const { clock, report } = this.#deps;
     this.#isWanted = true;
     const why = whyNoLease(observation);
     if (why !== undefined) return { kind: 'unwritable', why };
@@ -86,7 +86,7 @@ export class RunLease {
 
   /** Called with each observation. Acquires the Lease once a new, repaired or restored cluster accepts writes. */
   async follow(observation: Observation, signal: AbortSignal): Promise<void> {
-    const { clock, lock } = this.#parts;
+    const { clock, lock } = this.#deps;
     if (!this.#isWanted || lock.latest?.kind === 'held' || !clusterAcceptsWrites(observation)) return;
     const now = monotonic(clock);
     if (this.#retry === undefined || now - this.#retry.at >= PAUSE_MS)
@@ -100,7 +100,7 @@ export class RunLease {
     // Recheck the Lease before disruptions and cleanups. This computer may have lost the Lease while suspended, and such steps would harm the
     // new holder's work.
     const isCritical = countsTowardDisruptionLimit(step, observation) || traitsOf(step).cleansUp === true;
-    if (!isCritical && this.#parts.lock.latest?.kind !== 'taken') return undefined;
+    if (!isCritical && this.#deps.lock.latest?.kind !== 'taken') return undefined;
     const attempt = await this.#take(signal);
     if (attempt.kind === 'taken') return this.#awaitHolder(attempt);
     // A repair proceeds without the Lease, since writing the Lease may depend on the repair.
@@ -112,24 +112,24 @@ export class RunLease {
   async prepareFor(step: Step): Promise<void> {
     const { endsApi, startsEtcd } = traitsOf(step);
     // The restored backup contains a stale Lease, whose holder is gone.
-    if (startsEtcd === 'restored') this.#parts.lock.overrideNext();
+    if (startsEtcd === 'restored') this.#deps.lock.overrideNext();
     if (endsApi === true) await this.release();
   }
 
   release(): Promise<void> {
     [this.#isWanted, this.#waitingSince, this.#retry] = [false, undefined, undefined];
-    return this.#parts.lock.release();
+    return this.#deps.lock.release();
   }
 
   async #take(signal: AbortSignal): Promise<LeaseAttempt> {
-    const attempt = await this.#parts.lock.take(signal);
+    const attempt = await this.#deps.lock.take(signal);
     if (attempt.kind === 'held') this.#waitingSince = undefined;
     return attempt;
   }
 
   /** Returns the wait reason, or throws if waiting is pointless. */
   #awaitHolder(attempt: LeaseAttempt & { readonly kind: 'taken' }): string {
-    const { clock, cluster } = this.#parts;
+    const { clock, cluster } = this.#deps;
     // Sanitise the name, since any program may have written it.
     const holder = visibleText(attempt.holder);
     if (attempt.isAlive)

@@ -54,7 +54,7 @@ export async function runStepsWatched(
   }
 }
 
-interface WatchParts {
+interface WatchDeps {
   readonly clock: Clock;
   readonly emit: Emit;
   readonly steps: readonly Step[];
@@ -73,39 +73,39 @@ interface Obstacle {
 interface Stall {
   readonly since: number;
   readonly obstacle: Obstacle;
-  readonly isTold: boolean;
+  readonly isReported: boolean;
 }
 
 /**
  * How long to wait before reporting a stalled node, which gives a time server a chance to correct its clock. Including the initial
  * observation, the wait stays under a minute.
  */
-const PATIENCE_MS = 30_000;
+const REPORT_AFTER_MS = 30_000;
 /** How long to wait before reporting a blocked network path, since a VPN may be down only briefly. */
-const BARRIER_PATIENCE_MS = 10_000;
+const BARRIER_REPORT_AFTER_MS = 10_000;
 const CHECK_INTERVAL_MS = 5_000;
 
 class StalledNodes {
-  readonly #parts: WatchParts;
+  readonly #deps: WatchDeps;
   readonly #stalls = new Map<string, Stall>();
   /** When the wait began for each node that has not been reached yet. */
-  readonly #sought = new Map<string, { readonly since: number; readonly startMs: number }>();
+  readonly #awaited = new Map<string, { readonly since: number; readonly startMs: number }>();
   #question: { readonly nodes: readonly string[]; readonly stop: AbortController } | undefined;
   #cancel: () => void;
 
-  constructor(parts: WatchParts) {
-    this.#parts = parts;
-    this.#cancel = parts.clock.setTimer(CHECK_INTERVAL_MS, () => this.#look());
+  constructor(deps: WatchDeps) {
+    this.#deps = deps;
+    this.#cancel = deps.clock.setTimer(CHECK_INTERVAL_MS, () => this.#checkStalls());
   }
 
   /** Forwards events, and uses them to track which nodes are reachable. */
   readonly emit: Emit = (body, about = {}) => {
-    this.#parts.emit(body, about);
-    if (body.kind === 'observed') for (const { node, reached } of body.nodes) this.#note(node, reached);
-    const step = this.#parts.steps.find(({ id }) => id === about.step);
+    this.#deps.emit(body, about);
+    if (body.kind === 'observed') for (const { node, reached } of body.nodes) this.#recordReachability(node, reached);
+    const step = this.#deps.steps.find(({ id }) => id === about.step);
     if (step?.node === undefined || traitsOf(step).milestone !== 'answers') return;
-    if (body.kind === 'step-started') this.#sought.set(step.node, this.#search(step));
-    if (body.kind === 'step-done' || body.kind === 'step-failed') this.#sought.delete(step.node);
+    if (body.kind === 'step-started') this.#awaited.set(step.node, this.#startWait(step));
+    if (body.kind === 'step-done' || body.kind === 'step-failed') this.#awaited.delete(step.node);
   };
 
   close(): void {
@@ -114,28 +114,28 @@ class StalledNodes {
   }
 
   /** Starts the wait for a node's first answer. Allows extra boot time if an earlier step has just started the machine. */
-  #search({ waitsFor, estimateMs }: Step): { readonly since: number; readonly startMs: number } {
-    return { since: monotonic(this.#parts.clock), startMs: waitsFor.length === 0 ? 0 : 2 * estimateMs };
+  #startWait({ waitsFor, estimateMs }: Step): { readonly since: number; readonly startMs: number } {
+    return { since: monotonic(this.#deps.clock), startMs: waitsFor.length === 0 ? 0 : 2 * estimateMs };
   }
 
-  #note(node: string, reached: Reached): void {
+  #recordReachability(node: string, reached: Reached): void {
     const obstacle = obstacleOf(reached);
     const known = this.#stalls.get(node);
     if (obstacle !== undefined) {
-      this.#stalls.set(node, { since: monotonic(this.#parts.clock), isTold: false, ...known, obstacle });
+      this.#stalls.set(node, { since: monotonic(this.#deps.clock), isReported: false, ...known, obstacle });
       return;
     }
     this.#stalls.delete(node);
     if (this.#question?.nodes.every((name) => !this.#stalls.has(name)) === true) this.#question.stop.abort();
   }
 
-  #look(): void {
-    this.#cancel = this.#parts.clock.setTimer(CHECK_INTERVAL_MS, () => this.#look());
+  #checkStalls(): void {
+    this.#cancel = this.#deps.clock.setTimer(CHECK_INTERVAL_MS, () => this.#checkStalls());
     if (this.#question !== undefined) return;
     const due = [...this.#stalls].filter(([node, stall]) => this.#isDue(node, stall));
     if (due.length === 0) return;
-    for (const [node, stall] of due) this.#stalls.set(node, { ...stall, isTold: true });
-    const { ask, emit, steps } = this.#parts;
+    for (const [node, stall] of due) this.#stalls.set(node, { ...stall, isReported: true });
+    const { ask, emit, steps } = this.#deps;
     if (ask !== undefined) return void this.#ask(ask, due);
     for (const [node, { obstacle }] of due) {
       const step = steps.find((candidate) => candidate.node === node)?.id;
@@ -146,11 +146,11 @@ class StalledNodes {
     }
   }
 
-  #isDue(node: string, { since, obstacle, isTold }: Stall): boolean {
-    if (isTold) return false;
-    const now = monotonic(this.#parts.clock);
-    const sought = this.#sought.get(node);
-    if (sought !== undefined) return now - sought.since >= Math.max(sought.startMs, obstacle.patienceMs);
+  #isDue(node: string, { since, obstacle, isReported }: Stall): boolean {
+    if (isReported) return false;
+    const now = monotonic(this.#deps.clock);
+    const awaited = this.#awaited.get(node);
+    if (awaited !== undefined) return now - awaited.since >= Math.max(awaited.startMs, obstacle.patienceMs);
     return obstacle.isLasting && now - since >= obstacle.patienceMs;
   }
 
@@ -163,14 +163,14 @@ class StalledNodes {
       if (await ask(reasons.map(({ why, hint }) => `${why}. ${hint}`).join('\n'), stop.signal)) return;
       if (stop.signal.aborted) return;
       const [first] = reasons;
-      this.#parts.onRefusal(
+      this.#deps.onRefusal(
         new IchorError('unreachable', `stopped waiting: ${reasons.map(({ why }) => why).join('; ')}`, {
           hint: `${first?.hint ?? ''} Then run the same command again: it continues from here.`.trim(),
         }),
       );
     } catch (reason) {
       if (stop.signal.aborted) return;
-      this.#parts.onRefusal(reason instanceof IchorError ? reason : new IchorError('internal', messageOf(reason)));
+      this.#deps.onRefusal(reason instanceof IchorError ? reason : new IchorError('internal', messageOf(reason)));
     } finally {
       this.#question = undefined;
     }
@@ -201,9 +201,9 @@ function obstacleOf(reached: Reached): Obstacle | undefined {
       why: describeBarrier(last.barrier),
       hint: portHint(last.barrier),
       isLasting: true,
-      patienceMs: BARRIER_PATIENCE_MS,
+      patienceMs: BARRIER_REPORT_AFTER_MS,
     };
-  if (why === CLOCKS_APART && hint !== undefined) return { why, hint, isLasting: true, patienceMs: PATIENCE_MS };
+  if (why === CLOCKS_APART && hint !== undefined) return { why, hint, isLasting: true, patienceMs: REPORT_AFTER_MS };
   // A machine that is up with its port closed is starting or installing.
   if (last?.isUp === true) return undefined;
   return {
@@ -212,6 +212,6 @@ function obstacleOf(reached: Reached): Obstacle | undefined {
       hint ??
       'Check that the machine is on and booted into Talos. Then check its cable, its VLAN and its address in the cluster file.',
     isLasting: false,
-    patienceMs: PATIENCE_MS,
+    patienceMs: REPORT_AFTER_MS,
   };
 }

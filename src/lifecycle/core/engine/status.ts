@@ -5,23 +5,23 @@ import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
 import type { InspectServer } from '../../../kubernetes/inspect-server.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { readBalancer } from '../../../observe/observer/balancer.ts';
-import type { LiveObserver, ObserveParts } from '../../../observe/observer/cluster-observer.ts';
+import type { LiveObserver, ObserverDeps } from '../../../observe/observer/cluster-observer.ts';
 import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
 import type { LockOwner } from '../../../store/lock.ts';
-import { assess, type Assessment, type AssessParts, type Patience, type Planned } from './assess.ts';
+import { assess, type Assessment, type AssessDeps, type AssessTimeouts, type Planned } from './assess.ts';
 import type { Emit } from './engine.ts';
-import { verifyHealth, type VerifyParts, type Verified } from './wait-until-healthy.ts';
+import { verifyHealth, type VerifyDeps, type Verified } from './wait-until-healthy.ts';
 import { wasKilledOn } from '../../../observe/facts/holder.ts';
 
-export interface StatusParts extends ObserveParts, Pick<VerifyParts, 'images'> {
+export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images'> {
   /** Finds which API server answers at an address; absent if load balancers are not checked. */
-  readonly lookAtServer?: InspectServer;
+  readonly inspectServer?: InspectServer;
   readonly owner: LockOwner;
   readonly readUpkeep?: (observation: Observation, signal: AbortSignal) => Promise<Upkeep>;
 }
 
 /** A polling caller can supply cached versions of `findRun` and `readUpkeep`. */
-export interface StatusOptions extends Partial<Pick<AssessParts, 'findRun' | 'readUpkeep'>> {
+export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'readUpkeep'>> {
   /** Recheck transient faults for a few seconds. Meant for one-off status checks. */
   readonly isPatient?: boolean;
 }
@@ -30,48 +30,48 @@ export const LEASE_PLACE = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.na
 /** A run counts as ended this long after its Lease has expired: the clocks of two computers may differ a little. */
 const LEASE_CLOCK_SKEW_MS = 60_000;
 /** How long `status` rechecks transient faults. For example, a released VIP moves within seconds. */
-const STATUS_PATIENCE_MS = 10_000;
+const STATUS_TIMEOUT_MS = 10_000;
 
 export class StatusReader {
-  readonly #parts: StatusParts;
+  readonly #deps: StatusDeps;
   readonly #observer: LiveObserver;
   readonly #emit: Emit;
 
-  constructor(parts: StatusParts, observer: LiveObserver, emit: Emit) {
-    this.#parts = parts;
+  constructor(deps: StatusDeps, observer: LiveObserver, emit: Emit) {
+    this.#deps = deps;
     this.#observer = observer;
     this.#emit = emit;
   }
 
-  status(read: AssessParts['read'], { isPatient, ...own }: StatusOptions, signal: AbortSignal): Promise<Assessment> {
+  status(read: AssessDeps['read'], { isPatient, ...own }: StatusOptions, signal: AbortSignal): Promise<Assessment> {
     const findRun = ({ observation }: Planned): Promise<ActiveRun | undefined> => this.#activeRun(observation, signal);
     const patience = {
       checksMs: 0,
-      causesMs: isPatient === true ? STATUS_PATIENCE_MS : 0,
+      causesMs: isPatient === true ? STATUS_TIMEOUT_MS : 0,
       isOpen: ({ causes }: Assessment) => causes.some(({ mayPass }) => mayPass),
     };
     return assess({ ...this.#readers(signal), read, findRun, ...own }, patience, signal);
   }
 
   /** Assesses the cluster after all steps have ended, when the run itself no longer explains a fault. */
-  afterRun(known: Planned, patience: Patience, signal: AbortSignal): Promise<Assessment> {
-    const request = { nodes: this.#parts.cluster.nodes.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true };
+  afterRun(known: Planned, patience: AssessTimeouts, signal: AbortSignal): Promise<Assessment> {
+    const request = { nodes: this.#deps.cluster.nodes.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true };
     const read = async (): Promise<Planned> => ({
       ...known,
       observation: await this.#observer.observe(request, signal),
     });
-    const parts = { ...this.#readers(signal), read, findRun: async () => undefined };
-    return assess(parts, patience, signal, known);
+    const deps = { ...this.#readers(signal), read, findRun: async () => undefined };
+    return assess(deps, patience, signal, known);
   }
 
   verify(patienceMs: number, signal: AbortSignal): Promise<Verified> {
-    const parts = this.#parts;
+    const deps = this.#deps;
     return verifyHealth(
       {
-        ...parts,
+        ...deps,
         observer: this.#observer,
-        readBalancer: (addresses) => readBalancer(parts, addresses, signal),
-        openEndpoint: () => parts.kubernetes.connect(parts.cluster.endpoint, parts.kubernetesCredentials),
+        readBalancer: (addresses) => readBalancer(deps, addresses, signal),
+        openEndpoint: () => deps.kubernetes.connect(deps.cluster.endpoint, deps.kubernetesCredentials),
       },
       { patienceMs, onChange: (condition) => this.#emit({ kind: 'condition', condition }) },
       signal,
@@ -86,8 +86,8 @@ export class StatusReader {
       .catch(() => undefined);
     signal.throwIfAborted();
     if (held === undefined || held.holder === '') return undefined;
-    const hasExpired = this.#parts.clock.now() - held.renewedAt > held.durationMs + LEASE_CLOCK_SKEW_MS;
-    return wasKilledOn(this.#parts.owner.host, held.holder) || hasExpired ? undefined : held.holder;
+    const hasExpired = this.#deps.clock.now() - held.renewedAt > held.durationMs + LEASE_CLOCK_SKEW_MS;
+    return wasKilledOn(this.#deps.owner.host, held.holder) || hasExpired ? undefined : held.holder;
   }
 
   async #activeRun({ nodes, kubernetes }: Observation, signal: AbortSignal): Promise<ActiveRun | undefined> {
@@ -99,11 +99,11 @@ export class StatusReader {
     return { holder, nodes: cordoned.length > 0 ? cordoned : 'any' };
   }
 
-  #readers(signal: AbortSignal): Pick<AssessParts, 'clock' | 'verify' | 'readUpkeep'> {
+  #readers(signal: AbortSignal): Pick<AssessDeps, 'clock' | 'verify' | 'readUpkeep'> {
     return {
-      clock: this.#parts.clock,
+      clock: this.#deps.clock,
       verify: (patienceMs) => this.verify(patienceMs, signal),
-      readUpkeep: async (observation) => this.#parts.readUpkeep?.(observation, signal),
+      readUpkeep: async (observation) => this.#deps.readUpkeep?.(observation, signal),
     };
   }
 }

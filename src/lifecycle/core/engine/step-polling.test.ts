@@ -4,14 +4,14 @@ import { nodeReady } from '../../bring-up/steps/node-ready.ts';
 import { waitConfigured } from '../../bring-up/steps/wait-configured.ts';
 import { pauseMs } from './step-polling.ts';
 
-const POLLED = { quietMs: 0, lookMs: 10, isFollowed: false, mayAct: false };
+const POLLED = { quietMs: 0, pollMs: 10, isFollowed: false, mayAct: false };
 
 test.each([
   ['right after a change', waitConfigured, {}, 250],
   ['a moment later', waitConfigured, { quietMs: 2_000 }, 500],
   ['after a quiet half minute', waitConfigured, { quietMs: 30_000 }, 3_000],
   ['after a quiet hour', waitConfigured, { quietMs: 3_600_000 }, 5_000],
-  ['after a slow look', waitConfigured, { lookMs: 900 }, 900],
+  ['after a slow poll', waitConfigured, { pollMs: 900 }, 900],
   ['where streams tell all', waitConfigured, { isFollowed: true }, 5_000],
   ['where they do not tell of etcd', joinEtcd, { isFollowed: true }, 2_000],
   ['where they do not tell of Kubernetes', nodeReady, { isFollowed: true }, 1_000],

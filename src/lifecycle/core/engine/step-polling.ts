@@ -32,11 +32,11 @@ const ETCD_PAUSE_MS = 2_000;
  */
 const KUBERNETES_PAUSE_MS = 1_000;
 
-export interface Pace {
+export interface PollTiming {
   /** The time since a poll last found a change. */
   readonly quietMs: number;
   /** How long the last poll took. */
-  readonly lookMs: number;
+  readonly pollMs: number;
   /** True if all the step's nodes have open watch streams, whose first event ends the pause. */
   readonly isFollowed: boolean;
   /** True if the step is waiting for its turn to act, which no stream reports. */
@@ -47,10 +47,10 @@ export interface Pace {
  * The poll interval: short after a change, then a tenth of the quiet time. It also grows with the poll's duration, so that polling a hundred
  * nodes does not overload them or this computer.
  */
-export function pauseMs(kind: StepDefinition, { quietMs, lookMs, isFollowed, mayAct }: Pace): number {
+export function pauseMs(kind: StepDefinition, { quietMs, pollMs, isFollowed, mayAct }: PollTiming): number {
   const pauses = [
     quietMs < 1_000 ? 250 : Math.max(500, quietMs / 10),
-    lookMs,
+    pollMs,
     kind.scope === 'node-and-control-planes' ? AWAY_PAUSE_MS : 0,
     isFollowed && !mayAct ? followedPauseMs(kind) : 0,
   ];

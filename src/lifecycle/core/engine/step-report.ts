@@ -29,12 +29,12 @@ export class StepReport {
   #advice: string | undefined;
   #hint: string | undefined;
   /** The manual task that the user was given; cleared when the node goes down or reboots. */
-  #asked: { readonly instruction: string; readonly before: Observation } | undefined;
+  #manualTask: { readonly instruction: string; readonly before: Observation } | undefined;
   #wait: { readonly what: string; readonly since: number } | undefined;
   /** The displayed wait timer. It keeps running when the reason changes, and resets when the step leaves the queue. */
   #shown: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
   /** When each wait reason last applied. */
-  readonly #texts = new Map<string, number>();
+  readonly #reasonSeenAt = new Map<string, number>();
 
   constructor(engine: Engine, step: Step, kind: StepDefinition) {
     this.#engine = engine;
@@ -58,13 +58,13 @@ export class StepReport {
   }
 
   ask({ task, instruction }: ActionOutcome & { readonly kind: 'manual' }, before: Observation): void {
-    this.#asked = { instruction, before };
+    this.#manualTask = { instruction, before };
     this.emit({ kind: 'step-progress', message: `by hand: ${instruction}`, manual: task });
   }
 
-  saw(observation: Observation): void {
-    const node = this.#asked && nodeIn(observation, this.#step.node ?? '');
-    if (node?.reached.kind !== 'secure' || hasRebooted(node, this.#asked?.before)) this.#asked = undefined;
+  noteObservation(observation: Observation): void {
+    const node = this.#manualTask && nodeIn(observation, this.#step.node ?? '');
+    if (node?.reached.kind !== 'secure' || hasRebooted(node, this.#manualTask?.before)) this.#manualTask = undefined;
   }
 
   /** `cause` is the problem that the node reports. It is also emitted once as a warning with its hint, since logs omit most waits. */
@@ -75,8 +75,8 @@ export class StepReport {
     const isQueued = what.startsWith(QUEUE);
     const shown = this.#shown?.isQueued === isQueued ? this.#shown : { isQueued, since: now, at: -Infinity };
     const { since } = shown;
-    const isNew = now - (this.#texts.get(what) ?? -Infinity) >= FLAP_MS;
-    this.#texts.set(what, now);
+    const isNew = now - (this.#reasonSeenAt.get(what) ?? -Infinity) >= FLAP_MS;
+    this.#reasonSeenAt.set(what, now);
     if (!isNew && now - shown.at < (now - since > LONG_WAIT.afterMs ? LONG_WAIT.announceMs : ANNOUNCE_MS)) return;
     this.#shown = { isQueued, since, at: now };
     const sinceMs = now - since;
@@ -93,7 +93,7 @@ export class StepReport {
   }
 
   #textOf(condition: string, cause: WaitCause | undefined): string {
-    if (this.#asked !== undefined) return `you to ${this.#asked.instruction}`;
+    if (this.#manualTask !== undefined) return `you to ${this.#manualTask.instruction}`;
     if (cause === undefined) return condition;
     // During a crash loop, show the step's fixed wait reason, since the condition's text changes with every restart.
     return `${cause.kind === 'crash' ? this.#step.waitingFor : condition} (${cause.message})`;

@@ -22,9 +22,9 @@ import type { ActionOutcome, Clearing } from '../step/step-context.ts';
 import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { SteadinessWatch } from './steadiness.ts';
 
-export interface StepRunParts {
+export interface StepRunDeps {
   readonly engine: Engine;
-  readonly looks: Limiter;
+  readonly polls: Limiter;
   readonly actions: Limiter;
   readonly disruptions: DisruptionLog;
   readonly joining: JoiningWorkers;
@@ -38,7 +38,7 @@ export interface StepRunParts {
 /** A node gets this long to show the effect of a call. */
 const SETTLE_MS = 5_000;
 /** How long to recheck quorum before refusing the step, since a member with a lost or late response counts as down. */
-const QUORUM_PATIENCE_MS = 20_000;
+const QUORUM_RECHECK_MS = 20_000;
 const HEAD_START_PAUSE_MS = 50;
 /** The minimum downtime before a node counts as overdue, however short the step's estimate. */
 const MIN_OVERDUE_MS = 3 * 60_000;
@@ -53,14 +53,14 @@ interface Wait {
   readonly isQueued?: boolean;
 }
 
-type Turn =
+type IterationResult =
   | { readonly kind: 'end'; readonly outcome: StepOutcome }
   | { readonly kind: 'wait'; readonly wait: Wait }
   /** The step is ready to act, but the concurrency limit is reached. */
   | { readonly kind: 'queue' };
 
 export class StepRun {
-  readonly #parts: StepRunParts;
+  readonly #deps: StepRunDeps;
   /** The start time, shifted to exclude time spent in a queue. */
   #startedAt: number;
   /** Before this time, an observation does not prove that the last call had no effect. */
@@ -87,14 +87,14 @@ export class StepRun {
   /** Releases the action slot. A queued step takes its slot before it observes, so that it acts on a fresh observation. */
   #releaseSlot: ReleaseSlot | undefined;
 
-  constructor(parts: StepRunParts) {
-    this.#parts = parts;
-    this.#startedAt = monotonic(parts.engine.clock);
+  constructor(deps: StepRunDeps) {
+    this.#deps = deps;
+    this.#startedAt = monotonic(deps.engine.clock);
     this.#changedAt = this.#startedAt;
-    this.#report = new StepReport(parts.engine, parts.step, parts.kind);
-    this.#causes = new WaitCauses(parts.engine.tools, parts.step);
+    this.#report = new StepReport(deps.engine, deps.step, deps.kind);
+    this.#causes = new WaitCauses(deps.engine.tools, deps.step);
     const report = (message: string): void => this.#report.progress(message);
-    const { engine, budgets, disruptions, step } = parts;
+    const { engine, budgets, disruptions, step } = deps;
     this.#clearing = new NodeClearing({ ...engine, budgets, disruptions, node: step.node ?? '', report });
   }
 
@@ -103,7 +103,7 @@ export class StepRun {
       await this.#letControlPlanesBegin(signal);
       return await this.#loop(signal);
     } catch (reason) {
-      if (signal.aborted) return { kind: 'interrupted', step: this.#parts.step };
+      if (signal.aborted) return { kind: 'interrupted', step: this.#deps.step };
       return this.#report.fail(
         reason instanceof IchorError
           ? reason
@@ -115,15 +115,15 @@ export class StepRun {
   }
 
   #isAway(): boolean {
-    const seen = this.#latest === undefined ? undefined : nodeIn(this.#latest, this.#parts.step.node ?? '');
+    const seen = this.#latest === undefined ? undefined : nodeIn(this.#latest, this.#deps.step.node ?? '');
     return seen !== undefined && seen.reached.kind !== 'secure';
   }
 
   async #loop(signal: AbortSignal): Promise<StepOutcome> {
-    const { engine, kind } = this.#parts;
+    const { engine, kind } = this.#deps;
     for (;;) {
       signal.throwIfAborted();
-      const lookedAt = monotonic(engine.clock);
+      const polledAt = monotonic(engine.clock);
       const turn = await this.#observeAndAct(signal);
       if (turn.kind === 'end') return turn.outcome;
       if (turn.kind === 'queue') {
@@ -134,32 +134,32 @@ export class StepRun {
       const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latest, signal);
       if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
-      if (spent >= kind.deadlineMs) return this.#report.fail(this.#pastDeadline(wait, spent, cause));
+      if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));
       this.#report.wait(wait.what, cause);
       const awayMs = Math.min(spent, monotonic(engine.clock) - (this.#before ? monotonicTime(this.#before) : 0));
-      if (awayMs > Math.max(this.#parts.step.estimateMs, MIN_OVERDUE_MS) && this.#isAway())
+      if (awayMs > Math.max(this.#deps.step.estimateMs, MIN_OVERDUE_MS) && this.#isAway())
         this.#report.advise(wait.hint);
       const { patienceMs } = wait;
-      const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? lookedAt);
+      const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? polledAt);
       if (patienceMs !== undefined && waited >= patienceMs)
-        return this.#report.fail(this.#pastDeadline(wait, waited, cause));
-      await this.#rest(monotonic(engine.clock) - lookedAt, kind.deadlineMs - spent, signal);
-      if (wait.isQueued === true) this.#startedAt += monotonic(engine.clock) - lookedAt;
+        return this.#report.fail(this.#deadlineError(wait, waited, cause));
+      await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
+      if (wait.isQueued === true) this.#startedAt += monotonic(engine.clock) - polledAt;
     }
   }
 
   /** Workers do not even poll during the head start, since a hundred of them would delay the control planes. */
   async #letControlPlanesBegin(signal: AbortSignal): Promise<void> {
-    const { engine, headStart, kind, role } = this.#parts;
+    const { engine, headStart, kind, role } = this.#deps;
     while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
       this.#report.wait('its turn: the control planes go first');
       await sleep(engine.clock, HEAD_START_PAUSE_MS, signal);
     }
   }
 
-  async #observeAndAct(signal: AbortSignal): Promise<Turn> {
+  async #observeAndAct(signal: AbortSignal): Promise<IterationResult> {
     try {
-      return await this.#turn(await this.#look(signal), signal);
+      return await this.#advance(await this.#observe(signal), signal);
     } finally {
       this.#releaseSlot?.();
       this.#releaseSlot = undefined;
@@ -168,15 +168,15 @@ export class StepRun {
 
   /** Waits for an action slot, which is held for one observation and the resulting action. */
   async #queue(signal: AbortSignal): Promise<void> {
-    const { actions, engine } = this.#parts;
+    const { actions, engine } = this.#deps;
     this.#report.wait('its turn');
     const since = monotonic(engine.clock);
     this.#releaseSlot = await actions.enter(signal);
     this.#startedAt += monotonic(engine.clock) - since;
   }
 
-  async #turn(observation: Observation, signal: AbortSignal): Promise<Turn> {
-    const { step, kind } = this.#parts;
+  async #advance(observation: Observation, signal: AbortSignal): Promise<IterationResult> {
+    const { step, kind } = this.#deps;
     const judgement = kind.judge(step, observation, this.#before, this.#accepted);
     const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
     if (unsteady !== undefined) return { kind: 'wait', wait: waitOf(unsteady) };
@@ -185,20 +185,20 @@ export class StepRun {
         const isAway = this.#isAway();
         const left = await this.#clearing.restore(isAway, signal);
         if (left !== undefined) return { kind: 'wait', wait: waitOf(left) };
-        const worse = isAway ? undefined : await this.#clearing.whyNotAsBefore(observation, signal);
-        if (worse !== undefined)
-          return { kind: 'wait', wait: { ...RECOVERY_WAIT, what: `the cluster to recover: ${worse}` } };
+        const regression = isAway ? undefined : await this.#clearing.whyNotRecovered(observation, signal);
+        if (regression !== undefined)
+          return { kind: 'wait', wait: { ...RECOVERY_WAIT, what: `the cluster to recover: ${regression}` } };
         await this.#clearing.endGates(signal);
         return {
           kind: 'end',
           outcome: this.#report.finish(
             this.#evidence ?? judgement.evidence,
-            monotonic(this.#parts.engine.clock) - this.#startedAt,
+            monotonic(this.#deps.engine.clock) - this.#startedAt,
           ),
         };
       }
       case 'replan':
-        return this.#leave(judgement.why);
+        return this.#deferToNextPlan(judgement.why);
       case 'failed':
         return {
           kind: 'end',
@@ -224,13 +224,13 @@ export class StepRun {
   }
 
   /** Defers the step to the next plan. */
-  #leave(why: string): Turn {
+  #deferToNextPlan(why: string): IterationResult {
     this.#report.emit({ kind: 'step-replanned', why });
-    return { kind: 'end', outcome: { kind: 'replanned', step: this.#parts.step } };
+    return { kind: 'end', outcome: { kind: 'replanned', step: this.#deps.step } };
   }
 
   #isLate(observation: Observation): boolean {
-    return this.#parts.engine.isInTime?.(this.#parts.step, observation) === false;
+    return this.#deps.engine.isInTime?.(this.#deps.step, observation) === false;
   }
 
   #failureText({ message, saysLastWait }: Judgement & { readonly kind: 'failed' }): string {
@@ -238,8 +238,8 @@ export class StepRun {
     return wait === undefined ? message : `${message}. It last waited for: ${wait}`;
   }
 
-  async #act(action: StepAction, observation: Observation, signal: AbortSignal): Promise<Turn> {
-    const { step, disruptions, joining } = this.#parts;
+  async #act(action: StepAction, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
+    const { step, disruptions, joining } = this.#deps;
     const admission = action.admit?.(step, observation, this.#accepted);
     if (admission?.kind === 'wait') return { kind: 'wait', wait: waitOf(admission.waitingFor, admission.hint) };
     const clearance = await this.#observePeers(observation, signal);
@@ -249,11 +249,11 @@ export class StepRun {
       return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
     }
     if (clearance.kind === 'wait') return { kind: 'wait', wait: waitOf(clearance.waitingFor) };
-    if (this.#isLate(observation)) return this.#leave('too little of its maintenance window is left');
+    if (this.#isLate(observation)) return this.#deferToNextPlan('too little of its maintenance window is left');
     // No await between here and `begin`, or two concurrent steps could both pass the limit check.
     const limit = this.#limitOf(clearance.observation);
     if (limit !== undefined) return { kind: 'wait', wait: limit };
-    this.#releaseSlot ??= this.#parts.actions.tryEnter();
+    this.#releaseSlot ??= this.#deps.actions.tryEnter();
     if (this.#releaseSlot === undefined) return { kind: 'queue' };
     if (countsTowardDisruptionLimit(step, observation)) disruptions.begin(step);
     this.#before = observation;
@@ -266,13 +266,13 @@ export class StepRun {
    * cause.
    */
   async #observePeers(observation: Observation, signal: AbortSignal): Promise<Clearance> {
-    const { engine, step } = this.#parts;
-    const isTurn = countsTowardDisruptionLimit(step, observation);
-    if (isTurn && this.#violations(observation).length > 0 && !hasSecondNode(observation))
+    const { engine, step } = this.#deps;
+    const isDisruptive = countsTowardDisruptionLimit(step, observation);
+    if (isDisruptive && this.#violations(observation).length > 0 && !hasSecondNode(observation))
       return { kind: 'seen', observation };
     const waitingFor = await engine.lease?.admit(step, observation, signal);
     if (waitingFor !== undefined) return { kind: 'wait', waitingFor };
-    return isTurn ? observeBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
+    return isDisruptive ? observeBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
   }
 
   /** Checks the other nodes both before and after the drain, since the preparation and the drain can each take minutes. */
@@ -281,18 +281,18 @@ export class StepRun {
       const clearance = await this.#observePeers(observation, signal);
       return clearance.kind === 'wait' ? clearance.waitingFor : this.#limitOf(clearance.observation)?.what;
     };
-    const before = (await whyNotNow()) ?? (await this.#askGates(observation, signal));
+    const before = (await whyNotNow()) ?? (await this.#checkGates(observation, signal));
     if (before !== undefined) return { kind: 'retry', why: before };
-    const isDrained = await this.#clearing.clear(observation, signal, traitsOf(this.#parts.step));
+    const isDrained = await this.#clearing.clear(observation, signal, traitsOf(this.#deps.step));
     if (this.#isLate(observation)) return { kind: 'retry', why: 'another window' };
     await whenEmpty?.();
     const after = isDrained || whenEmpty !== undefined ? await whyNotNow() : undefined;
     if (after !== undefined) return { kind: 'retry', why: after };
-    this.#clearing.letGo();
+    this.#clearing.markPossiblyDown();
     return { kind: 'cleared', isDrained };
   }
 
-  async #askGates(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
+  async #checkGates(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const why = await this.#clearing.whyNotYet(observation, signal);
     this.#isAtGate = why !== undefined;
     return why;
@@ -301,19 +301,19 @@ export class StepRun {
   /** Returns undefined if the step may act now. Throws if a violation is permanent. */
   #limitOf(observation: Observation): Wait | undefined {
     const violations = this.#violations(observation);
-    const lasting = violations.find(({ invariant }) => invariant !== 'max-unavailable');
-    const now = monotonic(this.#parts.engine.clock);
+    const permanent = violations.find(({ invariant }) => invariant !== 'max-unavailable');
+    const now = monotonic(this.#deps.engine.clock);
     this.#quorumFailingSince =
-      lasting?.invariant.startsWith('quorum') === true ? (this.#quorumFailingSince ?? now) : undefined;
-    if (lasting && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_PATIENCE_MS)
-      return waitOf(`etcd to have a member to spare: ${lasting.message}`, lasting.hint);
-    if (lasting) throw errorOf('refused', `${this.#report.title}: ${lasting.message}`, lasting.hint);
+      permanent?.invariant.startsWith('quorum') === true ? (this.#quorumFailingSince ?? now) : undefined;
+    if (permanent && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_RECHECK_MS)
+      return waitOf(`etcd to have a member to spare: ${permanent.message}`, permanent.hint);
+    if (permanent) throw errorOf('refused', `${this.#report.title}: ${permanent.message}`, permanent.hint);
     const [limit] = violations;
     return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
   }
 
   #violations(observation: Observation): readonly Violation[] {
-    const { engine, step, disruptions, joining } = this.#parts;
+    const { engine, step, disruptions, joining } = this.#deps;
     const {
       cluster,
       tools: { confirmed },
@@ -328,8 +328,8 @@ export class StepRun {
 
   /** Runs the action and returns the next wait reason. */
   async #call(action: StepAction, observation: Observation, signal: AbortSignal): Promise<string> {
-    const { engine, step } = this.#parts;
-    const closed = this.#isAtGate ? await this.#askGates(observation, signal) : undefined;
+    const { engine, step } = this.#deps;
+    const closed = this.#isAtGate ? await this.#checkGates(observation, signal) : undefined;
     if (closed !== undefined) return closed;
     const context = {
       ...engine.tools,
@@ -342,7 +342,7 @@ export class StepRun {
     let outcome: ActionOutcome;
     try {
       outcome = await action.run(step, context).finally(() => {
-        this.#parts.headStart.begun(step.id);
+        this.#deps.headStart.begun(step.id);
       });
     } catch (reason) {
       if (signal.aborted || !isLostReply(reason)) throw reason;
@@ -363,19 +363,19 @@ export class StepRun {
   }
 
   #mayCall(): boolean {
-    return this.#isDue && monotonic(this.#parts.engine.clock) >= this.#settledAt;
+    return this.#isDue && monotonic(this.#deps.engine.clock) >= this.#settledAt;
   }
 
-  async #look(signal: AbortSignal): Promise<Observation> {
-    const { engine, looks, step, kind } = this.#parts;
+  async #observe(signal: AbortSignal): Promise<Observation> {
+    const { engine, polls, step, kind } = this.#deps;
     const request = {
       ...observeRequestFor(engine, kind, step),
       recentWillDo: kind.action === undefined && this.#lastSeen === '',
     };
-    const observation = await looks.run(() => engine.observer.observe(request, signal));
+    const observation = await polls.run(() => engine.observer.observe(request, signal));
     await engine.lease?.follow(observation, signal);
     this.#latest = observation;
-    this.#report.saw(observation);
+    this.#report.noteObservation(observation);
     const seen = JSON.stringify(
       observation.nodes.map(({ reached, facts }) => [reached, request.facts.map((name) => facts[name])]),
     );
@@ -388,22 +388,22 @@ export class StepRun {
   }
 
   /** Sleeps until a change event arrives or the next poll is due. */
-  #rest(lookMs: number, leftMs: number, signal: AbortSignal): Promise<void> {
-    const { engine, kind, step } = this.#parts;
-    const news = engine.observer.follow?.(namesInScope(engine, kind, step));
+  #waitForNextPoll(pollMs: number, leftMs: number, signal: AbortSignal): Promise<void> {
+    const { engine, kind, step } = this.#deps;
+    const feed = engine.observer.follow?.(namesInScope(engine, kind, step));
     const mayAct = kind.action !== undefined && this.#mayCall();
     const quietMs = monotonic(engine.clock) - this.#changedAt;
-    const pause = pauseMs(kind, { quietMs, lookMs, mayAct, isFollowed: news?.isComplete === true });
-    return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), news }, signal);
+    const pause = pauseMs(kind, { quietMs, pollMs, mayAct, isFollowed: feed?.isComplete === true });
+    return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
   }
 
-  #pastDeadline(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
+  #deadlineError(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
     return errorOf(
       wait.isFault === true ? 'failed' : 'deadline',
       `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}${cause === undefined ? '' : ` (${cause.message})`}`,
       wait.hint ??
         cause?.hint ??
-        this.#parts.engine.deadlineHint ??
+        this.#deps.engine.deadlineHint ??
         'Nothing is lost: run the same command again to keep waiting.',
     );
   }

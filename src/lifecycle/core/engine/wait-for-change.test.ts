@@ -22,7 +22,7 @@ describe('a rest', () => {
   test('lasts as long as it should when nothing is heard', async () => {
     const clock = createManualClock();
     let isOver = false;
-    const rest = waitForChange(clock, { pauseMs: 5_000, news: createNews() }, new AbortController().signal).then(() => {
+    const rest = waitForChange(clock, { pauseMs: 5_000, feed: createNews() }, new AbortController().signal).then(() => {
       isOver = true;
     });
 
@@ -36,29 +36,29 @@ describe('a rest', () => {
 
   test('ends shortly after a sign, and listens no longer', async () => {
     const clock = createManualClock();
-    const news = createNews();
-    const rest = waitForChange(clock, { pauseMs: 5_000, news }, new AbortController().signal);
+    const feed = createNews();
+    const rest = waitForChange(clock, { pauseMs: 5_000, feed }, new AbortController().signal);
 
-    news.sign();
-    news.sign();
+    feed.sign();
+    feed.sign();
     await clock.advance(200);
     await rest;
 
     expect(clock.pending()).toBe(0);
-    expect(news.listeners.size).toBe(0);
+    expect(feed.listeners.size).toBe(0);
   });
 
   test('ends at once when it is stopped', async () => {
     const clock = createManualClock();
     const controller = new AbortController();
-    const news = createNews();
-    const rest = waitForChange(clock, { pauseMs: 5_000, news }, controller.signal);
+    const feed = createNews();
+    const rest = waitForChange(clock, { pauseMs: 5_000, feed }, controller.signal);
 
     controller.abort(new Error('enough'));
 
     await expect(rest).rejects.toThrow('enough');
     expect(clock.pending()).toBe(0);
-    expect(news.listeners.size).toBe(0);
-    await expect(waitForChange(clock, { pauseMs: 1, news }, controller.signal)).rejects.toThrow('enough');
+    expect(feed.listeners.size).toBe(0);
+    await expect(waitForChange(clock, { pauseMs: 1, feed }, controller.signal)).rejects.toThrow('enough');
   });
 });

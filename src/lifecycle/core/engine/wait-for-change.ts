@@ -5,15 +5,15 @@ import type { NodeEventFeed } from '../../../observe/observer/observer.ts';
 export interface PollPause {
   readonly pauseMs: number;
   /** Debounce delay after a change event. */
-  readonly gatherMs?: number;
-  readonly news: NodeEventFeed | undefined;
+  readonly debounceMs?: number;
+  readonly feed: NodeEventFeed | undefined;
 }
 
 const DEBOUNCE_MS = 200;
 
 /** Resolves after the pause, or shortly after the first event. Rejects with the signal's reason if aborted. */
-export function waitForChange(clock: Clock, rest: PollPause, signal: AbortSignal): Promise<void> {
-  const { pauseMs, gatherMs = DEBOUNCE_MS, news } = rest;
+export function waitForChange(clock: Clock, pause: PollPause, signal: AbortSignal): Promise<void> {
+  const { pauseMs, debounceMs = DEBOUNCE_MS, feed } = pause;
   return new Promise((resolve, reject) => {
     const ends: (() => void)[] = [];
     const end = (): void => {
@@ -33,10 +33,10 @@ export function waitForChange(clock: Clock, rest: PollPause, signal: AbortSignal
     }
     signal.addEventListener('abort', stopped, { once: true });
     ends.push(() => signal.removeEventListener('abort', stopped), clock.setTimer(pauseMs, rested));
-    if (news !== undefined)
+    if (feed !== undefined)
       ends.push(
-        news.onSign(() => {
-          ends.push(clock.setTimer(gatherMs, rested));
+        feed.onSign(() => {
+          ends.push(clock.setTimer(debounceMs, rested));
         }),
       );
   });

@@ -17,7 +17,7 @@ import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts
 import { readOnce } from '../../../observe/observer/cached-session.ts';
 import { once } from '../../../base/once.ts';
 
-export interface VerifyParts {
+export interface VerifyDeps {
   readonly cluster: Cluster;
   readonly observer: LiveObserver;
   readonly clock: Clock;
@@ -42,28 +42,28 @@ export interface Verified {
 
 const PAUSE_MS = 1_000;
 /** Node components get only a short wait: after the boot they are ready or need an operator, except for overlay network links. */
-const PARTS_PATIENCE_MS = 60_000;
-const PARTS_PAUSE_MS = 5_000;
+const COMPONENTS_TIMEOUT_MS = 60_000;
+const COMPONENTS_PAUSE_MS = 5_000;
 
-export async function verifyHealth(parts: VerifyParts, request: VerifyRequest, signal: AbortSignal): Promise<Verified> {
-  const startedAt = monotonic(parts.clock);
+export async function verifyHealth(deps: VerifyDeps, request: VerifyRequest, signal: AbortSignal): Promise<Verified> {
+  const startedAt = monotonic(deps.clock);
   const seen = new Map<string, string>();
   let upSince: number | undefined;
   for (let hasWaited = false; ; hasWaited = true) {
-    const input = await healthInput(parts, signal);
+    const input = await healthInput(deps, signal);
     const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0 });
     for (const condition of conditions) {
       const text = `${condition.state} ${condition.message}`;
       if (seen.get(condition.name) !== text) request.onChange(condition);
       seen.set(condition.name, text);
     }
-    const now = monotonic(parts.clock);
+    const now = monotonic(deps.clock);
     if (isFinal(conditions) || now - startedAt >= request.patienceMs) return { conditions, input, hasWaited };
     if (await hasRefusedSetting(input, conditions)) return { conditions, input, hasWaited };
     const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
     upSince = isUp ? (upSince ?? now) : undefined;
-    if (upSince !== undefined && now - upSince >= PARTS_PATIENCE_MS) return { conditions, input, hasWaited };
-    await sleep(parts.clock, isUp ? PARTS_PAUSE_MS : PAUSE_MS, signal);
+    if (upSince !== undefined && now - upSince >= COMPONENTS_TIMEOUT_MS) return { conditions, input, hasWaited };
+    await sleep(deps.clock, isUp ? COMPONENTS_PAUSE_MS : PAUSE_MS, signal);
   }
 }
 
@@ -79,8 +79,8 @@ async function hasRefusedSetting(input: HealthInput, conditions: readonly Condit
   return answers.some((answer) => answer.kind === 'asked' && answer.value);
 }
 
-async function healthInput(parts: VerifyParts, signal: AbortSignal): Promise<HealthInput> {
-  const { cluster, observer, images, openEndpoint, readBalancer } = parts;
+async function healthInput(deps: VerifyDeps, signal: AbortSignal): Promise<HealthInput> {
+  const { cluster, observer, images, openEndpoint, readBalancer } = deps;
   const nodes = await Promise.all(
     cluster.nodes.map(async (spec): Promise<HealthNode> => {
       const known = observer.justRead(spec.name);

@@ -22,26 +22,26 @@ export function orderDisruptions(
   cluster: Cluster,
   { isDisruptive, nodes, groupOf }: DisruptionOrder,
 ): readonly Step[] {
-  const visits = disruptionsByNode(steps, nodes, isDisruptive);
-  if (visits.length === 0) return inOrder(steps);
+  const disruptions = disruptionsByNode(steps, nodes, isDisruptive);
+  if (disruptions.length === 0) return inOrder(steps);
   const { canary } = cluster.limits;
-  const first = visits.filter(({ node }) => node === canary);
+  const first = disruptions.filter(({ node }) => node === canary);
   const waits = new Map<string, readonly string[]>();
   // Also wait for nodes that an earlier run changed and left unready, although they have no disruptive step now.
   const unready = steps.filter(
-    (step) => traitsOf(step).milestone === 'joins' && !visits.some(({ node }) => node === step.node),
+    (step) => traitsOf(step).milestone === 'joins' && !disruptions.some(({ node }) => node === step.node),
   );
-  for (const visit of visits.filter(({ node }) => node !== canary)) {
+  for (const disruption of disruptions.filter(({ node }) => node !== canary)) {
     const isEarlier = ({ node = '' }: Step): boolean =>
-      node === canary || waveOf(cluster, node) < waveOf(cluster, visit.node);
-    const earlier = first.filter(({ node }) => groupOf(node) < groupOf(visit.node));
-    begin(visit, [...earlier, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
+      node === canary || waveOf(cluster, node) < waveOf(cluster, disruption.node);
+    const earlier = first.filter(({ node }) => groupOf(node) < groupOf(disruption.node));
+    begin(disruption, [...earlier, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
   }
-  for (const visit of visits) chain(visit, waits);
+  for (const disruption of disruptions) chain(disruption, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
   let before: readonly NodeDisruption[] = [];
-  for (const number of new Set(visits.map(({ node }) => groupOf(node)))) {
-    const group = visits.filter(({ node }) => groupOf(node) === number);
+  for (const number of new Set(disruptions.map(({ node }) => groupOf(node)))) {
+    const group = disruptions.filter(({ node }) => groupOf(node) === number);
     orderGroup(group, { before, limit }, waits);
     before = group;
   }
@@ -64,14 +64,14 @@ function orderGroup(
   { before, limit }: GroupLimits,
   waits: Map<string, readonly string[]>,
 ): void {
-  const planes = group.filter((visit) => visit.role === 'controlplane');
-  const workers = group.filter((visit) => visit.role === 'worker');
-  for (const [index, visit] of planes.entries())
-    begin(visit, index === 0 ? before : planes.slice(index - 1, index), waits);
-  for (const [index, visit] of workers.entries()) {
+  const planes = group.filter((disruption) => disruption.role === 'controlplane');
+  const workers = group.filter((disruption) => disruption.role === 'worker');
+  for (const [index, disruption] of planes.entries())
+    begin(disruption, index === 0 ? before : planes.slice(index - 1, index), waits);
+  for (const [index, disruption] of workers.entries()) {
     // The workers that must have recovered first. Earlier workers are covered transitively.
     const window = workers.slice(Math.max(0, index - 2 * limit + 1), Math.max(0, index - limit + 1));
-    begin(visit, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
+    begin(disruption, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
   }
 }
 
@@ -162,7 +162,7 @@ function begin(
 ): void {
   const [first] = disruptive;
   if (first === undefined) return;
-  waits.set(first.id, [...(waits.get(first.id) ?? []), ...after.flatMap((visit) => visit.until)]);
+  waits.set(first.id, [...(waits.get(first.id) ?? []), ...after.flatMap((disruption) => disruption.until)]);
 }
 
 /** Sorts steps topologically, keeping the given order as far as possible. */

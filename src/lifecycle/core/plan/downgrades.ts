@@ -17,21 +17,23 @@ export function downgradeConsents(step: Step): readonly Consent[] {
 
 /** Returns one finding per distinct downgrade. */
 export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
-  const ways = new Map<string, { readonly way: VersionDowngrade; readonly consents: Consent[] }>();
+  const downgrades = new Map<string, { readonly downgrade: VersionDowngrade; readonly consents: Consent[] }>();
   for (const step of steps) {
-    const way = traitsOf(step).goesBack;
-    if (way === undefined) continue;
-    const known = ways.get(JSON.stringify(way)) ?? { way, consents: [] };
+    const downgrade = traitsOf(step).goesBack;
+    if (downgrade === undefined) continue;
+    const known = downgrades.get(JSON.stringify(downgrade)) ?? { downgrade, consents: [] };
     known.consents.push(...downgradeConsents(step));
-    ways.set(JSON.stringify(way), known);
+    downgrades.set(JSON.stringify(downgrade), known);
   }
-  return [...ways.values()].map(({ way, consents }) => {
+  return [...downgrades.values()].map(({ downgrade, consents }) => {
     const nodes = [...new Set(consents.map(({ subject }) => subject))];
-    const missing = consents.map(consentToken).filter((word) => input.confirmed?.has(word) !== true);
+    const missing = consents.map(consentToken).filter((token) => input.confirmed?.has(token) !== true);
     return {
       ...byRule('downgrade'),
-      message: `the file is behind the cluster: ${way.product} ${way.to} is a downgrade from ${way.from} for ${nodes.join(', ')}`,
-      ...(missing.length > 0 && { hint: `${outdatedFileHint(way)} The downgrade needs ${confirmText(missing)}.` }),
+      message: `the file is behind the cluster: ${downgrade.product} ${downgrade.to} is a downgrade from ${downgrade.from} for ${nodes.join(', ')}`,
+      ...(missing.length > 0 && {
+        hint: `${outdatedFileHint(downgrade)} The downgrade needs ${confirmText(missing)}.`,
+      }),
     };
   });
 }

@@ -54,10 +54,10 @@ export function holdDisruptions(
 function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step) => WindowState): Plan {
   const held = new Map<string, HeldStep>();
   for (const step of plan.steps) {
-    const look = windowOf(step);
+    const windowState = windowOf(step);
     const before = traitsOf(step).isIndependent ? undefined : step.waitsFor.map((id) => held.get(id)).find(Boolean);
-    if (look.kind === 'open' && before === undefined) continue;
-    const until = look.kind === 'closed' ? untilText(step, look, cluster) : (before?.until ?? '');
+    if (windowState.kind === 'open' && before === undefined) continue;
+    const until = windowState.kind === 'closed' ? untilText(step, windowState, cluster) : (before?.until ?? '');
     held.set(step.id, { step, until });
   }
   if (held.size === 0) return plan;

@@ -200,8 +200,8 @@ function unconfirmed(consent: Consent, step: string, { confirmed }: InvariantInp
 
 /** Reports all missing consents together, because users stop reading when asked one at a time. Returns undefined if there are no violations. */
 export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 'message' | 'hint'> | undefined {
-  const lasting = violations.find(({ consent }) => consent === undefined);
-  if (lasting !== undefined || violations.length === 0) return lasting;
+  const permanent = violations.find(({ consent }) => consent === undefined);
+  if (permanent !== undefined || violations.length === 0) return permanent;
   return {
     message: [...new Set(violations.map(({ message }) => message))].join('; '),
     hint: confirmHint(violations.flatMap(({ consent }) => consent ?? [])),
@@ -284,14 +284,16 @@ function workerLimitViolations(
     step: step.id,
     message: `${why}; the limit for workers is ${limit}`,
   });
-  const coming = joining.filter((other) => {
+  const stillJoining = joining.filter((other) => {
     const node = registeredNode(other, observation);
     return node === undefined || node.waitsForCni;
   });
   // Disrupting an already unavailable worker costs nothing, and two such workers would otherwise deadlock.
-  const servesNothing =
-    isNotReady(name, observation) || coming.includes(name) || (isRepair(step) && isAbsentWorker(name, observation));
-  const missing = servesNothing ? [] : absentWorkers(cluster, observation, name);
+  const isAlreadyUnavailable =
+    isNotReady(name, observation) ||
+    stillJoining.includes(name) ||
+    (isRepair(step) && isAbsentWorker(name, observation));
+  const missing = isAlreadyUnavailable ? [] : absentWorkers(cluster, observation, name);
   const away = [...new Set([...inDisruption, ...missing])];
   if (away.length >= limit) {
     const state = missing.length === 0 ? 'being disrupted' : 'down or not Ready';
@@ -302,8 +304,8 @@ function workerLimitViolations(
         : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` lets the run continue without it.` };
     return [{ ...full(`${away.join(', ')} ${plural(away.length, 'is', 'are')} ${state}`), ...hint }];
   }
-  if (servesNothing || new Set([...away, ...coming]).size < limit) return [];
-  const why = `${coming.join(', ')} ${plural(coming.length, 'is', 'are')} still joining the cluster`;
+  if (isAlreadyUnavailable || new Set([...away, ...stillJoining]).size < limit) return [];
+  const why = `${stillJoining.join(', ')} ${plural(stillJoining.length, 'is', 'are')} still joining the cluster`;
   return [{ ...full(why), endsInThisRun: true }];
 }
 
@@ -318,8 +320,8 @@ function planeLimitViolations(
   const isBroken =
     etcdAlarms(observation).length > 0 ||
     absentControlPlanes(cluster, observation, '').some((plane) => plane.name === name);
-  const servesNothing = isRepair(step) && isBroken;
-  const absent = servesNothing ? [] : absentControlPlanes(cluster, observation, name);
+  const isAlreadyUnavailable = isRepair(step) && isBroken;
+  const absent = isAlreadyUnavailable ? [] : absentControlPlanes(cluster, observation, name);
   const [first] = absent;
   if (first === undefined && inDisruption.length === 0) return [];
   const why =

@@ -61,7 +61,7 @@ export function pendingDifferences({ differences }: Plan): readonly NodeDifferen
 }
 
 /** Restricts a plan to the nodes selected with `--node`. The other nodes' steps are not waited for. */
-export function partForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
+export function subplanForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   const awaited = new Set(plan.steps.flatMap(({ node = '', waitsFor }) => (names.has(node) ? waitsFor : [])));
   const isSelected = (step: Step): boolean =>
     step.node === undefined || names.has(step.node) || (traitsOf(step).endsEarlierRun === true && awaited.has(step.id));
@@ -132,10 +132,10 @@ export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   for (const step of allOf(earlier)) {
     const same = present.get(step.id);
     if (same === undefined) return `${step.id} is not needed any more`;
-    const moved = step.facts.find(
+    const changedFact = step.facts.find(
       (fact) => same.facts.find((candidate) => candidate.path === fact.path)?.digest !== fact.digest,
     );
-    if (moved) return `${moved.path} has changed since`;
+    if (changedFact) return `${changedFact.path} has changed since`;
     present.delete(step.id);
   }
   const [added] = present.keys();

@@ -4,7 +4,7 @@ import { bindStep, SUBJECTS } from '../../subjects.ts';
 import { kindOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Plan } from './plan.ts';
-import { unattendedPart, whyNotUnattended, type UnattendedInput } from './unattended.ts';
+import { unattendedSubplan, whyNotUnattended, type UnattendedInput } from './unattended.ts';
 
 const WINDOW = { days: [0, 1, 2, 3, 4, 5, 6], from: 0, to: 0, timezone: 'UTC' };
 
@@ -74,7 +74,7 @@ test('the window of a wave allows only the nodes of that wave', () => {
 
 describe('a plan', () => {
   const cut = (steps: Step[], more: Partial<Plan> = {}) => {
-    const part = unattendedPart({ steps, differences: [], findings: [], ...more } as Plan, input());
+    const part = unattendedSubplan({ steps, differences: [], findings: [], ...more } as Plan, input());
     return {
       runs: part.steps.map(({ id }) => id),
       left: part.left?.map((one) => [one.step.id, one.to, ...one.confirm]),

@@ -66,7 +66,7 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
 }
 
 /** Keeps the steps that may run unattended and moves the rest to `left`, even if a window holds them. */
-export function unattendedPart(whole: Plan, input: UnattendedInput): Plan {
+export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
   const plan = holdDisruptions({ ...whole, steps: withoutPrecautions(whole.steps) }, input);
   const { held: waiting = [], consents = [], ...rest } = plan;
   const required = consents.filter(({ need }) => need === 'required');

@@ -8,7 +8,7 @@ import { byRule } from '../../../reference/rules/rules.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import type { NodeDifference, PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
-import { partForNodes, type Plan } from './plan.ts';
+import { subplanForNodes, type Plan } from './plan.ts';
 
 /** Restricts the plan to these nodes. A node that must wait for unselected nodes is listed under `differences`. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
@@ -17,9 +17,9 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
       ? { ...finding, severity: 'warning' as const }
       : finding,
   );
-  const part = partForNodes({ ...whole, findings }, names);
+  const subplan = subplanForNodes({ ...whole, findings }, names);
   const plan = withWaveWarning(
-    withCanaryWarning(withoutEtcdWarning(part, whole), whole, cluster.limits.canary),
+    withCanaryWarning(withoutEtcdWarning(subplan, whole), whole, cluster.limits.canary),
     whole,
     cluster,
   );

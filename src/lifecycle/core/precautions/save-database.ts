@@ -13,7 +13,7 @@ export interface DatabaseSaving extends Pick<StepTools, 'reach'> {
 }
 
 type DatabaseReading = Omit<DatabaseSaving, 'save'>;
-type Use<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos: string) => Promise<T>;
+type DatabaseConsumer<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos: string) => Promise<T>;
 type Outcome<T> = { readonly value: T } | Unsaved;
 
 export interface Unsaved {
@@ -105,7 +105,7 @@ async function withDatabase<T>(
   saving: DatabaseReading,
   name: string,
   origins: readonly SnapshotOrigin[],
-  use: Use<T>,
+  use: DatabaseConsumer<T>,
 ): Promise<Outcome<T>> {
   const node = await openNode(name, saving);
   if (node === undefined) return { node: name, why: 'it does not answer', isUnreadable: false };

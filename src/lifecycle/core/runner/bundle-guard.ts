@@ -7,7 +7,7 @@ import { bundleRefusal, outdatedBundle, strayCas, unfinishedRotation } from '../
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
-import type { Operation, RunParts } from './operation.ts';
+import type { Operation, RunDeps } from './operation.ts';
 
 export interface BundleGuard {
   /** Runs before all other checks, which would blame the nodes. Throws if the operation relies on an outdated secret. */
@@ -17,7 +17,7 @@ export interface BundleGuard {
 }
 
 /** An operation that needs none of the outdated secrets runs with a warning: a reboot must not wait for a `git pull`. */
-export function operationGuard({ cluster, prunes }: RunParts, operation: Operation): BundleGuard {
+export function operationGuard({ cluster, prunes }: RunDeps, operation: Operation): BundleGuard {
   return {
     admit(observation) {
       const outdated = outdatedBundle(observation.bundle);

@@ -64,10 +64,10 @@ export async function withDrainFindings(
     const node = registeredNode(name, observation);
     return node === undefined
       ? []
-      : findingsOf(name, node, { ...uncordoned, manner: { without, isForGood: isDeleted(name) } });
+      : findingsOf(name, node, { ...uncordoned, previewOptions: { without, isForGood: isDeleted(name) } });
   });
-  const takesAway = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
-  const isGated = takesAway && hasOtherNodes(observation);
+  const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
+  const isGated = takesDown && hasOtherNodes(observation);
   const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
   const bound = plan.steps.flatMap((step) => kindOf(step).workloadFindings?.(step, load, tools.confirmed) ?? []);
   const lost = [
@@ -89,7 +89,11 @@ export async function withDrainFindings(
 }
 
 /** Simulates the plan's uncordons, which run before any drain. */
-function afterUncordons({ steps }: Plan, observation: Observation, load: ClusterLoad): Omit<DrainContext, 'manner'> {
+function afterUncordons(
+  { steps }: Plan,
+  observation: Observation,
+  load: ClusterLoad,
+): Omit<DrainContext, 'previewOptions'> {
   const { kubernetes } = observation;
   const freed = uncordon.among(steps).flatMap(({ node }) => registeredNode(node, observation) ?? []);
   if (freed.length === 0 || kubernetes.kind === 'unread') return { load, observation };
@@ -148,16 +152,16 @@ function isDrained(step: Step, observation: Observation): boolean {
 interface DrainContext {
   readonly load: ClusterLoad;
   readonly observation: Observation;
-  readonly manner: DrainPreviewOptions;
+  readonly previewOptions: DrainPreviewOptions;
 }
 
 function findingsOf(
   name: string,
   node: KubernetesNodeObservation,
-  { load, observation, manner }: DrainContext,
+  { load, observation, previewOptions }: DrainContext,
 ): readonly Finding[] {
   if (!hasNodeForPodsOf(node, observation)) return outageOf(name, node, load);
-  return previewDrain(node.name, load, manner).map(({ kind, blocks, message, hint }) => ({
+  return previewDrain(node.name, load, previewOptions).map(({ kind, blocks, message, hint }) => ({
     severity: blocks ? 'warning' : 'notice',
     rule: `drain-${kind}`,
     message: `${name}: ${message}`,

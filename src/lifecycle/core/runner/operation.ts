@@ -19,7 +19,7 @@ import type { Plan } from '../plan/plan.ts';
 import type { PlanInput } from '../step/draft.ts';
 import type { Step } from '../step/step.ts';
 import type { SavedFile, StepTools, VipDrill } from '../step/step-context.ts';
-import type { Assessment, Patience, Planned } from '../engine/assess.ts';
+import type { Assessment, AssessTimeouts, Planned } from '../engine/assess.ts';
 
 /** `Facts` is the data that the operation reads in addition to the observation. */
 export interface Operation<Facts = unknown> {
@@ -40,7 +40,7 @@ export interface Operation<Facts = unknown> {
   /** The operation is replanned and rerun until its plan is empty. */
   readonly converges?: true;
   /** Reads further findings for the plan, once its steps are known. */
-  readFindings?(parts: RunParts, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
+  readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
   /** True if another round must be planned after this plan has run. */
@@ -54,7 +54,7 @@ export interface Operation<Facts = unknown> {
   /** The hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
   readonly stoppedHint?: string;
   /** Reads the operation's extra facts, without changing anything. */
-  read?(parts: RunParts, input: PlanInput, signal: AbortSignal): Promise<Facts>;
+  read?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<Facts>;
   /** Throws if the operation is impossible. An empty plan means that it is done already. */
   plan(input: PlanInput, facts: Facts): Plan;
   /** A sentence to print below the plan. */
@@ -71,7 +71,7 @@ export interface Measurement extends Required<Pick<Engine, 'onCalled'>> {
   end(outcomes: readonly StepOutcome[]): Promise<void>;
 }
 
-export interface RunParts extends Pick<
+export interface RunDeps extends Pick<
   Engine,
   'observer' | 'tools' | 'clock' | 'emit' | 'parallel' | 'kindOf' | 'lease'
 > {
@@ -97,7 +97,7 @@ export interface RunParts extends Pick<
   /** As `verify`, and then runs the cheap health rules. */
   readonly assess: (
     known: Planned,
-    patience: Patience,
+    patience: AssessTimeouts,
     signal: AbortSignal,
   ) => Promise<Pick<Assessment, 'conditions' | 'causes'>>;
 }
@@ -133,7 +133,7 @@ export interface Reading<Facts = unknown> {
 
 /** One round of an operation. */
 export interface Run<Facts = unknown> extends Reading<Facts> {
-  readonly parts: RunParts;
+  readonly parts: RunDeps;
   readonly request: RunRequest;
   readonly engine: Engine;
   /** The plan's steps that may run now. */

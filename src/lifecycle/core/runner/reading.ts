@@ -28,48 +28,48 @@ import {
 import type { Plan } from '../plan/plan.ts';
 import { publishConsents } from '../plan/pulled-images.ts';
 import { coverSystemDisks } from '../plan/system-disks.ts';
-import { unattendedPart } from '../plan/unattended.ts';
+import { unattendedSubplan } from '../plan/unattended.ts';
 import { withPrecautions } from '../precautions/precautions.ts';
 import { fleetOf, type PlanInput } from '../step/draft.ts';
 import type { Step } from '../step/step.ts';
 import { operationGuard, type BundleGuard } from './bundle-guard.ts';
 import { withDrainFindings } from './drain-findings.ts';
-import type { Operation, Reading, RunParts } from './operation.ts';
+import type { Operation, Reading, RunDeps } from './operation.ts';
 
 export async function readOperation<Facts>(
-  parts: RunParts,
+  deps: RunDeps,
   operation: Operation<Facts>,
   signal: AbortSignal,
-  bundleGuard: BundleGuard = operationGuard(parts, operation),
+  bundleGuard: BundleGuard = operationGuard(deps, operation),
 ): Promise<Reading<Facts>> {
-  const input = await survey(parts, operation, signal);
+  const input = await readPlanInput(deps, operation, signal);
   const { observation } = input;
-  parts.emit({ kind: 'observed', nodes: published(observation).nodes, complete: true });
+  deps.emit({ kind: 'observed', nodes: published(observation).nodes, complete: true });
   bundleGuard.admit(observation);
-  preflight(parts, operation, input);
+  preflight(deps, operation, input);
   // An operation without `read` has no facts.
-  const facts = (await operation.read?.(parts, input, signal)) as Facts;
+  const facts = (await operation.read?.(deps, input, signal)) as Facts;
   const whole = bundleGuard.review(operation.plan(input, facts), observation);
-  const allowed = operation.isUnattended ? unattendedPart(whole, input) : whole;
-  const drafted = withConsents(withPrecautions(allowed, input), input, parts.consents);
-  const findings = [...drafted.findings, ...((await operation.readFindings?.(parts, drafted, signal)) ?? [])];
-  const plan = await withDrainFindings(parts.tools, { observation, plan: { ...drafted, findings } }, signal);
-  parts.emit({ kind: 'plan', plan });
+  const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
+  const drafted = withConsents(withPrecautions(allowed, input), input, deps.consents);
+  const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal)) ?? [])];
+  const plan = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
+  deps.emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };
 }
 
 /** Observes all nodes, whichever the plan targets, and any unlisted etcd members, which also count towards quorum. */
-async function survey(parts: RunParts, operation: Operation, signal: AbortSignal): Promise<PlanInput> {
-  const { cluster, clock, rendered, images, tools, consents } = parts;
+async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortSignal): Promise<PlanInput> {
+  const { cluster, clock, rendered, images, tools, consents } = deps;
   const observe = (machines: readonly MachineSpec[]): Promise<Observation> =>
-    parts.observer.observe(
+    deps.observer.observe(
       { nodes: machines.map(({ name }) => name), facts: ALL_FACTS, kubernetes: true, effort: 'thorough' },
       signal,
     );
   const first = await observe(cluster.nodes);
   // A converging operation admits no unlisted members: its changes wait until the file lists them.
   const admitted = operation.converges ? [] : machinesToAdmit(cluster, operation, first);
-  parts.admit?.(admitted);
+  deps.admit?.(admitted);
   const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
   const { digest } = tools;
   return {
@@ -81,7 +81,7 @@ async function survey(parts: RunParts, operation: Operation, signal: AbortSignal
     now: clock.now(),
     digest,
     confirmed: consents.words,
-    hasNewSecrets: parts.hasNewSecrets,
+    hasNewSecrets: deps.hasNewSecrets,
   };
 }
 
@@ -111,7 +111,7 @@ function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Ob
   );
 }
 
-function preflight({ at }: RunParts, { node, withoutLease, command }: Operation, input: PlanInput): void {
+function preflight({ at }: RunDeps, { node, withoutLease, command }: Operation, input: PlanInput): void {
   const { cluster, observation, admitted } = input;
   if (node !== undefined) {
     const [named, reached] = [at?.get(node), nodeIn(observation, node)?.reached];

@@ -13,7 +13,7 @@ import { preparingSteps, whyPlanIsStale, withoutSteps } from '../plan/plan.ts';
 import { fleetOf } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import type { Ending, Operation, Progress, Reading, Run, RunParts, RunRequest, RunResult } from './operation.ts';
+import type { Ending, Operation, Progress, Reading, Run, RunDeps, RunRequest, RunResult } from './operation.ts';
 import { readOperation, violationsIn } from './reading.ts';
 import { needsLease, whyNoLease } from '../engine/run-lease.ts';
 
@@ -27,15 +27,15 @@ const PREPARING_ROUNDS = 3;
 
 /** Never rejects: the outcome is returned, and emitted as the last event. */
 export async function runOperation(
-  parts: RunParts,
+  deps: RunDeps,
   operation: Operation,
   request: RunRequest,
   signal: AbortSignal,
 ): Promise<RunResult> {
   const progress: Progress = { outcomes: [], conditions: [] };
-  parts.emit({
+  deps.emit({
     kind: 'run-started',
-    cluster: parts.cluster.name,
+    cluster: deps.cluster.name,
     command: request.command ?? operation.command,
     ...(request.commit !== undefined && { commit: request.commit }),
   });
@@ -43,7 +43,7 @@ export async function runOperation(
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
   const session = {
-    parts: { ...parts, tools: { ...parts.tools, noteSaved, onVipMoved, snapshot: operation.snapshot } },
+    parts: { ...deps, tools: { ...deps.tools, noteSaved, onVipMoved, snapshot: operation.snapshot } },
     operation,
     request,
     progress,
@@ -54,8 +54,8 @@ export async function runOperation(
   const ending = await runRounds(session).catch((reason: unknown): Ending =>
     signal.aborted ? { exit: 130, message: 'stopped', hint } : endingOf(reason),
   );
-  const { error: _, next: __, ...told } = ending;
-  parts.emit({ kind: 'run-finished', ...told });
+  const { error: _, next: __, ...summary } = ending;
+  deps.emit({ kind: 'run-finished', ...summary });
   return { ...ending, ...progress };
 }
 
@@ -153,18 +153,18 @@ async function ask({ parts, request, asked }: Session, consents: readonly Consen
 async function admit(session: Session, reading: Reading, isFirst: boolean): Promise<readonly Step[]> {
   const { request, approved } = session;
   const { plan, input, note } = reading;
-  const moved = isFirst && request.expected !== undefined ? whyPlanIsStale(request.expected, plan) : undefined;
-  if (moved !== undefined)
-    throw new IchorError('world-moved', `the plan is out of date: ${moved}`, {
+  const whyStale = isFirst && request.expected !== undefined ? whyPlanIsStale(request.expected, plan) : undefined;
+  if (whyStale !== undefined)
+    throw new IchorError('world-moved', `the plan is out of date: ${whyStale}`, {
       hint: 'Give the same `--confirm`, `--node` and `--prune` flags that you gave to `ichor plan`. If they are the same, make and review a new plan.',
     });
   if (plan.steps.length === 0) return [];
   // Any reboot needs approval: a kept machine serves nothing in this cluster, but may still matter to someone.
-  const isGrave = (step: Step): boolean =>
+  const isHighImpact = (step: Step): boolean =>
     isDisruption(step, input.observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
-  const fresh = plan.steps.filter((step) => isGrave(step) && !approved.has(step.id));
+  const fresh = plan.steps.filter((step) => isHighImpact(step) && !approved.has(step.id));
   const isReviewed = !isFirst && request.expected !== undefined && fresh.length > 0;
-  const steps = isReviewed ? reviewedPart(plan.steps, fresh) : plan.steps;
+  const steps = isReviewed ? reviewedSteps(plan.steps, fresh) : plan.steps;
   const needsApproval = isFirst || (fresh.length > 0 && !isReviewed);
   if (needsApproval || (!isReviewed && steps.some((step) => traitsOf(step).isOfStage)))
     request.onPlan?.(plan, note, input.observation);
@@ -179,13 +179,13 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
 }
 
 /** A reviewed plan must not disrupt additional nodes, so drop the new disruptive steps and their dependents. */
-function reviewedPart(steps: readonly Step[], fresh: readonly Step[]): readonly Step[] {
+function reviewedSteps(steps: readonly Step[], fresh: readonly Step[]): readonly Step[] {
   const barred = new Set(fresh.map((step) => step.id));
   for (const step of steps) if (step.waitsFor.some((id) => barred.has(id))) barred.add(step.id);
   const isAwaited = ({ id }: Step): boolean => steps.some((step) => !barred.has(step.id) && step.waitsFor.includes(id));
   for (const step of steps.toReversed()) if (traitsOf(step).isPrecaution && !isAwaited(step)) barred.add(step.id);
-  const part = withoutSteps(steps, (step) => !barred.has(step.id));
-  if (part.length > 0) return part;
+  const allowedSteps = withoutSteps(steps, (step) => !barred.has(step.id));
+  if (allowedSteps.length > 0) return allowedSteps;
   const names = [...new Set(fresh.map((step) => step.node))].join(', ');
   const message = `${names} would be taken down, which is not in the reviewed plan; that part was not run`;
   throw new IchorError('changes-pending', message, { hint: 'Make and review a new plan.' });
@@ -222,10 +222,10 @@ async function takeLease({ parts, operation, request, signal }: Session, { input
     request.onNote?.(noLeaseText(lease.why));
   }
   if (lease?.kind !== 'held' || lease.releasedBy === undefined) return;
-  const moved = whyPlanIsStale(plan, (await readOperation(parts, operation, signal)).plan);
-  if (moved !== undefined)
+  const whyStale = whyPlanIsStale(plan, (await readOperation(parts, operation, signal)).plan);
+  if (whyStale !== undefined)
     throw new BusyError(`${parts.cluster.name} was changed by ${lease.releasedBy} while this run waited`, {
-      hint: `The plan is out of date (${moved}), and was not run. Check that your files are current, then run this again.`,
+      hint: `The plan is out of date (${whyStale}), and was not run. Check that your files are current, then run this again.`,
     });
 }
 

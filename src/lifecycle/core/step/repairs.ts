@@ -22,9 +22,9 @@ export function mayRepair(observed: NodeObservation, { path, effect }: ConfigDif
   if (valueOf(stage)?.stage === 'booting') return true;
   const failing = laggingComponents(observed).map(({ part }) => part);
   if (effect?.kind === 'restart') return effect.services?.some((name) => failing.includes(name)) === true;
-  const isEtcdSick = hasEtcd(observed) && !isVoter(observed) && !hasLostLeader(observed);
-  if (path.startsWith('cluster.etcd')) return isEtcdSick || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
-  return effect?.kind !== 'live' && (isEtcdSick || failing.some((name) => name.startsWith('kube')));
+  const isEtcdUnhealthy = hasEtcd(observed) && !isVoter(observed) && !hasLostLeader(observed);
+  if (path.startsWith('cluster.etcd')) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
+  return effect?.kind !== 'live' && (isEtcdUnhealthy || failing.some((name) => name.startsWith('kube')));
 }
 
 export function isRepair(step: Step): boolean {

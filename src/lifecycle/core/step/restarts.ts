@@ -20,7 +20,7 @@ const UNPROBED_STEADY_MS = 30_000;
 
 export interface Restarts {
   /** The components that the change may restart. */
-  readonly parts: readonly string[];
+  readonly components: readonly string[];
   /** The observation before this run's call. */
   readonly before: Observation | undefined;
   /** The step's own evidence, to which the restarts are appended. */
@@ -28,7 +28,7 @@ export interface Restarts {
 }
 
 /** Done when all components run stably with the current config. The evidence lists only observed restarts. */
-export function judgeRestarts(node: NodeObservation, { parts, before, evidence }: Restarts): Judgement {
+export function judgeRestarts(node: NodeObservation, { components, before, evidence }: Restarts): Judgement {
   const { notInEffect, apiServer, starts, services } = node.facts;
   if (notInEffect.kind === 'unread') return pending(`${node.node} to report what is in effect (${notInEffect.why})`);
   const earlier = before && nodeIn(before, node.node)?.facts;
@@ -39,13 +39,15 @@ export function judgeRestarts(node: NodeObservation, { parts, before, evidence }
     ...(apiServer.kind === 'unread' && earlier?.apiServer.kind === 'read'
       ? [{ part: 'kube-apiserver', why: apiServer.why }]
       : []),
-  ].find(({ part }) => parts.includes(part));
+  ].find(({ part }) => components.includes(part));
   if (late !== undefined) return faulty(`${late.part} on ${node.node} (${late.why})`, hintOf(node.node, late.part));
   const [now = {}, then] = [valueOf(starts), earlier && valueOf(earlier.starts)];
-  const restarted = parts.filter((part) => then !== undefined && now[part] !== undefined && now[part] !== then[part]);
+  const restarted = components.filter(
+    (part) => then !== undefined && now[part] !== undefined && now[part] !== then[part],
+  );
   const isBlind =
-    parts.includes('kube-apiserver') && now['kube-apiserver'] !== undefined && apiServer.kind === 'unread';
-  const hasNoProbe = parts.some((part) => part === 'kube-apiserver' || part.startsWith('ext-'));
+    components.includes('kube-apiserver') && now['kube-apiserver'] !== undefined && apiServer.kind === 'unread';
+  const hasNoProbe = components.some((part) => part === 'kube-apiserver' || part.startsWith('ext-'));
   return {
     kind: 'done',
     evidence: [
@@ -56,14 +58,14 @@ export function judgeRestarts(node: NodeObservation, { parts, before, evidence }
     ...(hasNoProbe && {
       steady: {
         ms: isBlind ? UNPROBED_STEADY_MS : STEADY_MS,
-        waitingFor: `${parts.join(', ')} on ${node.node} to keep running`,
-        mark: JSON.stringify([isBlind, parts.map((part) => now[part])]),
+        waitingFor: `${components.join(', ')} on ${node.node} to keep running`,
+        mark: JSON.stringify([isBlind, components.map((part) => now[part])]),
       },
     }),
   };
 }
 
-function hintOf(node: string, part: string): string {
-  const [name, service] = [shellWord(node), shellWord(part)];
-  return `The config is stored, and ${part} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
+function hintOf(node: string, component: string): string {
+  const [name, service] = [shellWord(node), shellWord(component)];
+  return `The config is stored, and ${component} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
 }

@@ -27,8 +27,8 @@ export function wrongMachineMessage(node: string, { kind, address, why }: WrongM
 /** Fails a step at once if a different machine answers instead of its node. */
 export function failOnWrongMachine(
   node: string,
-  stranger: WrongMachine,
+  machine: WrongMachine,
 ): { readonly kind: 'failed'; readonly code: IchorErrorCode; readonly message: string; readonly hint: string } {
-  const { message, hint } = wrongMachineMessage(node, stranger);
+  const { message, hint } = wrongMachineMessage(node, machine);
   return { kind: 'failed', code: 'identity-mismatch', message, hint };
 }

@@ -21,7 +21,7 @@ import type { StepContext, StepTools, VipDrill } from '../../core/step/step-cont
 import { defineStep, done, due } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
-type VipDrillParts = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'openApi'>;
+type VipDrillDeps = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'openApi'>;
 
 type ReleaseStep = NodeStep<{ address: string }>;
 
@@ -52,20 +52,20 @@ export interface VipHolder {
 }
 
 const PROBE_MS = 200;
-const PROBE_PATIENCE_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 /** The timeout for the VIP to move. A candidate that died without resigning blocks the election until its 60 s session expires. */
 const LONGEST_MOVE_MS = 90_000;
 const RETURN_MS = 30_000;
 /** The interval for repeating the release, since the new kube-vip pod may win the address again. */
 const RELEASE_AGAIN_MS = 20_000;
 
-async function release(parts: StepContext, node: OpenNode, address: string): Promise<VipDrill> {
-  const [owner, { signal, report }] = [node.name, parts];
+async function release(deps: StepContext, node: OpenNode, address: string): Promise<VipDrill> {
+  const [owner, { signal, report }] = [node.name, deps];
   const before = { address, owner };
-  if (hasKubeVip(parts.cluster)) {
-    const api = parts.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
+  if (hasKubeVip(deps.cluster)) {
+    const api = deps.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
     try {
-      return await awaitFailover(parts, before, () => deleteKubeVipPod(api, owner, signal));
+      return await awaitFailover(deps, before, () => deleteKubeVipPod(api, owner, signal));
     } finally {
       api.close();
     }
@@ -96,19 +96,19 @@ async function release(parts: StepContext, node: OpenNode, address: string): Pro
   try {
     await tryConfig(node, released);
     report(`${owner} gives ${address} up`);
-    return await awaitFailover(parts, before);
+    return await awaitFailover(deps, before);
   } finally {
-    await restoreConfig(parts, node, held.active.text);
+    await restoreConfig(deps, node, held.active.text);
   }
 }
 
 /** Finds the owner of the VIP, and whether another control plane can take it. */
-export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promise<VipHolder> {
-  const { cluster } = parts;
+export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<VipHolder> {
+  const { cluster } = deps;
   const address = cluster.network.vip;
   if (address === undefined)
     throw new IchorError('invalid-input', `${cluster.file} has no \`network.vip\`: there is nothing to move`);
-  const holders = await holdersOf(parts, address, signal);
+  const holders = await holdersOf(deps, address, signal);
   const [owner] = holders;
   if (owner === undefined)
     throw new IchorError('refused', `no control plane has the VIP ${address}`, {
@@ -121,8 +121,8 @@ export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promis
   const found = await Promise.all(
     controlPlanes(cluster).map(async ({ name }) => {
       if (name === owner) return [];
-      const node = await openNode(name, { reach: parts.reach, signal });
-      return node !== undefined && (await answers(parts, node.reached.address, signal)) ? [name] : [];
+      const node = await openNode(name, { reach: deps.reach, signal });
+      return node !== undefined && (await answers(deps, node.reached.address, signal)) ? [name] : [];
     }),
   );
   const others = found.flat();
@@ -130,7 +130,7 @@ export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promis
     throw new IchorError('refused', `no control plane other than ${owner} could take over the VIP`, {
       hint: 'A drill needs a second control plane whose API server is ready.',
     });
-  if (!(await answers(parts, address, signal)))
+  if (!(await answers(deps, address, signal)))
     throw new IchorError('refused', `${address} does not answer on 6443 now, although ${owner} has it`, {
       hint: '`ichor status` says more.',
     });
@@ -138,7 +138,7 @@ export async function readVip(parts: VipDrillParts, signal: AbortSignal): Promis
 }
 
 async function holdersOf(
-  { cluster, reach }: VipDrillParts,
+  { cluster, reach }: VipDrillDeps,
   address: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
@@ -153,10 +153,10 @@ async function holdersOf(
 }
 
 /** Probes the API server over a new TLS connection. */
-async function answers({ openApi }: VipDrillParts, host: string, signal: AbortSignal): Promise<boolean> {
+async function answers({ openApi }: VipDrillDeps, host: string, signal: AbortSignal): Promise<boolean> {
   const session = openApi({ host, port: KUBERNETES_API_PORT });
   try {
-    await session.ready({ signal, timeoutMs: PROBE_PATIENCE_MS });
+    await session.ready({ signal, timeoutMs: PROBE_TIMEOUT_MS });
     return true;
   } catch {
     signal.throwIfAborted();
@@ -168,11 +168,11 @@ async function answers({ openApi }: VipDrillParts, host: string, signal: AbortSi
 
 /** Waits for the VIP to move. `again` releases it, and is repeated if the owner wins it back. */
 async function awaitFailover(
-  parts: StepContext,
+  deps: StepContext,
   { address, owner }: Omit<VipHolder, 'others'>,
   again?: () => Promise<void>,
 ): Promise<VipDrill> {
-  const { clock, signal, report } = parts;
+  const { clock, signal, report } = deps;
   const startedAt = monotonic(clock);
   let releasedAt = Number.NEGATIVE_INFINITY;
   let lastAnswer = startedAt;
@@ -185,12 +185,12 @@ async function awaitFailover(
       report(`${owner} gives ${address} up`);
     }
     const askedAt = monotonic(clock);
-    const isThere = await answers(parts, address, signal);
-    if (isThere) {
+    const isAnswering = await answers(deps, address, signal);
+    if (isAnswering) {
       if (isMissed) silentMs = Math.max(silentMs, askedAt - lastAnswer);
       isMissed = false;
       lastAnswer = askedAt;
-      const [next] = (await holdersOf(parts, address, signal)).filter((name) => name !== owner);
+      const [next] = (await holdersOf(deps, address, signal)).filter((name) => name !== owner);
       if (next !== undefined) return { address, from: owner, to: next, silentMs };
     } else isMissed = true;
     await sleep(clock, PROBE_MS, signal);

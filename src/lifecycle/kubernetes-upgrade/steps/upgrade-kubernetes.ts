@@ -23,7 +23,7 @@ import { defineStep, done, due, GO, pending, wait, type Admission, type Judgemen
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 
-type PartStep = NodeStep<{
+type ComponentStep = NodeStep<{
   part: ImageComponent;
   from: string;
   version: string;
@@ -35,7 +35,7 @@ type PartStep = NodeStep<{
   hasApiServer?: true;
 }>;
 
-export const upgradeKubernetes = defineStep<PartStep>({
+export const upgradeKubernetes = defineStep<ComponentStep>({
   kind: 'upgrade-kubernetes',
   scope: 'node-and-control-planes',
   reads: ['stage', 'etcd', 'kubernetesParts', 'kubernetesNode', ...RESTART_FACTS],
@@ -71,7 +71,7 @@ export const upgradeKubernetes = defineStep<PartStep>({
   },
 });
 
-function judge(step: PartStep, observation: Observation, before?: Observation): Judgement {
+function judge(step: ComponentStep, observation: Observation, before?: Observation): Judgement {
   const { node: name } = step;
   const [part, version, image] = [step.args.part, step.args.version, step.args.image];
   const node = nodeIn(observation, name);
@@ -86,7 +86,7 @@ function judge(step: PartStep, observation: Observation, before?: Observation): 
   if (part !== 'kubelet') return judgePod(node, seen, { version, before });
   const kubelet = judgeKubelet(node, version);
   if (kubelet.kind !== 'done' || step.args.hasApiServer !== true) return kubelet;
-  return judgeRestarts(node, { parts: ['kube-apiserver'], before, evidence: kubelet.evidence });
+  return judgeRestarts(node, { components: ['kube-apiserver'], before, evidence: kubelet.evidence });
 }
 
 /** An image pinned only by digest has no version to compare, so a restarted pod counts as enough. */
@@ -101,7 +101,7 @@ function judgePod(
     return pending(`${pod.name} ${version} on ${node} to start`, hintOf(node, pod.name));
   if (pod.isReady === true)
     return judgeRestarts(observed, {
-      parts: restartedWith({ part: pod.name }),
+      components: restartedWith({ part: pod.name }),
       before,
       evidence: `${pod.name} ${version} runs and is ready`,
     });
@@ -115,7 +115,7 @@ function judgePod(
 export function restartedWith({
   part,
   hasApiServer,
-}: Pick<PartStep['args'], 'part' | 'hasApiServer'>): readonly string[] {
+}: Pick<ComponentStep['args'], 'part' | 'hasApiServer'>): readonly string[] {
   if (part === 'kube-proxy') return [];
   return part === 'kube-scheduler' || hasApiServer === true ? ['kube-apiserver', part] : [part];
 }
@@ -134,27 +134,27 @@ function judgeKubelet({ node, facts }: NodeObservation, version: string): Judgem
   return done(`Node ${node} runs kubelet ${version}${kubernetes.ready ? ' and is Ready' : ''}`);
 }
 
-function hintOf(node: string, part: string): string {
-  return `The log shows why ${part} does not start: \`ichor logs ${shellWord(node)} ${part}\`. No later node was changed. Correct the file and run this again.`;
+function hintOf(node: string, component: string): string {
+  return `The log shows why ${component} does not start: \`ichor logs ${shellWord(node)} ${component}\`. No later node was changed. Correct the file and run this again.`;
 }
 
-function admit(step: PartStep, observation: Observation): Admission {
+function admit(step: ComponentStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
   return GO;
 }
 
-async function run(step: PartStep, context: StepContext, node: OpenNode): Promise<void> {
-  const part = step.args.part;
-  if (part !== 'kube-apiserver') refuseBeforeServers(step, context.observation);
+async function run(step: ComponentStep, context: StepContext, node: OpenNode): Promise<void> {
+  const component = step.args.part;
+  if (component !== 'kube-apiserver') refuseBeforeServers(step, context.observation);
   const rendered = renderedConfig(context, node.name);
-  const last = kubernetesImages(rendered.config).get(part);
+  const last = kubernetesImages(rendered.config).get(component);
   const wanted = last === undefined ? rendered : withImage(rendered, last, step.args.image);
   await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args) });
 }
 
-function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
+function refuseBeforeServers(step: ComponentStep, { nodes }: Observation): void {
   const version = step.args.version;
   const behind = nodes.find(({ facts }) => {
     const server = valueOf(facts.kubernetesParts)?.find(({ name }) => name === 'kube-apiserver');
@@ -169,7 +169,7 @@ function refuseBeforeServers(step: PartStep, { nodes }: Observation): void {
   );
 }
 
-function outcome({ args: { part, from, version, image, isStarting, hasApiServer } }: PartStep): Outcome {
+function outcome({ args: { part, from, version, image, isStarting, hasApiServer } }: ComponentStep): Outcome {
   // kube-proxy runs in a DaemonSet, which the manifest sync updates.
   if (part === 'kube-proxy') return NO_OUTCOME;
   if (isStarting === true) return { does: [`wait for ${part}`] };

@@ -201,8 +201,8 @@ export async function tryNetwork(
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
   if (config === running) return { kind: 'retry', why: `${node.name} to show its new ${subjectOf(step)}` };
-  const hindrance = await lead();
-  if (hindrance !== undefined) return hindrance;
+  const blocker = await lead();
+  if (blocker !== undefined) return blocker;
   context.report(
     `${node.name} tries its new ${subjectOf(step)}; unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
   );

@@ -43,11 +43,11 @@ async function run(step: RecoverStep, context: StepContext): Promise<ActionOutco
   const file = context.snapshot;
   if (file === undefined) throw new IchorError('internal', 'no saved database was given');
   return bootstrapOnce(step, context, async ({ session, options }) => {
-    const look = await file.look();
+    const database = await file.look();
     const hint = 'Put the original backup file back, then run this again.';
-    if (look === undefined) throw new IchorError('not-found', `${file.path} is gone`, { hint });
-    if (look.kind === 'unusable') throw new IchorError('invalid-input', `${file.path} ${look.why}`, { hint });
+    if (database === undefined) throw new IchorError('not-found', `${file.path} is gone`, { hint });
+    if (database.kind === 'unusable') throw new IchorError('invalid-input', `${file.path} ${database.why}`, { hint });
     await session.etcdRecover(file.read(), options);
-    await session.bootstrap({ recoverEtcd: true, skipHashCheck: !look.hasChecksum }, options);
+    await session.bootstrap({ recoverEtcd: true, skipHashCheck: !database.hasChecksum }, options);
   });
 }

@@ -173,11 +173,11 @@ export const dropExtensionTrust = defineTask({
   needsApi: true,
   async run(secrets, context) {
     const [{ objects }, { signal }] = [apiOf(context), context];
-    const olds = secrets.map((id) => decodePem(changeOf(context, id).old.crt ?? ''));
+    const oldCas = secrets.map((id) => decodePem(changeOf(context, id).old.crt ?? ''));
     const found = await objects.get(EXTENSION_TRUST, { signal });
     const changed = Object.entries(found === undefined ? {} : texts(found, 'data')).flatMap(([key, text]) => {
       const all = key.endsWith('ca-file') ? splitCertificates(text) : [];
-      const kept = all.filter((one) => !olds.some((old) => isSameCertificate(one, old)));
+      const kept = all.filter((one) => !oldCas.some((old) => isSameCertificate(one, old)));
       return kept.length === all.length ? [] : [[key, kept.join('')] as const];
     });
     if (changed.length === 0) return undefined;
@@ -211,7 +211,7 @@ export const awaitKubelets = defineTask({
     const blank = new Set(
       observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'maintenance' ? node : [])),
     );
-    const mute = nodes.filter((name) => !blank.has(name) && after.get(name) === before.get(name));
-    return mute.length === 0 ? undefined : `the kubelet of ${listed(mute)} to join with a new certificate`;
+    const notRenewed = nodes.filter((name) => !blank.has(name) && after.get(name) === before.get(name));
+    return notRenewed.length === 0 ? undefined : `the kubelet of ${listed(notRenewed)} to join with a new certificate`;
   },
 });

@@ -98,7 +98,7 @@ export const renewTokens = defineStep<NodeStep>({
     if (startedAt === undefined) return pending(`the kubelet of ${name} to run`);
     if (before === undefined || startedAt === kubeletStart(nodeIn(before, name)))
       return due(`the kubelet of ${name} to restart`);
-    return judgeRestarts(node, { parts: ['kubelet'], before, evidence: 'its pods get new tokens' });
+    return judgeRestarts(node, { components: ['kubelet'], before, evidence: 'its pods get new tokens' });
   },
   action: {
     admit: whenIdle,

@@ -48,18 +48,18 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
   if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
   const { rotation, starts } = node.facts;
   if (rotation.kind === 'unread') return pending(`the config of ${name} (${rotation.why})`);
-  const isThere = args.secrets.every((id, index) => {
+  const hasSecrets = args.secrets.every((id, index) => {
     const held = rotation.value.secrets[id];
     return held === undefined || isAtLeast(args.isStaged ? held.stored : held.running, args.stages[index] ?? 'new');
   });
-  if (!isThere) return due(`${name} to apply its new config`);
+  if (!hasSecrets) return due(`${name} to apply its new config`);
   if (args.restarts.length === 0)
     return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
   const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
   const earlier = before && nodeIn(before, name);
   const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
   if (sinceMs < (isKubeletOld ? KUBELET_MS : CONTROLLER_DELAY_MS)) return pending(`${name} to act on its new config`);
-  return judgeRestarts(node, { parts: args.restarts, before, evidence: 'it runs the new config' });
+  return judgeRestarts(node, { components: args.restarts, before, evidence: 'it runs the new config' });
 }
 
 export function kubeletStart(node: NodeObservation | undefined): number | undefined {

@@ -271,10 +271,14 @@ function blockScalar(text: string): string {
 }
 
 function unattendedInstall({ run, machine }: RunningView): readonly ResourceDraft[] {
-  const wish = run.config?.facts.install;
-  if (wish?.isUnattended !== true) return [];
+  const desiredInstall = run.config?.facts.install;
+  if (desiredInstall?.isUnattended !== true) return [];
   const { phase, error } = installPhase(machine, run);
-  return one('unattended-install', 'runtime.UnattendedInstallController', { image: wish.image, phase, error });
+  return one('unattended-install', 'runtime.UnattendedInstallController', {
+    image: desiredInstall.image,
+    phase,
+    error,
+  });
 }
 
 function installPhase({ installation, jobs, installError }: Machine, run: Run): InstallPhase {

@@ -11,12 +11,12 @@ export class Budget {
 
   /** Counts a value and all values inside it. Throws as soon as a limit is passed. */
   spend(value: unknown): void {
-    const open = [value];
-    while (open.length > 0) {
-      const next = open.pop();
+    const pending = [value];
+    while (pending.length > 0) {
+      const next = pending.pop();
       requireSteps((this.#steps += 1));
       if (typeof next === 'string') requireLength((this.#characters += next.length));
-      else if (typeof next === 'object' && next !== null) for (const inner of Object.values(next)) open.push(inner);
+      else if (typeof next === 'object' && next !== null) for (const inner of Object.values(next)) pending.push(inner);
     }
   }
 }

@@ -210,12 +210,12 @@ function satisfies(text: string, constraint: string): boolean {
   if (!/^[\s,|]*$/.test(constraint.replaceAll(COMPARISON, '')))
     throw new IchorError('unsupported', 'comparisons need full versions, such as `>= 1.14.0-0`');
   return constraint.split('||').some((all) =>
-    [...all.matchAll(COMPARISON)].every(([, sign = '=', other = '']) => {
+    [...all.matchAll(COMPARISON)].every(([, operator = '=', other = '']) => {
       const [release = '', pre] = other.split('-');
       // `-0` comes before every pre-release.
       const found =
         pre === '0' ? compareVersions(text.split('-')[0] ?? '', release) || 1 : compareVersions(version, other);
-      const holds = sign === '!=' ? found !== 0 : sign.includes(found < 0 ? '<' : found > 0 ? '>' : '=');
+      const holds = operator === '!=' ? found !== 0 : operator.includes(found < 0 ? '<' : found > 0 ? '>' : '=');
       return holds && (pre !== undefined || !text.includes('-'));
     }),
   );

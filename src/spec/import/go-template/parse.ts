@@ -21,7 +21,7 @@ export interface Action {
   readonly line: number;
 }
 
-export type Part =
+export type TemplateNode =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'comment'; readonly text: string }
   | { readonly kind: 'break' | 'continue' }
@@ -32,8 +32,8 @@ export interface Block {
   readonly kind: 'if' | 'with' | 'range';
   readonly action: Action;
   readonly pipeline: Pipeline;
-  readonly body: readonly Part[];
-  readonly otherwise: readonly Part[];
+  readonly body: readonly TemplateNode[];
+  readonly otherwise: readonly TemplateNode[];
 }
 
 /** A template failed to parse or run. `isUnsupported` means that it uses a Go feature that Ichor lacks. */
@@ -48,11 +48,11 @@ export class TemplateError extends IchorError {
   }
 }
 
-export function parseTemplate(template: string): readonly Part[] {
+export function parseTemplate(template: string): readonly TemplateNode[] {
   const pieces = piecesOf(template).values();
-  const { parts, end } = partsFrom(pieces, 0);
+  const { nodes, end } = parseNodes(pieces, 0);
   if (end !== undefined) throw new TemplateError(end, 'there is no matching if, with or range');
-  return parts;
+  return nodes;
 }
 
 type Piece = string | Action;
@@ -85,47 +85,47 @@ function piecesOf(template: string): readonly Piece[] {
 const MAX_NESTING = 100;
 
 /** Parses up to the next `else` or `end`, and also returns that action. */
-function partsFrom(
+function parseNodes(
   pieces: Iterator<Piece, undefined>,
   depth: number,
-): { readonly parts: readonly Part[]; readonly end?: Action } {
-  const parts: Part[] = [];
+): { readonly nodes: readonly TemplateNode[]; readonly end?: Action } {
+  const nodes: TemplateNode[] = [];
   for (let { value: piece } = pieces.next(); piece !== undefined; { value: piece } = pieces.next()) {
     if (typeof piece === 'string') {
-      parts.push({ kind: 'text', text: piece });
+      nodes.push({ kind: 'text', text: piece });
       continue;
     }
     const [word = ''] = /^\w+/.exec(piece.text) ?? [];
-    if (word === 'else' || word === 'end') return { parts, end: piece };
+    if (word === 'else' || word === 'end') return { nodes, end: piece };
     if (depth > MAX_NESTING) throw new TemplateError(piece, 'the nesting is too deep');
-    parts.push(partOf(piece, word, pieces, depth));
+    nodes.push(parseNode(piece, word, pieces, depth));
   }
-  return { parts };
+  return { nodes };
 }
 
-function partOf(action: Action, word: string, pieces: Iterator<Piece, undefined>, depth: number): Part {
+function parseNode(action: Action, word: string, pieces: Iterator<Piece, undefined>, depth: number): TemplateNode {
   if (action.text.startsWith('/*')) return { kind: 'comment', text: action.text.slice(2, -2).trim() };
   if (word === 'break' || word === 'continue') return { kind: word };
   if (word !== 'if' && word !== 'with' && word !== 'range')
     return { kind: 'print', action, pipeline: pipelineOf(action.text, action) };
   const pipeline = pipelineOf(action.text.slice(word.length), action);
-  const { parts: body, end } = partsFrom(pieces, depth + 1);
+  const { nodes: body, end } = parseNodes(pieces, depth + 1);
   if (end === undefined) throw new TemplateError(action, `${word} without end`);
   if (end.text === 'end') return { kind: word, action, pipeline, body, otherwise: [] };
   const [, text, next] = /^else\s+((if|with)\b[^]*)$/.exec(end.text) ?? [];
   if (text !== undefined && next !== undefined)
-    return { kind: word, action, pipeline, body, otherwise: [partOf({ ...end, text }, next, pieces, depth + 1)] };
-  const rest = partsFrom(pieces, depth + 1);
+    return { kind: word, action, pipeline, body, otherwise: [parseNode({ ...end, text }, next, pieces, depth + 1)] };
+  const rest = parseNodes(pieces, depth + 1);
   if (rest.end?.text !== 'end') throw new TemplateError(action, `${word} without end`);
-  return { kind: word, action, pipeline, body, otherwise: rest.parts };
+  return { kind: word, action, pipeline, body, otherwise: rest.nodes };
 }
 
 const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|:=|[(|,=]|\)(?:\.\w+)*|[^\s()|,=:"`]+|\S/g;
 
 function pipelineOf(text: string, action: Action): Pipeline {
   const tokens = [...(text.match(TOKEN) ?? [])];
-  const sign = tokens.findIndex((token) => token === ':=' || token === '=');
-  const head = tokens.splice(0, sign + 1);
+  const assignmentIndex = tokens.findIndex((token) => token === ':=' || token === '=');
+  const head = tokens.splice(0, assignmentIndex + 1);
   const commands = commandsFrom(tokens, action, 0);
   if (tokens.length > 0) throw new TemplateError(action, 'a closing bracket has no opening bracket');
   return { variables: head.filter((token) => token.startsWith('$')), isAssignment: head.at(-1) === '=', commands };

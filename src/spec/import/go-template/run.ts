@@ -8,7 +8,7 @@ import {
   type Action,
   type Block,
   type Operand,
-  type Part,
+  type TemplateNode,
   type Pipeline,
 } from './parse.ts';
 import { Budget } from './budget.ts';
@@ -32,7 +32,7 @@ export interface RunTemplate {
 export function runTemplate(template: string, use: TemplateUse): RunTemplate {
   try {
     const run = new Run(use);
-    run.parts(parseTemplate(template), { dot: use.data, variables: new Map([['$', { value: use.data }]]) });
+    run.nodes(parseTemplate(template), { dot: use.data, variables: new Map([['$', { value: use.data }]]) });
     return { text: run.output.join(''), comments: [...run.comments] };
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
@@ -72,34 +72,34 @@ class Run {
     this.#functions = new Map(Object.entries({ ...FUNCTIONS, ...use.functions }));
   }
 
-  parts(parts: readonly Part[], scope: Scope): Jump {
-    for (const part of parts) {
-      this.#budget.spend('text' in part ? part.text : undefined);
-      const jump = this.#part(part, scope);
+  nodes(nodes: readonly TemplateNode[], scope: Scope): Jump {
+    for (const node of nodes) {
+      this.#budget.spend('text' in node ? node.text : undefined);
+      const jump = this.#runNode(node, scope);
       if (jump !== undefined) return jump;
     }
     return undefined;
   }
 
-  #part(part: Part, scope: Scope): Jump {
-    switch (part.kind) {
+  #runNode(node: TemplateNode, scope: Scope): Jump {
+    switch (node.kind) {
       case 'break':
       case 'continue':
-        return part.kind;
+        return node.kind;
       case 'text':
-        this.output.push(part.text);
+        this.output.push(node.text);
         return undefined;
       case 'comment':
-        this.comments.add(part.text);
+        this.comments.add(node.text);
         return undefined;
       case 'print': {
-        const value = this.#pipeline(part.pipeline, scope, part.action);
-        if (part.pipeline.variables.length === 0) this.output.push(value === null ? '<no value>' : goText(value));
-        else bind(part.pipeline, [value], scope, part.action);
+        const value = this.#pipeline(node.pipeline, scope, node.action);
+        if (node.pipeline.variables.length === 0) this.output.push(value === null ? '<no value>' : goText(value));
+        else bind(node.pipeline, [value], scope, node.action);
         return undefined;
       }
       default:
-        return this.#block(part, { dot: scope.dot, variables: new Map(scope.variables) });
+        return this.#block(node, { dot: scope.dot, variables: new Map(scope.variables) });
     }
   }
 
@@ -108,16 +108,16 @@ class Run {
     if (kind !== 'range') {
       bind(pipeline, [value], scope, action);
       return isTrue(value)
-        ? this.parts(body, kind === 'with' ? { ...scope, dot: value } : scope)
-        : this.parts(otherwise, scope);
+        ? this.nodes(body, kind === 'with' ? { ...scope, dot: value } : scope)
+        : this.nodes(otherwise, scope);
     }
     const entries = entriesOf(value, action);
     for (const [key, item] of entries) {
       const inner = { dot: item, variables: new Map(scope.variables) };
       bind(pipeline, pipeline.variables.length > 1 ? [key, item] : [item], inner, action);
-      if (this.parts(body, inner) === 'break') break;
+      if (this.nodes(body, inner) === 'break') break;
     }
-    return entries.length === 0 ? this.parts(otherwise, scope) : undefined;
+    return entries.length === 0 ? this.nodes(otherwise, scope) : undefined;
   }
 
   #pipeline({ commands }: Pipeline, scope: Scope, action: Action): unknown {

@@ -68,7 +68,7 @@ function candidatesFor(node: ProjectNode): readonly PlainMap[] {
   const extensions = textList(valueAt(customization, 'systemExtensions', 'officialExtensions'));
   const kernelArgs = textList(valueAt(customization, 'extraKernelArgs'));
   const overlay = valueAt(schematic, 'overlay');
-  const said = (names: readonly string[]): PlainMap =>
+  const imageKeysFor = (names: readonly string[]): PlainMap =>
     without({
       overlay: isRecord(overlay) ? overlay : undefined,
       extensions: names.length > 0 ? names : undefined,
@@ -76,7 +76,7 @@ function candidatesFor(node: ProjectNode): readonly PlainMap[] {
     });
   const id = { schematic: schematicId(JSON.stringify(schematic)).id };
   if (kernelArgs.some(holdsSecret)) return [id];
-  return [said(extensions.map((name) => name.replace(/^siderolabs\//, ''))), said(extensions), id];
+  return [imageKeysFor(extensions.map((name) => name.replace(/^siderolabs\//, ''))), imageKeysFor(extensions), id];
 }
 
 function factoryAddress(project: Project): string | undefined {

@@ -107,7 +107,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   };
   const { draft, variables } = withReferences(withSentLiterals(plain, project, tools.bundle), {
     secret: secrets,
-    open: project.variables.open,
+    nonSecret: project.variables.nonSecret,
   });
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   const spec = factored(draft);
@@ -262,8 +262,8 @@ function withoutKubeSpanDocument(project: Project, node: ProjectNode, bundle: Se
  */
 function grubArguments(project: Project, node: ProjectNode, { image }: ImageDraft): readonly DraftPatch[] {
   const args = repeatedKernelArgs(node);
-  const isSaid = image !== undefined && 'kernelArgs' in image;
-  if (args === undefined || isSaid || usesUkiCommandLine(parseContract(project.talos))) return [];
+  const hasImageArguments = image !== undefined && 'kernelArgs' in image;
+  if (args === undefined || hasImageArguments || usesUkiCommandLine(parseContract(project.talos))) return [];
   return [{ text: patchYaml({ machine: { install: { extraKernelArgs: args } } }) }];
 }
 

@@ -66,8 +66,8 @@ export function importedBoot(node: ProjectNode): PlainMap | undefined {
 const BOOT_METHODS: Readonly<Record<string, string>> = { iso: 'iso', pxe: 'pxe', 'disk-image': 'disk' };
 
 function schematicFrom(schematic: unknown): PlainMap {
-  const customization = partOf(valueAt(schematic, 'customization'), CUSTOMIZATION_KEYS);
-  const overlay = partOf(valueAt(schematic, 'overlay'), ['image', 'name', 'options']);
+  const customization = pickKeys(valueAt(schematic, 'customization'), CUSTOMIZATION_KEYS);
+  const overlay = pickKeys(valueAt(schematic, 'overlay'), ['image', 'name', 'options']);
   return { ...(Object.keys(overlay).length > 0 && { overlay }), customization };
 }
 
@@ -80,7 +80,7 @@ const CUSTOMIZATION_KEYS = [
   'embeddedMachineConfiguration',
 ];
 
-function partOf(map: unknown, keys: readonly string[]): PlainMap {
+function pickKeys(map: unknown, keys: readonly string[]): PlainMap {
   if (!isRecord(map)) return {};
   return Object.fromEntries(Object.entries(map).filter(([key, value]) => keys.includes(key) && value !== null));
 }

@@ -153,9 +153,9 @@ function linkOf(device: Device, form: LinkContext): readonly PlainMap[] {
   const isSimple = isPrimary && form.isAlone && !isAlias && Object.keys(body).length === 0;
   const canBeImplied = name !== '' || isMacOnly(device);
   if (isSimple && canBeImplied) return [];
-  const who = name === '' ? (isMacOnly(device) ? { mac: exactMac(selector) } : { selector }) : { name };
+  const linkIdentity = name === '' ? (isMacOnly(device) ? { mac: exactMac(selector) } : { selector }) : { name };
   const found = form.isDocumented ? { selector: importedSelector(device, isPrimary) } : {};
-  return [without({ ...who, ...found, ...body })];
+  return [without({ ...linkIdentity, ...found, ...body })];
 }
 
 /** The selector of talhelper's `LinkAliasConfig`. The primary card uses the `mac` placeholder, so that a class can share the entry. */
@@ -216,8 +216,8 @@ function dhcpOverride(
 function plainGateway({ value }: Device): string | undefined {
   const [first, ...others] = recordList(value['routes']);
   if (first === undefined || !isDefaultRoute(first) || others.some(isDefaultRoute)) return undefined;
-  const words = Object.entries(first).filter(([, item]) => item !== undefined && item !== 0 && item !== '');
-  return words.every(([key]) => key === 'network' || key === 'gateway') ? asText(first['gateway']) : undefined;
+  const setFields = Object.entries(first).filter(([, item]) => item !== undefined && item !== 0 && item !== '');
+  return setFields.every(([key]) => key === 'network' || key === 'gateway') ? asText(first['gateway']) : undefined;
 }
 
 /** talhelper always names a VLAN `parent.id`. Talos and Ichor shorten long names, so those are set explicitly. */

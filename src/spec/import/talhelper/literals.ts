@@ -13,6 +13,6 @@ export function withSentLiterals(draft: SpecDraft, project: Project, bundle: Sec
   return withLiterals(
     draft,
     documents,
-    [...project.variables.secret, ...project.variables.open].map(({ name }) => name),
+    [...project.variables.secret, ...project.variables.nonSecret].map(({ name }) => name),
   );
 }

@@ -21,13 +21,13 @@ export function migratePatchForTalos(text: string, talos: string): string {
 
 export function migrateProjectPatches(project: Project): Project {
   if (!isAtLeastMinor(project.talos, SINCE)) return project;
-  const words = new PatchMigrator(project);
-  const shared = project.patches.map((patch) => words.divided(patch));
+  const migrator = new PatchMigrator(project);
+  const shared = project.patches.map((patch) => migrator.splitByRole(patch));
   const forControlPlanes = shared.flatMap(({ controlPlanes }) => controlPlanes ?? []);
   const hasOwn = project.nodes.some(({ isControlPlane, patches }) => isControlPlane && patches.length > 0);
   const nodes = project.nodes.map((node): ProjectNode => {
-    const patches = words.ofNode(node, node.patches);
-    const groupPatches = words.ofNode(node, node.groupPatches);
+    const patches = migrator.ofNode(node, node.patches);
+    const groupPatches = migrator.ofNode(node, node.groupPatches);
     if (!node.isControlPlane) return { ...node, groupPatches, patches };
     // Patches of the cluster come after those of group and node.
     return hasOwn
@@ -35,7 +35,7 @@ export function migrateProjectPatches(project: Project): Project {
       : { ...node, groupPatches: [...groupPatches, ...forControlPlanes], patches };
   });
   const patches = shared.flatMap(({ all }) => all ?? []);
-  return { ...project, nodes, patches, notes: [...project.notes, ...words.notes()] };
+  return { ...project, nodes, patches, notes: [...project.notes, ...migrator.notes()] };
 }
 
 interface DividedSource {
@@ -58,13 +58,13 @@ class PatchMigrator {
    */
   ofNode(node: ProjectNode, patches: readonly PatchSource[]): readonly PatchSource[] {
     return patches.flatMap((patch) => {
-      if (!node.isControlPlane) return this.divided(patch).all ?? [];
+      if (!node.isControlPlane) return this.splitByRole(patch).all ?? [];
       const migrated = this.#migrated(patch);
       return migrated.text.trim() === '' ? [] : [migrated];
     });
   }
 
-  divided(patch: PatchSource): DividedSource {
+  splitByRole(patch: PatchSource): DividedSource {
     const migrated = this.#migrated(patch);
     // A patch with only obsolete settings migrates to nothing.
     if (migrated.text.trim() === '') return {};

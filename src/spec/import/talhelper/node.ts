@@ -39,7 +39,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
   const install = installDraft(values);
   return {
     values: without({
-      install: install.word,
+      install: install.installValues,
       nameservers: nameservers.length > 0 ? nameservers : undefined,
       labels: nonEmptyMap(evaluatedMap(node, 'nodeLabels', legacy)),
       annotations: nonEmptyMap(evaluatedMap(node, 'nodeAnnotations', legacy)),
@@ -63,7 +63,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
 }
 
 interface InstallDraft {
-  readonly word: PlainMap | undefined;
+  readonly installValues: PlainMap | undefined;
   readonly patches: readonly DraftPatch[];
 }
 
@@ -71,7 +71,7 @@ interface InstallDraft {
 function installDraft(values: PlainMap): InstallDraft {
   const disk = asText(values['installDisk']) ?? '';
   const selector = isRecord(values['installDiskSelector']) ? values['installDiskSelector'] : undefined;
-  if (selector === undefined) return { word: disk === '' ? undefined : { disk }, patches: [] };
+  if (selector === undefined) return { installValues: disk === '' ? undefined : { disk }, patches: [] };
   const written = Object.fromEntries(
     Object.entries(selector).map(([key, value]) => [
       key,
@@ -79,7 +79,7 @@ function installDraft(values: PlainMap): InstallDraft {
     ]),
   );
   const patch = { text: patchYaml({ machine: { install: { disk } } }), comment: 'the disk selector takes precedence' };
-  return { word: { disk: written }, patches: disk === '' ? [] : [patch] };
+  return { installValues: { disk: written }, patches: disk === '' ? [] : [patch] };
 }
 
 /** Normalises the unit, which Talos reads case-insensitively: `<= 300Gb` → `<= 300GB`. */

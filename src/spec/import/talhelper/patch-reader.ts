@@ -7,7 +7,7 @@ import type { PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
 import { linesOf, type FileComment } from './comments.ts';
 import { mergeOfOperations } from './operations.ts';
-import { closedBlock, partAt, sameValues } from './patch-text.ts';
+import { closedBlock, valueAtPlace, sameValues } from './patch-text.ts';
 import type { ProjectFile, ProjectSource } from './project.ts';
 import type { ProjectVariables } from './project-variables.ts';
 import { withoutComments } from './substitute.ts';
@@ -28,7 +28,7 @@ export interface PatchSource {
   readonly remarks?: readonly Remark[];
 }
 
-export interface PatchReaderParts {
+export interface PatchReaderDeps {
   readonly source: ProjectSource;
   readonly variables: ProjectVariables;
   readonly notes: ImportNote[];
@@ -39,10 +39,10 @@ export interface PatchReaderParts {
 }
 
 export class PatchReader {
-  readonly #parts: PatchReaderParts;
+  readonly #deps: PatchReaderDeps;
 
-  constructor(parts: PatchReaderParts) {
-    this.#parts = parts;
+  constructor(deps: PatchReaderDeps) {
+    this.#deps = deps;
   }
 
   async patches(list: unknown, place: string): Promise<readonly PatchSource[]> {
@@ -52,13 +52,13 @@ export class PatchReader {
       const patch = written.startsWith('@')
         ? await this.#patchFile(written.slice(1).trim(), here)
         : await this.#inlinePatch(written, here);
-      if (this.#isPatch(patch, here)) found.push({ ...this.#merged(patch, here), ...this.#remarksAt(here) });
+      if (this.#isPatch(patch, here)) found.push({ ...this.#asStrategicMerge(patch, here), ...this.#remarksAt(here) });
     }
     return found;
   }
 
   #remarksAt(place: string): Pick<PatchSource, 'remarks'> {
-    const remarks = this.#parts.comments.flatMap((comment) =>
+    const remarks = this.#deps.comments.flatMap((comment) =>
       comment.place === place ? [{ path: [], ...linesOf(comment) }] : [],
     );
     return remarks.length > 0 ? { remarks } : {};
@@ -69,7 +69,7 @@ export class PatchReader {
     const manifests = await this.patches(files.map(asReference), place);
     return Promise.all(
       manifests.map(async (manifest) => {
-        const written = (await this.#parts.source.read(manifest.place))?.text;
+        const written = (await this.#deps.source.read(manifest.place))?.text;
         return written === undefined ? manifest : { ...manifest, written };
       }),
     );
@@ -87,10 +87,10 @@ export class PatchReader {
       }
       const path = written.slice(1).trim();
       const here = `${place}[${index}].${field}`;
-      const file = await this.#need(path, here);
+      const file = await this.#requireFile(path, here);
       const text =
-        skipEnvsubst === true ? file.text : this.#parts.variables.filled(withoutComments(file.text, path), here);
-      if (file.isSecret) this.#parts.variables.noteSecret(here, path);
+        skipEnvsubst === true ? file.text : this.#deps.variables.filled(withoutComments(file.text, path), here);
+      if (file.isSecret) this.#deps.variables.noteSecret(here, path);
       entries.push({ ...rest, [field]: text });
     }
     return entries;
@@ -102,9 +102,9 @@ export class PatchReader {
     const documents = plainDocuments(text);
     if (documents.length === 0) return false;
     if (documents.some((value) => typeof value === 'object')) return true;
-    this.#parts.notes.push({
+    this.#deps.notes.push({
       kind: 'lost',
-      place: `${this.#parts.source.file}: ${place}`,
+      place: `${this.#deps.source.file}: ${place}`,
       what: JSON.stringify(text.slice(0, 60)),
       reason: 'it is neither a patch nor the name of a file that exists',
     });
@@ -112,13 +112,13 @@ export class PatchReader {
   }
 
   /** Converts a JSON patch to an equivalent strategic merge, which works on any config. */
-  #merged(patch: PatchSource, place: string): PatchSource {
+  #asStrategicMerge(patch: PatchSource, place: string): PatchSource {
     const text = mergeOfOperations(patch.text);
     if (text === undefined) return patch;
     const referring = patch.referring === undefined ? undefined : mergeOfOperations(patch.referring);
-    this.#parts.notes.push({
+    this.#deps.notes.push({
       kind: 'changed',
-      place: `${this.#parts.source.file}: ${place}`,
+      place: `${this.#deps.source.file}: ${place}`,
       what: 'a JSON patch',
       reason:
         'it was converted to an equivalent strategic merge: Talos and talhelper reject JSON patches when a config has several documents',
@@ -129,27 +129,27 @@ export class PatchReader {
   /** Talos' loader also accepts a path without @. Variables are not substituted in such a file. */
   async #inlinePatch(written: string, place: string): Promise<PatchSource> {
     const isPath = /^[^\s:{}[\]]+$/.test(written.trim());
-    const file = isPath ? await this.#parts.source.read(written.trim()) : undefined;
+    const file = isPath ? await this.#deps.source.read(written.trim()) : undefined;
     if (file === undefined) {
       const text = closedBlock(written);
-      const referring = this.#parts.referring === undefined ? text : asText(partAt(this.#parts.referring, place));
-      return { text, place: `${this.#parts.source.file}: ${place}`, ...this.#referringTo(text, referring) };
+      const referring = this.#deps.referring === undefined ? text : asText(valueAtPlace(this.#deps.referring, place));
+      return { text, place: `${this.#deps.source.file}: ${place}`, ...this.#referringTo(text, referring) };
     }
     if (file.isSecret) return this.#encryptedPatch(file, written.trim(), place);
     return { text: file.text, place: written.trim(), reference: `@${written.trim()}` };
   }
 
   async #patchFile(path: string, place: string): Promise<PatchSource> {
-    const file = await this.#need(path, place);
+    const file = await this.#requireFile(path, place);
     const text = file.text.includes('$')
-      ? this.#parts.variables.filled(withoutComments(file.text, path), path)
+      ? this.#deps.variables.filled(withoutComments(file.text, path), path)
       : file.text;
     if (file.isSecret) return this.#encryptedPatch({ ...file, text }, path, place);
     const closed = closedBlock(text);
-    const asItStands = !text.includes('{{') && (closed === file.text || sameValues(closed, file.text));
-    if (asItStands) return { text: file.text, place: path, reference: `@${path}` };
+    const isUsableVerbatim = !text.includes('{{') && (closed === file.text || sameValues(closed, file.text));
+    if (isUsableVerbatim) return { text: file.text, place: path, reference: `@${path}` };
     const isPlain = !text.includes('{{');
-    const referring = this.#parts.variables.referring(withoutComments(file.text, path)) ?? closed;
+    const referring = this.#deps.variables.referring(withoutComments(file.text, path)) ?? closed;
     return {
       text: closed,
       place: path,
@@ -159,8 +159,8 @@ export class PatchReader {
   }
 
   #encryptedPatch(file: ProjectFile, path: string, place: string): PatchSource {
-    const referring = this.#parts.variables.referringToFile(path, file);
-    if (referring === undefined) this.#parts.variables.noteSecret(place, path);
+    const referring = this.#deps.variables.referringToFile(path, file);
+    if (referring === undefined) this.#deps.variables.noteSecret(place, path);
     return { text: closedBlock(file.text), place: path, ...(referring !== undefined && { referring }) };
   }
 
@@ -168,16 +168,16 @@ export class PatchReader {
   #referringTo(text: string, written: string | undefined): Pick<PatchSource, 'referring'> {
     if (written === undefined || text.includes('{{')) return {};
     const referring = closedBlock(written);
-    const isSame = referring === text || sameValues(filledPatch(referring, this.#parts.variables.values()), text);
+    const isSame = referring === text || sameValues(filledPatch(referring, this.#deps.variables.values()), text);
     return isSame ? { referring } : {};
   }
 
-  async #need(path: string, place: string): Promise<ProjectFile> {
-    const file = await this.#parts.source.read(path);
+  async #requireFile(path: string, place: string): Promise<ProjectFile> {
+    const file = await this.#deps.source.read(path);
     if (file !== undefined) return file;
     throw new IchorError(
       'not-found',
-      `${path}, referenced by ${place} of ${this.#parts.source.file}, cannot be read: there is no such file`,
+      `${path}, referenced by ${place} of ${this.#deps.source.file}, cannot be read: there is no such file`,
     );
   }
 }

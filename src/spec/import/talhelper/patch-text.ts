@@ -35,11 +35,11 @@ export function firstDocument(text: string | undefined): unknown {
 }
 
 /** Returns the value at a path such as `nodes[0].patches[1]`. */
-export function partAt(root: unknown, place: string): unknown {
-  let part = root;
+export function valueAtPlace(root: unknown, place: string): unknown {
+  let current = root;
   for (const step of place.split(/[.[\]]+/).filter((text) => text !== ''))
-    part = Array.isArray(part) ? part[Number(step)] : isRecord(part) ? part[step] : undefined;
-  return part;
+    current = Array.isArray(current) ? current[Number(step)] : isRecord(current) ? current[step] : undefined;
+  return current;
 }
 
 export function sameValues(left: string, right: string): boolean {

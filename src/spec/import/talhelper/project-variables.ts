@@ -69,7 +69,7 @@ export class ProjectVariables {
   }
 
   /** Variables from plaintext files. Their names are reused if a value turns out to be a secret. */
-  open(): readonly SecretVariable[] {
+  plaintextVariables(): readonly SecretVariable[] {
     return [...this.#values].flatMap(([name, value]) =>
       this.#secret.has(name) || this.#ofEnvironment.has(name) ? [] : [{ name, value }],
     );

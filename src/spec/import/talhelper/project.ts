@@ -13,7 +13,7 @@ import type { PlainMap } from '../plain-yaml.ts';
 import { commentsOf, type FileComment } from './comments.ts';
 import { FORMER_KEYS, KEYS } from './keys.ts';
 import { migrateProjectPatches } from './new-words.ts';
-import { PatchReader, type PatchReaderParts, type PatchSource } from './patch-reader.ts';
+import { PatchReader, type PatchReaderDeps, type PatchSource } from './patch-reader.ts';
 import { foreignFields, withoutField } from './talos-fields.ts';
 import { firstDocument } from './patch-text.ts';
 import { ProjectVariables } from './project-variables.ts';
@@ -94,37 +94,37 @@ export async function readProject(source: ProjectSource): Promise<Project> {
 async function readWith(source: ProjectSource, variables: ProjectVariables, notes: ImportNote[]): Promise<Project> {
   const talconfig = await readTalconfig(source, variables);
   const patchReader = new PatchReader({ source, variables, notes, ...talconfig });
-  const reading = new ProjectReader(source, patchReader, notes);
-  const root = reading.known(talconfig.root, '', KEYS.cluster);
+  const projectReader = new ProjectReader(source, patchReader, notes);
+  const root = projectReader.withKnownKeys(talconfig.root, '', KEYS.cluster);
   const groups = {
-    controlPlane: reading.known(recordOf(root['controlPlane']), 'controlPlane', KEYS.group),
-    worker: reading.known(recordOf(root['worker']), 'worker', KEYS.group),
+    controlPlane: projectReader.withKnownKeys(recordOf(root['controlPlane']), 'controlPlane', KEYS.group),
+    worker: projectReader.withKnownKeys(recordOf(root['worker']), 'worker', KEYS.group),
   };
   const nodes: ProjectNode[] = [];
   for (const [index, node] of recordList(root['nodes']).entries()) {
     const isControlPlane = node['controlPlane'] === true;
     const name = isControlPlane ? 'controlPlane' : 'worker';
-    nodes.push(await reading.node({ node, index, group: groups[name], groupName: name }));
+    nodes.push(await projectReader.node({ node, index, group: groups[name], groupName: name }));
   }
   if (nodes.length === 0)
     throw new IchorError('invalid-input', `${source.file} has no nodes`, { hint: 'talhelper needs `nodes:` too.' });
   const patches = await patchReader.patches(root['patches'], 'patches');
   const manifests = await patchReader.contents(root['inlineManifests'], 'inlineManifests', 'contents');
-  const secrets = await reading.secretsFile();
+  const secrets = await projectReader.secretsFile();
   variables.noteUnfilled();
   const talos = withV(asText(root['talosVersion']) ?? DEFAULT_TALOS);
   return {
     file: source.file,
     values: { ...root, inlineManifests: manifests },
     talos,
-    kubernetes: withV(asText(root['kubernetesVersion']) ?? reading.defaultKubernetes(talos)),
+    kubernetes: withV(asText(root['kubernetesVersion']) ?? projectReader.defaultKubernetes(talos)),
     nodes,
     patches,
     secrets,
     hasEncryptedSecrets: secrets !== undefined && (await source.read(secrets, true))?.isSecret === true,
     notes,
     unfilled: variables.unfilled(),
-    variables: { secret: variables.secrets(), open: variables.open() },
+    variables: { secret: variables.secrets(), nonSecret: variables.plaintextVariables() },
     comments: talconfig.comments,
   };
 }
@@ -132,7 +132,7 @@ async function readWith(source: ProjectSource, variables: ProjectVariables, note
 async function readTalconfig(
   source: ProjectSource,
   variables: ProjectVariables,
-): Promise<{ readonly root: PlainMap } & Pick<PatchReaderParts, 'comments' | 'referring'>> {
+): Promise<{ readonly root: PlainMap } & Pick<PatchReaderDeps, 'comments' | 'referring'>> {
   const { file } = source;
   const found = await source.read(baseName(file));
   if (found === undefined) throw new IchorError('not-found', `there is no ${file}`);
@@ -178,7 +178,7 @@ class ProjectReader {
 
   async node({ node: written, index, group, groupName }: NodeInGroup): Promise<ProjectNode> {
     const place = `nodes[${index}]`;
-    const node = this.known(written, place, KEYS.node);
+    const node = this.withKnownKeys(written, place, KEYS.node);
     // A node whose override is empty still takes the group's value (`mergeNodeConfigs`).
     const inherits = (flag: string, key: string): boolean =>
       node[flag] !== true || node[key] === undefined || node[key] === null;
@@ -227,7 +227,7 @@ class ProjectReader {
   }
 
   /** Returns the map as talhelper reads it, and reports each key that talhelper ignores. */
-  known(map: PlainMap, place: string, keys: readonly string[]): PlainMap {
+  withKnownKeys(map: PlainMap, place: string, keys: readonly string[]): PlainMap {
     const foreign = foreignFields(map);
     for (const path of [...Object.keys(map).flatMap((key) => (keys.includes(key) ? [] : [[key]])), ...foreign]) {
       const key = String(path.at(-1));

@@ -46,10 +46,10 @@ export function clusterRemarks({ comments, nodes }: Project): readonly Remark[] 
   return comments.flatMap((comment) => {
     const [head = '', ...rest] = comment.path;
     if (head === 'controlPlane' || head === 'worker') {
-      const isThere = nodes.some(({ isControlPlane }) => isControlPlane === (head === 'controlPlane'));
+      const hasNodeOfRole = nodes.some(({ isControlPlane }) => isControlPlane === (head === 'controlPlane'));
       const isWhole = rest.length === 0 || (rest[0] === 'patches' && rest.length === 1);
-      const path = isThere ? ['classes', GROUPS[head]] : [];
-      return isWhole || !isThere ? [{ ...linesOf(comment), path }] : [];
+      const path = hasNodeOfRole ? ['classes', GROUPS[head]] : [];
+      return isWhole || !hasNodeOfRole ? [{ ...linesOf(comment), path }] : [];
     }
     if (isListed(comment) || (head === 'nodes' && rest.length > 0) || head in NODE_KEY_PATHS) return [];
     return [{ ...linesOf(comment), path: [...(CLUSTER_KEY_PATHS[head] ?? []), ...rest] }];

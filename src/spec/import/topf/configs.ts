@@ -49,13 +49,15 @@ export interface TopfConfigs {
 }
 
 export function topfConfigs(source: TopfSource): TopfConfigs {
-  const made = source.project.nodes.map((node, index) =>
+  const nodeConfigs = source.project.nodes.map((node, index) =>
     nodeConfig(source, node, listAt(source.encrypted, 'nodes')[index]),
   );
   return {
-    configs: made.map(({ config }) => config),
-    schematicTexts: made.flatMap(({ schematic }) => schematic ?? []),
-    notes: [...new Map(made.flatMap(({ notes }) => notes).map((note) => [note.place + note.what, note])).values()],
+    configs: nodeConfigs.map(({ config }) => config),
+    schematicTexts: nodeConfigs.flatMap(({ schematic }) => schematic ?? []),
+    notes: [
+      ...new Map(nodeConfigs.flatMap(({ notes }) => notes).map((note) => [note.place + note.what, note])).values(),
+    ],
   };
 }
 

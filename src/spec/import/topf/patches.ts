@@ -122,8 +122,11 @@ function isInstaller(document: string, path: readonly string[]): boolean {
   );
 }
 
-/** Removes the settings for which `goes` is true. Returns the text unchanged if there are none. */
-export function withoutSettings(text: string, goes: (document: string, path: readonly string[]) => boolean): string {
+/** Removes the settings for which `shouldRemove` is true. Returns the text unchanged if there are none. */
+export function withoutSettings(
+  text: string,
+  shouldRemove: (document: string, path: readonly string[]) => boolean,
+): string {
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
   let isChanged = false;
@@ -132,20 +135,20 @@ export function withoutSettings(text: string, goes: (document: string, path: rea
     holder.items = holder.items.filter(({ key, value }) => {
       const inner = [...path, String(key)];
       const wasFilled = isMap(value) && value.items.length > 0;
-      if (!goes(name, inner)) prune(value, name, inner);
-      const stays = !goes(name, inner) && !(wasFilled && value.items.length === 0);
-      isChanged ||= !stays;
-      return stays;
+      if (!shouldRemove(name, inner)) prune(value, name, inner);
+      const isKept = !shouldRemove(name, inner) && !(wasFilled && value.items.length === 0);
+      isChanged ||= !isKept;
+      return isKept;
     });
   };
   const kept = documents.filter((document: Document) => {
     const name = documentName(document.toJS());
     if (!isMap(document.contents)) return false;
     const count = document.contents.items.length;
-    if (!goes(name, [])) prune(document.contents, name, []);
+    if (!shouldRemove(name, [])) prune(document.contents, name, []);
     const hasBody = document.contents.items.some(({ key }) => !/^(apiVersion|kind|version)$/.test(String(key)));
-    isChanged ||= goes(name, []);
-    return !goes(name, []) && (hasBody || document.contents.items.length === count);
+    isChanged ||= shouldRemove(name, []);
+    return !shouldRemove(name, []) && (hasBody || document.contents.items.length === count);
   });
   return isChanged
     ? kept.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n')

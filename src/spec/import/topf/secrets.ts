@@ -88,7 +88,7 @@ export class TopfSecrets {
     const inTheClear = new Set(
       scalarsOf(documentsOf(encrypted ?? text)).map(({ scalar, keys }) => JSON.stringify([keys, scalar.value])),
     );
-    const twins = scalarsOf(open);
+    const plaintextScalars = scalarsOf(open);
     for (const [index, { scalar, keys, isKey }] of scalarsOf(referring).entries()) {
       const { value } = scalar;
       // Numbers and document names are not secrets, and references to them would obscure the patch.
@@ -97,7 +97,7 @@ export class TopfSecrets {
       if (!VALS.test(value) && inTheClear.has(JSON.stringify([keys, value]))) continue;
       const variable = this.#variableFor(value, keys);
       put(scalar, `\${${variable.name}}`);
-      if (variable.value === undefined) put(twins[index]?.scalar, standIn(variable.name));
+      if (variable.value === undefined) put(plaintextScalars[index]?.scalar, standIn(variable.name));
     }
     // SOPS encrypts comments, too.
     return {

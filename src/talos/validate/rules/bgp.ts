@@ -70,8 +70,8 @@ function prefixes(list: Field, route: number, selected: Selected[], context: Rul
     }
     if (!isMasked(subnet)) context.error(field, `${quote(text(field))} has bits set beyond its length`);
     for (const other of selected) {
-      const isHeard = other.route === route || (isMasked(subnet) && isMasked(other.subnet));
-      if (isHeard && overlap(other.subnet, subnet))
+      const isComparable = other.route === route || (isMasked(subnet) && isMasked(other.subnet));
+      if (isComparable && overlap(other.subnet, subnet))
         context.error(field, `${quote(text(field))} overlaps another prefix`);
     }
     selected.push({ route, subnet });

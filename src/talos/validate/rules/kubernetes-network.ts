@@ -9,9 +9,9 @@ import type { Subnet } from '../subnet.ts';
 type SizeCheck = (subnet: Subnet) => string | undefined;
 
 const DEFAULT_NODE_MASK = { 4: 24, 6: 64 } as const;
-const LEAST_HOST_BITS = 4;
-const MOST_SERVICE_HOST_BITS = 20;
-const MOST_NODE_BITS = 16;
+const MIN_HOST_BITS = 4;
+const MAX_SERVICE_HOST_BITS = 20;
+const MAX_NODE_BITS = 16;
 
 export function kubeNetwork(document: Field, context: RuleContext): void {
   const masks = { 4: at(document, 'nodeCIDRMaskSizeIPv4'), 6: at(document, 'nodeCIDRMaskSizeIPv6') };
@@ -52,8 +52,8 @@ function subnets(list: Field, sizeProblem: SizeCheck, context: RuleContext): voi
 
 function subnetProblem(subnet: Subnet): string | undefined {
   if (!isMasked(subnet)) return 'has bits set beyond its length';
-  return subnet.width - subnet.bits < LEAST_HOST_BITS
-    ? `is too small: /${subnet.width - LEAST_HOST_BITS} is the smallest`
+  return subnet.width - subnet.bits < MIN_HOST_BITS
+    ? `is too small: /${subnet.width - MIN_HOST_BITS} is the smallest`
     : undefined;
 }
 
@@ -61,12 +61,12 @@ function podSubnetProblem(subnet: Subnet, mask: Field): string | undefined {
   if (!isMask(mask, subnet.width)) return undefined;
   const perNode = integer(mask) || DEFAULT_NODE_MASK[subnet.family];
   if (subnet.bits > perNode) return `is smaller than the /${perNode} that each node gets`;
-  return perNode - subnet.bits > MOST_NODE_BITS
-    ? `is too large for nodes that get a /${perNode} each: the prefix lengths may differ by at most ${MOST_NODE_BITS}`
+  return perNode - subnet.bits > MAX_NODE_BITS
+    ? `is too large for nodes that get a /${perNode} each: the prefix lengths may differ by at most ${MAX_NODE_BITS}`
     : undefined;
 }
 
 function serviceSubnetProblem(subnet: Subnet): string | undefined {
-  if (subnet.width - subnet.bits <= MOST_SERVICE_HOST_BITS) return undefined;
-  return `is too large: /${subnet.width - MOST_SERVICE_HOST_BITS} is the largest for services`;
+  if (subnet.width - subnet.bits <= MAX_SERVICE_HOST_BITS) return undefined;
+  return `is too large: /${subnet.width - MAX_SERVICE_HOST_BITS} is the largest for services`;
 }

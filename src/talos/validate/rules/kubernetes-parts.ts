@@ -18,7 +18,7 @@ const RESERVED_ANNOTATIONS = new Set([
   'talos.dev/owned-annotations',
   'talos.dev/owned-taints',
 ]);
-const MOST_ANNOTATION_BYTES = 256 * 1024;
+const MAX_ANNOTATION_BYTES = 256 * 1024;
 
 export function nodeAnnotations(annotations: Field, context: RuleContext): void {
   let size = 0;
@@ -28,7 +28,7 @@ export function nodeAnnotations(annotations: Field, context: RuleContext): void 
     if (RESERVED_ANNOTATIONS.has(key)) context.error(field, `Talos reserves the annotation ${quote(key)}`);
     size += byteLength(key) + byteLength(text(field));
   }
-  if (size > MOST_ANNOTATION_BYTES) context.error(annotations, 'all annotations together are larger than 256 KiB');
+  if (size > MAX_ANNOTATION_BYTES) context.error(annotations, 'all annotations together are larger than 256 KiB');
 }
 
 export function nodeTaints(taints: Field, context: RuleContext): void {

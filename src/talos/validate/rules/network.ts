@@ -60,9 +60,9 @@ function hostname(document: Field, context: RuleContext): void {
   const auto = at(document, 'auto');
   const name = at(document, 'hostname');
   const mode = text(auto) || 'off';
-  const takesOffAlone = context.patch >= (AUTO_OFF_SINCE_PATCH[context.minor] ?? 0);
-  const isNothing = takesOffAlone ? !isSet(auto) : mode === 'off';
-  if (text(name) === '' && isNothing) {
+  const acceptsOffAlone = context.patch >= (AUTO_OFF_SINCE_PATCH[context.minor] ?? 0);
+  const isAutoUnset = acceptsOffAlone ? !isSet(auto) : mode === 'off';
+  if (text(name) === '' && isAutoUnset) {
     const hint = isSet(auto)
       ? ` (auto: off alone is refused by Talos ${context.minor}.${context.patch}, accepted from ${context.minor}.${AUTO_OFF_SINCE_PATCH[context.minor]} on)`
       : '';
@@ -80,12 +80,12 @@ function hostnameText(name: Field, context: RuleContext): void {
     context.error(name, 'the first part of a host name must be 1 to 63 characters long');
 }
 
-const LEAST_KUBESPAN_MTU = 1280;
+const MIN_KUBESPAN_MTU = 1280;
 
 function kubeSpan(document: Field, context: RuleContext): void {
   const mtu = at(document, 'mtu');
-  if (isSet(mtu) && integer(mtu) < LEAST_KUBESPAN_MTU)
-    context.error(mtu, `the MTU of KubeSpan must be at least ${LEAST_KUBESPAN_MTU}`);
+  if (isSet(mtu) && integer(mtu) < MIN_KUBESPAN_MTU)
+    context.error(mtu, `the MTU of KubeSpan must be at least ${MIN_KUBESPAN_MTU}`);
   for (const filter of items(at(document, 'filters', 'endpoints'))) {
     if (!isSubnetFilter(text(filter))) context.error(filter, `${quote(text(filter))} is not a subnet or address`);
   }

@@ -9,32 +9,32 @@ import type { Field } from '../field.ts';
 import type { RuleContext } from '../rule.ts';
 
 export function baseRuntimeSpec(overrides: Field, context: RuleContext): void {
-  const unsayable = findNonJsonValue(overrides);
-  if (unsayable !== undefined) {
-    context.error(unsayable, 'the value cannot be represented in JSON');
+  const nonJsonField = findNonJsonValue(overrides);
+  if (nonJsonField !== undefined) {
+    context.error(nonJsonField, 'the value cannot be represented in JSON');
     return;
   }
   const { root, types } = documentTable(context.minor).runtimeSpec;
-  const misfit = findTypeMismatch({ kind: 'named', name: root }, overrides, types);
-  if (misfit !== undefined) context.error(misfit.field, `the OCI runtime spec needs ${misfit.wanted} here`);
+  const mismatch = findTypeMismatch({ kind: 'named', name: root }, overrides, types);
+  if (mismatch !== undefined) context.error(mismatch.field, `the OCI runtime spec needs ${mismatch.wanted} here`);
 }
 
-interface Misfit {
+interface TypeMismatch {
   readonly field: Field;
   readonly wanted: string;
 }
 
 /** The first value that does not fit. */
-function findTypeMismatch(type: TypeRef, field: Field, shapes: Shapes): Misfit | undefined {
+function findTypeMismatch(type: TypeRef, field: Field, shapes: Shapes): TypeMismatch | undefined {
   if (field.value === undefined || field.value === null) return undefined;
   const bare = withoutPointer(type);
   switch (bare.kind) {
     case 'list':
-      return listMisfit(bare.of, field, shapes);
+      return listMismatch(bare.of, field, shapes);
     case 'map':
       return firstOf(childrenOf(field), ([, child]) => findTypeMismatch(bare.of, child, shapes)) ?? wantsMap(field);
     case 'named':
-      return structMisfit(bare.name, field, shapes);
+      return structMismatch(bare.name, field, shapes);
     case 'scalar':
       return fitsScalar(bare.name, field.value) ? undefined : { field, wanted: `a value of type ${bare.name}` };
     default:
@@ -42,7 +42,7 @@ function findTypeMismatch(type: TypeRef, field: Field, shapes: Shapes): Misfit |
   }
 }
 
-function listMisfit(element: TypeRef, field: Field, shapes: Shapes): Misfit | undefined {
+function listMismatch(element: TypeRef, field: Field, shapes: Shapes): TypeMismatch | undefined {
   const { value } = field;
   if (typeof value !== 'object' || value === null || value.kind !== 'list') return { field, wanted: 'a list' };
   return firstOf(value.items, (item, index) =>
@@ -51,7 +51,7 @@ function listMisfit(element: TypeRef, field: Field, shapes: Shapes): Misfit | un
 }
 
 /** Go ignores the case of JSON keys. */
-function structMisfit(name: string, field: Field, shapes: Shapes): Misfit | undefined {
+function structMismatch(name: string, field: Field, shapes: Shapes): TypeMismatch | undefined {
   const shape = shapes.get(name);
   if (shape === undefined || shape.go !== 'struct' || shape.ownFormat) return undefined;
   return (
@@ -65,7 +65,7 @@ function structMisfit(name: string, field: Field, shapes: Shapes): Misfit | unde
   );
 }
 
-function wantsMap(field: Field): Misfit | undefined {
+function wantsMap(field: Field): TypeMismatch | undefined {
   return isObject(field.value) ? undefined : { field, wanted: 'a map' };
 }
 
@@ -123,10 +123,10 @@ function isTime(value: GoValue): boolean {
 
 function firstOf<Item, Found>(
   list: readonly Item[],
-  look: (item: Item, index: number) => Found | undefined,
+  inspect: (item: Item, index: number) => Found | undefined,
 ): Found | undefined {
   for (const [index, item] of list.entries()) {
-    const found = look(item, index);
+    const found = inspect(item, index);
     if (found !== undefined) return found;
   }
   return undefined;

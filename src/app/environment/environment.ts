@@ -18,7 +18,7 @@ import type { TalosConnector } from '../../talos-api/port.ts';
 import type { Relay } from '../../providers/power/relayed-transport.ts';
 import { networkDialer } from '../../base/proxy-routes.ts';
 
-export interface Surroundings {
+export interface Environment {
   readonly clock: Clock;
   readonly dialer: Dialer;
   /** Reaches Image Factories; undefined in a simulation that has none. */
@@ -45,7 +45,7 @@ export interface Surroundings {
   };
 }
 
-export function realSurroundings(places: StateEnvironment): Surroundings {
+export function realEnvironment(places: StateEnvironment): Environment {
   const given = places.env['XDG_CACHE_HOME'];
   const cache = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.cache');
   return {
@@ -63,7 +63,7 @@ export function webFetch({ env }: Pick<StateEnvironment, 'env'>, ca?: string): F
   return proxiedFetch(createProxySelector(env), ca);
 }
 
-export function simulatedSurroundings(worldFile: string, clock: Clock): Surroundings {
+export function simulatedEnvironment(worldFile: string, clock: Clock): Environment {
   const stateFolder = simulatedState(worldFile);
   return {
     clock,
