@@ -7,7 +7,7 @@ import { FEATURES } from './features/features.ts';
 import { HARDWARE } from './hardware/hardware.ts';
 import { KERNEL_ARGUMENTS } from './kernel-args/data.ts';
 import { findKernelArgument } from './kernel-args/kernel-args.ts';
-import { probesOfFeature, probesOfHardware } from './probes/parts.ts';
+import { probesOfFeature, probesOfHardware } from './probes/capability-probes.ts';
 import { describeProbe } from './probes/probe.ts';
 
 const NEWEST = 'v1.14.0';

@@ -8,7 +8,7 @@ import type { KernelArgument } from './kernel-args/argument.ts';
 import { KERNEL_ARGUMENTS } from './kernel-args/data.ts';
 import { findKernelArgument } from './kernel-args/kernel-args.ts';
 import { nearestSeveral } from './nearest.ts';
-import { probesOfHardware } from './probes/parts.ts';
+import { probesOfHardware } from './probes/capability-probes.ts';
 import { describeProbe } from './probes/probe.ts';
 
 export type Explanation =

@@ -1,7 +1,7 @@
 /** Runs a check on many nodes in parallel. An unreachable node leaves the result undecided; a separate condition reports that node. */
 import { messageOf } from '../base/errors.ts';
 import type { HealthInput, HealthNode, OpenNode, Verdict } from './check.ts';
-import { combineNodeAnswers, type NodeAnswer } from './part-verdict.ts';
+import { combineNodeAnswers, type NodeAnswer } from './combined-verdict.ts';
 
 /** Returns the node's problem, or undefined if there is none. */
 export type Question = (node: OpenNode) => Promise<string | undefined>;

@@ -27,7 +27,7 @@ import { staticPods } from './conditions/static-pods.ts';
 import { talosApi } from './conditions/talos-api.ts';
 import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
-import { capabilityChecks } from './conditions/parts.ts';
+import { capabilityChecks } from './conditions/capabilities.ts';
 import { controlPlaneNodes } from './every-node.ts';
 import type { Cause } from './diagnose.ts';
 

@@ -6,7 +6,7 @@ import type { KernelModule } from '../catalog/hardware/profile.ts';
 import { lintKernelArgs } from '../catalog/kernel-args/kernel-args.ts';
 import { isAtLeastMinor, tagOf } from '../catalog/version.ts';
 import { byRule } from '../reference/rules/rules.ts';
-import type { CollectedExtensions } from './collect-parts.ts';
+import type { CollectedExtensions } from './collect-contents.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
 import { isPublicFactory } from './urls.ts';
 

@@ -8,7 +8,7 @@ import type { CatalogFinding } from '../catalog/finding.ts';
 import { modulesOf, sysctlsOf } from '../catalog/hardware/hardware.ts';
 import type { HardwareProfile, KernelModule } from '../catalog/hardware/profile.ts';
 import { commandLine } from '../catalog/kernel-args/kernel-args.ts';
-import { probesOfHardware } from '../catalog/probes/parts.ts';
+import { probesOfHardware } from '../catalog/probes/capability-probes.ts';
 import { describeProbe } from '../catalog/probes/probe.ts';
 import { IchorError } from '../base/errors.ts';
 import { checkedValue } from '../talos/meta/transport.ts';
@@ -21,7 +21,7 @@ import {
   originOf,
   resolveProfiles,
   uniqueBy,
-} from './collect-parts.ts';
+} from './collect-contents.ts';
 import { imageFindings } from './image-findings.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
 import type { Arch, ImageUrls } from './urls.ts';

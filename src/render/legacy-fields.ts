@@ -1,7 +1,7 @@
 /** Detects settings that a config has as v1alpha1 fields although Talos 1.12 and later have documents for them. */
 import { fieldsOf, textField } from '../base/record.ts';
 import { disablesDefaultDhcp } from '../talos/effective/entries.ts';
-import { valueAt } from '../talos/effective/words.ts';
+import { valueAt } from '../talos/effective/accessors.ts';
 
 /** Settings that Talos 1.12 and later take as fields and as documents. Other tools still write the fields. */
 export type LegacyField = 'interfaces' | 'nameservers' | 'time';

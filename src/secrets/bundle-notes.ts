@@ -5,7 +5,7 @@
 import { Document } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { fieldsOf, optional } from '../base/record.ts';
-import { textAt, valueAt } from '../talos/effective/words.ts';
+import { textAt, valueAt } from '../talos/effective/accessors.ts';
 import {
   SECRET_NAMES,
   type BundleNotes,

@@ -6,12 +6,12 @@ import { LineCounter, type YAMLParseError } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
 import { plainYaml, readYamlDocuments } from '../base/yaml-text.ts';
-import { isRecord, mapAt, valueAt } from '../talos/effective/words.ts';
+import { isRecord, mapAt, valueAt } from '../talos/effective/accessors.ts';
 import type { NodeSpec, Patch, WrittenPatch } from './model.ts';
 import { offsetIn } from './parse-tree.ts';
 import type { Path } from './tree.ts';
 
-export { isRecord, listAt, mapAt, textsAt, valueAt } from '../talos/effective/words.ts';
+export { isRecord, listAt, mapAt, textsAt, valueAt } from '../talos/effective/accessors.ts';
 
 export interface PatchDocument {
   /** The document's kind; `v1alpha1` for Talos' first document, which has none. */

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import type { Finding } from '../../src/spec/finding.ts';
-import { isRecord } from '../../src/talos/effective/words.ts';
+import { isRecord } from '../../src/talos/effective/accessors.ts';
 import { CommandFolder } from './cli-in-process.ts';
 
 const SOUND = parse(`ichor: 1

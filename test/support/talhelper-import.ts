@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { plannedInstaller } from '../../src/app/import/planned-installer.ts';
-import { importedImageKeys } from '../../src/app/import/image-words.ts';
+import { importedImageKeys } from '../../src/app/import/image-keys.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
 import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';

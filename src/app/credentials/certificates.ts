@@ -11,7 +11,7 @@ import { readOptionalFile } from '../../secrets/private-file.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import { readNodeCertificates, type NodeCertificate } from '../../talos-api/resources/certificates.ts';
-import { listAt, textAt } from '../../talos/effective/words.ts';
+import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import { SECRET_NAMES, SECRET_TITLES, type SecretName } from '../../talos/secrets-bundle.ts';
 import { askNodes, type NodeAnswers } from '../nodes/ask-nodes.ts';
 import type { Host } from '../environment/host.ts';

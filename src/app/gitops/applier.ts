@@ -16,7 +16,7 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
 import { APPLIER } from '../watch/drift.ts';
-import type { Actor, ActorContext } from '../watch/seams.ts';
+import type { Actor, ActorContext } from '../watch/extension-points.ts';
 import { digestOfSpec } from '../watch/spec-digest.ts';
 import { shortCommit, troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
 import type { Attempt, attempt } from './attempt.ts';

@@ -4,7 +4,7 @@ import { isSettled } from '../../health/health.ts';
 import { convergeUnattended } from '../../lifecycle/apply/index.ts';
 import type { Plan, RunEvent, RunResult } from '../../lifecycle/core/index.ts';
 import { operate } from '../runs/operate.ts';
-import type { ActorContext } from '../watch/seams.ts';
+import type { ActorContext } from '../watch/extension-points.ts';
 import { troubleOf } from '../watch/state.ts';
 
 export type Attempt =

@@ -13,7 +13,7 @@ import { visibleText } from '../../base/visible-text.ts';
 import { toPathSegment } from '../../store/paths.ts';
 import { defaultFile } from '../project/default-file.ts';
 import type { Confinement, Host } from '../environment/host.ts';
-import type { FileSource, SourceFiles } from '../watch/seams.ts';
+import type { FileSource, SourceFiles } from '../watch/extension-points.ts';
 import { shortCommit, troubleOf, type Trouble } from '../watch/state.ts';
 import { Clone, type Remote } from './clone.ts';
 

@@ -9,7 +9,7 @@ import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { Change } from '../../spec/import/config-patch.ts';
-import { documentsOf, effectiveOf, versionsOf } from '../../spec/import/config-words.ts';
+import { documentsOf, effectiveOf, versionsOf } from '../../spec/import/config-keys.ts';
 import { configDifferences } from '../../spec/import/differences.ts';
 import { factored, type FactoredSpec } from '../../spec/import/factored.ts';
 import {
@@ -44,7 +44,7 @@ import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
-import { importedImageKeys, pinnedNotes } from './image-words.ts';
+import { importedImageKeys, pinnedNotes } from './image-keys.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
 import { findSchematics, type ReadSchematic } from './schematics.ts';

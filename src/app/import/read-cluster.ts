@@ -9,7 +9,7 @@ import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/po
 import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
-import { effectiveOf } from '../../spec/import/config-words.ts';
+import { effectiveOf } from '../../spec/import/config-keys.ts';
 import type { MachineConfig } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { hostOfUrl, parseIp } from '../../spec/ip.ts';

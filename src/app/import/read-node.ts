@@ -1,6 +1,6 @@
 /** Reads a running node's machine config, versions, identity, system disk and booted image. Changes nothing. */
 import { IchorError } from '../../base/errors.ts';
-import { configuredDisk, effectiveOf } from '../../spec/import/config-words.ts';
+import { configuredDisk, effectiveOf } from '../../spec/import/config-keys.ts';
 import { configsIn, type MachineConfig, type MachineFacts } from '../../spec/import/machine-configs.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';

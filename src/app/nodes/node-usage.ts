@@ -12,7 +12,7 @@ import { issueCredentials } from '../credentials/secrets.ts';
 import { talosNetwork, withDnsNames, type AccessRequest } from './access.ts';
 import { nameOf, timeAt } from '../../health/gather/object-fields.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { textAt } from '../../talos/effective/words.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 
 export interface NodeLoad {
   /** The averages of 1, 5 and 15 minutes. */

@@ -16,7 +16,7 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { SECRET } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { namesIn, withNodes, type PlanViewInput } from './plan-scene.ts';
+import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 
 type Change = NonNullable<Outcome['change']>;
 

@@ -20,7 +20,7 @@ import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
-import { namesIn, withNodes, type PlanViewInput } from './plan-scene.ts';
+import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';

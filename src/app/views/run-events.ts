@@ -3,7 +3,7 @@ import { renderDuration } from '../../base/duration.ts';
 import type { Condition } from '../../health/condition.ts';
 import { kindOf, withoutNodeName, type RunEvent } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
-import { sizeOf } from './plan-scene.ts';
+import { sizeOf } from './plan-view-input.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
 
 /** True if the event is worth showing to the user. `progress` must already include the event. */

@@ -9,7 +9,7 @@ import type { Environment } from '../environment/environment.ts';
 import { RunFinder } from './active-run.ts';
 import { InterruptibleSleep, bounded } from './bounded.ts';
 import type { LoadedClusterFile, WatchedFile } from './files.ts';
-import type { Actor, Ownership } from './seams.ts';
+import type { Actor, Ownership } from './extension-points.ts';
 import { WatchSession, type Opened } from './session.ts';
 import { digestOfSpec } from './spec-digest.ts';
 import { troubleOf, type ClusterState, type PollResult, type Trouble, type WatchEvent } from './state.ts';

@@ -8,7 +8,7 @@ import { referredFiles } from '../backups/backup-project.ts';
 import { loadFile, refuseErrors } from '../project/cluster-file.ts';
 import { clusterFilesIn, yamlFilesIn } from '../project/fleet.ts';
 import type { Host } from '../environment/host.ts';
-import type { SourceFiles } from './seams.ts';
+import type { SourceFiles } from './extension-points.ts';
 import { troubleOf, type Trouble } from './state.ts';
 
 /** A successfully loaded cluster file. The object is reused until a file changes. */

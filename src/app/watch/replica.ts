@@ -1,6 +1,6 @@
 /** Runs a watch as one of several replicas that divide clusters through a shared store. */
 import type { Division, DivisionOptions, Store } from '../../store/port.ts';
-import type { Ownership } from './seams.ts';
+import type { Ownership } from './extension-points.ts';
 import type { Watch } from './watch.ts';
 
 export interface Replica {

@@ -8,7 +8,7 @@ import { openPlace, defaultBackupLocation } from '../backups/backup-places.ts';
 import { pruneBackups } from '../backups/prune-backups.ts';
 import { takeBackup } from '../backups/take-backup.ts';
 import { isUnreachable } from './problems.ts';
-import type { Actor, ActorContext } from './seams.ts';
+import type { Actor, ActorContext } from './extension-points.ts';
 import { troubleOf, type Problem } from './state.ts';
 
 const HOUR_MS = 3_600_000;

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { simulatedFleet } from '../../../test/support/simulated-fleet.ts';
-import type { ActorContext } from './seams.ts';
+import type { ActorContext } from './extension-points.ts';
 import { localFiles, Watch } from './watch.ts';
 
 test('a cluster is looked at and acted on only while it is ours, and looks go on during an act', async () => {

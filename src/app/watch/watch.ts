@@ -7,7 +7,7 @@ import type { Environment } from '../environment/environment.ts';
 import { InterruptibleSleep, bounded } from './bounded.ts';
 import { ClusterLoop, type LoopDeps } from './cluster-loop.ts';
 import { FileFollower, type WatchedFile } from './files.ts';
-import type { Actor, FileSource, Ownership } from './seams.ts';
+import type { Actor, FileSource, Ownership } from './extension-points.ts';
 import type { Opened } from './session.ts';
 import { troubleOf, type ClusterState, type Trouble, type WatchEvent } from './state.ts';
 

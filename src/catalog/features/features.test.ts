@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { findExtension } from '../extensions/extensions.ts';
-import { probesOfFeature } from '../probes/parts.ts';
+import { probesOfFeature } from '../probes/capability-probes.ts';
 import type { FeatureUse } from './feature.ts';
 import { FEATURES, findFeature } from './features.ts';
 import { checkOptions } from './options.ts';

@@ -7,7 +7,7 @@ import { EXTENSIONS, extensionsOf } from '../../catalog/extensions/extensions.ts
 import { HARDWARE } from '../../catalog/hardware/hardware.ts';
 import { KERNEL_ARGUMENTS } from '../../catalog/kernel-args/data.ts';
 import { nearestSeveral } from '../../catalog/nearest.ts';
-import { probesOfFeature } from '../../catalog/probes/parts.ts';
+import { probesOfFeature } from '../../catalog/probes/capability-probes.ts';
 import { describeProbe } from '../../catalog/probes/probe.ts';
 import { tagOf } from '../../catalog/version.ts';
 import { TALOS_MINORS } from '../../catalog/versions.ts';

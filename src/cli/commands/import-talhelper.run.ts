@@ -1,7 +1,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { suggestImporter } from '../../app/import/folder.ts';
-import { importedImageKeys } from '../../app/import/image-words.ts';
+import { importedImageKeys } from '../../app/import/image-keys.ts';
 import { plannedInstaller } from '../../app/import/planned-installer.ts';
 import { checkedFile, comparison } from '../../app/import/report.ts';
 import { findSchematics } from '../../app/import/schematics.ts';

@@ -11,7 +11,7 @@ import { listenAddress, serverOrigin } from '../listen.ts';
 import { print, printJsonLine, say } from '../output.ts';
 import { renderConfigServerEvent } from '../terminal/config-server.ts';
 import { openServerHost } from './serve-host.ts';
-import { configCommandHandler, listenToTerminal } from './serve-orders.ts';
+import { configCommandHandler, listenToTerminal } from './serve-commands.ts';
 import type { ServeConfigFlags } from './serve.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 

@@ -15,7 +15,7 @@ import { renderNetbootSummary, renderNetbootEvent } from '../terminal/netboot.ts
 import { requireNetworkNamespace } from '../world.ts';
 import { openServerHost } from './serve-host.ts';
 import { HTTP_PORT, printRecipe } from './serve-netboot-recipe.run.ts';
-import { bootCommandHandler, listenToTerminal } from './serve-orders.ts';
+import { bootCommandHandler, listenToTerminal } from './serve-commands.ts';
 import type { ServeNetbootFlags } from './serve.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 

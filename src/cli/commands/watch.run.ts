@@ -2,7 +2,7 @@
 import type { Host } from '../../app/environment/host.ts';
 import { scheduledBackups } from '../../app/watch/scheduled-backups.ts';
 import { createReplica } from '../../app/watch/replica.ts';
-import type { Actor } from '../../app/watch/seams.ts';
+import type { Actor } from '../../app/watch/extension-points.ts';
 import { hostAndPort } from '../../base/listen.ts';
 import { wallClock } from '../../base/system.ts';
 import { raiseAlerts } from '../../server/alerts/alerts.ts';

@@ -1,7 +1,7 @@
 /** Formats the changes that a plan omits: remaining differences, steps that await a maintenance window, and settings that the file never had. */
 import { imageDifferences } from '../../app/views/images.ts';
 import { settingText } from '../../app/views/plan-outcomes.ts';
-import { namesIn } from '../../app/views/plan-scene.ts';
+import { namesIn } from '../../app/views/plan-view-input.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { INSTALL_ONLY } from '../../lifecycle/apply/index.ts';
 import { kindOf, pendingDifferences, type NodeDifference } from '../../lifecycle/core/index.ts';

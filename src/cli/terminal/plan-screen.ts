@@ -1,7 +1,7 @@
 /** The outcomes and risks of a plan, laid out for a terminal. */
 import { planHeadline, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
 import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
-import type { PlanViewInput } from '../../app/views/plan-scene.ts';
+import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { Colours } from '../output.ts';
 import { renderRows } from './rows.ts';
 

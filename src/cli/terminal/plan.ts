@@ -1,7 +1,7 @@
 /** Renders a plan for approval: its changes, risks and duration. */
 import { emptyPlanText } from '../../app/views/plan-outcomes.ts';
 import { isRisk } from '../../app/views/plan-risks.ts';
-import { sizeOf } from '../../app/views/plan-scene.ts';
+import { sizeOf } from '../../app/views/plan-view-input.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { counted, plural } from '../../base/plural.ts';
 import type { Plan } from '../../lifecycle/core/index.ts';

@@ -4,7 +4,7 @@ import { failed, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { controlPlaneNodes } from '../every-node.ts';
 import { CONTROL_PLANE_COMPONENTS } from './static-pods.ts';
-import { undecided, unreachableNames } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const controlPlaneComponents: HealthCheck = {
   name: 'control-plane-components',

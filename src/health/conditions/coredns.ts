@@ -2,7 +2,7 @@
 import { failed, skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { isTrue } from '../../kubernetes/port.ts';
-import { undecidedIfUnreachable } from '../part-verdict.ts';
+import { undecidedIfUnreachable } from '../combined-verdict.ts';
 
 export const coreDns: HealthCheck = {
   name: 'coredns',

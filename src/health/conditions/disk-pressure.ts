@@ -10,7 +10,7 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { failed, succeeded, waiting, type HealthCheck, type HealthInput } from '../check.ts';
-import { withMore } from '../part-verdict.ts';
+import { withMore } from '../combined-verdict.ts';
 
 export const diskPressure: HealthCheck = {
   name: 'disk-pressure',

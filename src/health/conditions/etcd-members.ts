@@ -18,7 +18,7 @@ import {
   type Verdict,
 } from '../check.ts';
 import { askEach, controlPlaneNodes } from '../every-node.ts';
-import { TALOS_API_CONDITION_TITLE, undecided, unreachableNames } from '../part-verdict.ts';
+import { TALOS_API_CONDITION_TITLE, undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const etcdMembers: HealthCheck = {
   name: 'etcd-members',

@@ -7,7 +7,7 @@ import { servicesOfExtension } from '../../catalog/probes/derived.ts';
 import type { ServiceInfo } from '../../talos-api/port.ts';
 import type { HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { combineNodeAnswers } from '../part-verdict.ts';
+import { combineNodeAnswers } from '../combined-verdict.ts';
 import type { NodeReaders } from '../probes/node-readers.ts';
 
 export function extensionServices(nodes: NodeReaders): HealthCheck {

@@ -6,7 +6,7 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { findMissingFirmware, type MissingFirmware } from '../../catalog/firmware.ts';
 import { skipped, waiting, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { combineNodeAnswers, withMore } from '../part-verdict.ts';
+import { combineNodeAnswers, withMore } from '../combined-verdict.ts';
 import type { NodeReaders } from '../probes/node-readers.ts';
 
 export function firmware(nodes: NodeReaders): HealthCheck {

@@ -6,7 +6,7 @@ import { diffExtensions, isFactoryImage, type WantedImage } from '../../images/d
 import type { BootedImage } from '../../talos-api/resources/extensions.ts';
 import { skipped, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { combineNodeAnswers } from '../part-verdict.ts';
+import { combineNodeAnswers } from '../combined-verdict.ts';
 import type { NodeReaders } from '../probes/node-readers.ts';
 
 export function imageContent(nodes: NodeReaders): HealthCheck {

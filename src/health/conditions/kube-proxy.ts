@@ -1,7 +1,7 @@
 /** kube-proxy, if installed, is ready on all its nodes. */
 import { failed, skipped, succeeded, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { undecidedIfUnreachable } from '../part-verdict.ts';
+import { undecidedIfUnreachable } from '../combined-verdict.ts';
 
 export const kubeProxy: HealthCheck = {
   name: 'kube-proxy',

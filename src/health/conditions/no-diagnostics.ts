@@ -3,7 +3,7 @@ import { failed, failedPermanently, succeeded, waiting, type HealthCheck, type V
 import { askEach } from '../every-node.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import { hintFor, type NodeProblem } from '../../observe/symptoms/problem.ts';
-import { undecided, unreachableNames } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const noDiagnostics: HealthCheck = {
   name: 'no-diagnostics',

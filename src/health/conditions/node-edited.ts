@@ -6,7 +6,7 @@ import { askKubernetes } from '../ask-kubernetes.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { describeDrift } from '../node-drift-text.ts';
-import { undecided, unreachableNames } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const nodeEdited: HealthCheck = {
   name: 'node-edited',

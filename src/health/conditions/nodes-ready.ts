@@ -2,7 +2,7 @@
 import { isTrue, type KubernetesNode } from '../../kubernetes/port.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { undecided, unreachableNames } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const nodesReady: HealthCheck = {
   name: 'nodes-ready',

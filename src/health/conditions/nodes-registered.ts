@@ -3,7 +3,7 @@ import { counted } from '../../base/plural.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { failed, failedPermanently, succeeded, type HealthCheck } from '../check.ts';
-import { undecided, unreachableNames } from '../part-verdict.ts';
+import { undecided, unreachableNames } from '../combined-verdict.ts';
 
 export const nodesRegistered: HealthCheck = {
   name: 'nodes-registered',

@@ -2,7 +2,7 @@
 import { networkAgents } from '../../kubernetes/addons/observe.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
-import { undecidedIfUnreachable } from '../part-verdict.ts';
+import { undecidedIfUnreachable } from '../combined-verdict.ts';
 
 export const podNetwork: HealthCheck = {
   name: 'pod-network',

@@ -19,7 +19,7 @@ import {
   type Verdict,
 } from '../check.ts';
 import { unseen, type ProbeAnswer } from '../../observe/probes/answer.ts';
-import { KUBERNETES, undecided, withMore } from '../part-verdict.ts';
+import { KUBERNETES, undecided, withMore } from '../combined-verdict.ts';
 import { askCluster } from '../probes/ask-cluster.ts';
 import { askNode } from '../../observe/probes/ask-node.ts';
 import type { NodeReaders } from '../probes/node-readers.ts';

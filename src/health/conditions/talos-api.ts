@@ -1,7 +1,7 @@
 /** Every node's Talos API answers with the cluster's certificates (Talos: "apid to be ready"). */
 import { failed, succeeded, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
-import { TALOS_API_CONDITION_TITLE, withMore } from '../part-verdict.ts';
+import { TALOS_API_CONDITION_TITLE, withMore } from '../combined-verdict.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 

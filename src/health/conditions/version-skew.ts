@@ -5,7 +5,7 @@ import { lintKubernetes } from '../../catalog/versions.ts';
 import type { KubernetesNode } from '../../kubernetes/port.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { succeeded, waiting, type HealthCheck } from '../check.ts';
-import { withMore } from '../part-verdict.ts';
+import { withMore } from '../combined-verdict.ts';
 
 export const versionSkew: HealthCheck = {
   name: 'version-skew',

@@ -2,7 +2,7 @@
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { AccessQuery, LiveObject, Manifest } from '../../kubernetes/port.ts';
-import { mapAt, textAt, valueAt } from '../../talos/effective/words.ts';
+import { mapAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { ObjectReadings, Refusal } from '../object-evidence.ts';
 import { isSystem } from '../object-facts.ts';
 import { warningOf, type KubernetesSource } from './kubernetes.ts';

@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
-import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/words.ts';
+import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { Deletion, ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
 import { conditionOf, isActive, nameOf, startedAt, timeAt, titleOf, writtenAt } from './object-fields.ts';

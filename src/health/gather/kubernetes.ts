@@ -1,7 +1,7 @@
 /** Reads failing pods, warning events and exhausted disruption budgets from Kubernetes. */
 import { optional } from '../../base/record.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, textAt, valueAt } from '../../talos/effective/words.ts';
+import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence, LogLine, TroubledPod, WarningEvent } from '../evidence.ts';
 import { isSystem, STARTING_MS } from '../object-facts.ts';
 import type { List, Plural } from './lists.ts';

@@ -1,6 +1,6 @@
 /** Reads the fields that Kubernetes objects of many kinds share. */
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, mapAt, textAt, textsAt } from '../../talos/effective/words.ts';
+import { listAt, mapAt, textAt, textsAt } from '../../talos/effective/accessors.ts';
 
 export function nameOf({ metadata: { namespace, name } }: LiveObject): string {
   return namespace === undefined ? name : `${namespace}/${name}`;

@@ -1,7 +1,7 @@
 /** Reads the logs of pods from their nodes, which works also when the API server cannot reach a kubelet. */
 import { readLog } from '../../observe/symptoms/problem.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import { textAt } from '../../talos/effective/words.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import type { LogLine } from '../evidence.ts';
 import { CNI_AGENT } from '../facts.ts';
 import type { ObjectReadings } from '../object-evidence.ts';

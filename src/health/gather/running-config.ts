@@ -4,7 +4,7 @@ import { quotaOf } from '../../observe/facts/etcd-room.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { textAt } from '../../talos/effective/words.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import type { RunningConfig } from '../evidence.ts';
 
 export function runningConfig(text: string): RunningConfig {

@@ -1,6 +1,6 @@
 /** Reads the Services that the cluster itself depends on, and the policies and zones that affect its DNS. */
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/words.ts';
+import { listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { ObjectReadings, ServiceEvidence } from '../object-evidence.ts';
 import { STARTING_MS } from '../object-facts.ts';
 import type { KubernetesSource } from './kubernetes.ts';

@@ -1,6 +1,6 @@
 /** Reads the cheap Kubernetes evidence: a fixed number of small lists. */
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { listAt, textAt } from '../../talos/effective/words.ts';
+import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
 import type { UnavailableApi } from '../object-evidence.ts';
 import { conditionOf, timeAt } from './object-fields.ts';

@@ -2,7 +2,7 @@
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../../kubernetes/port.ts';
-import { listAt, textAt, valueAt } from '../../talos/effective/words.ts';
+import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { refusalText } from '../object-facts.ts';
 import { clientPod, openPolicy, ownerJob, serverPod, serverService, type ProbeSpec } from './manifests.ts';

@@ -3,7 +3,7 @@
  * plugin that starts before its driver finds nothing.
  */
 import { needsKubernetes, type NodeProbe, type Probe } from '../../catalog/probes/probe.ts';
-import { probesOfFeature } from '../../catalog/probes/parts.ts';
+import { probesOfFeature } from '../../catalog/probes/capability-probes.ts';
 import { askClusterProbe } from '../../health/probes/ask-cluster.ts';
 import { askNode } from '../../observe/probes/ask-node.ts';
 import { createNodeReader } from '../../observe/probes/node-reader.ts';

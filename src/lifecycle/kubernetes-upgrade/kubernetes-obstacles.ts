@@ -3,7 +3,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { imageVersion, KUBELET_SKEW, removedSettings } from '../../catalog/kubernetes-upgrade.ts';
 import { isAtLeastMinor, parseVersion } from '../../catalog/version.ts';
 import { deadUnnamedNodes, registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
-import type { KubernetesComponentState } from '../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../observe/facts/kubernetes-components.ts';
 import { valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 import { byRule } from '../../reference/rules/rules.ts';

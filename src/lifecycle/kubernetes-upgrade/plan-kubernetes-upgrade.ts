@@ -6,7 +6,7 @@ import { retagImage, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestStatus } from '../../kubernetes/bootstrap-manifests.ts';
 import { whyChangeMustWait, whyNotUp } from '../../observe/facts/holds.ts';
-import type { KubernetesComponentState } from '../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../observe/facts/kubernetes-components.ts';
 import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';

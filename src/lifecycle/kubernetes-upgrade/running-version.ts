@@ -1,7 +1,7 @@
 /** The Kubernetes version that the control planes run. */
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../catalog/version.ts';
-import { STATIC_POD_COMPONENTS } from '../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../observe/facts/kubernetes-components.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { PlanInput } from '../core/step/draft.ts';

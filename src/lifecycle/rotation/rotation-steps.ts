@@ -4,7 +4,7 @@
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
-import { STATIC_POD_COMPONENTS } from '../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../observe/facts/kubernetes-components.ts';
 import { valueOf, type HeldSecret } from '../../observe/facts/observation.ts';
 import type { Binding } from '../../observe/inventory/binding.ts';
 import { isAtLeast, type Stage } from '../../observe/machine-config/secret-stages.ts';

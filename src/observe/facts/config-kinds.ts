@@ -6,7 +6,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { etcdOf } from '../../talos/effective/effective-config.ts';
 import { lackedDefaults } from '../machine-config/new-defaults.ts';
-import { textAt } from '../../talos/effective/words.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
 

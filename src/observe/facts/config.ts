@@ -35,7 +35,7 @@ import { leftoversIn } from '../machine-config/extension-leftovers.ts';
 import { closestVariant, fullVariant } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { withEtcdEffects } from '../machine-config/etcd-subnets.ts';
-import { inWantedFormat } from '../machine-config/mixed-words.ts';
+import { inWantedFormat } from '../machine-config/mixed-format.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { withoutSameNetwork, type MachineLink } from '../machine-config/same-network.ts';
 import { markUnknown, unknownSettings } from '../machine-config/unknown-settings.ts';

@@ -4,7 +4,7 @@ import { ETCD_ANSWER_MS } from '../symptoms/etcd.ts';
 import { alarmsIn } from '../../talos-api/etcd-alarms.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { configValues } from '../../talos/config-values.ts';
-import { valueAt } from '../../talos/effective/words.ts';
+import { valueAt } from '../../talos/effective/accessors.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';

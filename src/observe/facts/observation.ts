@@ -16,7 +16,7 @@ import type { Leftover } from '../machine-config/extension-leftovers.ts';
 import type { VmObservation } from '../../providers/proxmox/machines.ts';
 import type { RebuildScope } from '../machine-config/rebuild-mark.ts';
 import type { ConfigTrial } from './config-trial.ts';
-import type { KubernetesComponentState } from './kubernetes-parts.ts';
+import type { KubernetesComponentState } from './kubernetes-components.ts';
 import type { LaggingComponent } from './not-in-effect.ts';
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { PowerReport } from '../../providers/power/port.ts';

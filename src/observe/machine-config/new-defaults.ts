@@ -1,7 +1,7 @@
 /** Behaviour that Talos writes into the configs of new clusters, and that an upgrade does not switch on. */
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import { configValues, documentName } from '../../talos/config-values.ts';
-import { valueAt } from '../../talos/effective/words.ts';
+import { valueAt } from '../../talos/effective/accessors.ts';
 import { settingId, withSettings, type ConfigDifference } from './diff.ts';
 import type { WantedConfig } from './wanted-config.ts';
 

@@ -11,7 +11,7 @@ import { disablesDefaultDhcp } from '../../talos/effective/entries.ts';
 
 /**
  * Whether this kind can be added to an older config. Link documents cannot mix with legacy fields, and the 1.14 documents replace older
- * settings (see `mixed-words.ts`).
+ * settings (see `mixed-format.ts`).
  */
 function canJoinOlderConfig(kind: string, older: TalosMinor): boolean {
   const isOfLinks = disablesDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);

@@ -6,7 +6,7 @@ import { scalarsAsWritten } from '../../base/yaml-text.ts';
 import { readPrivateKey } from '../../pki/keys.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import { configValues } from '../../talos/config-values.ts';
-import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/words.ts';
+import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { SecretChange, SecretName, SecretValue } from '../../talos/secrets-bundle.ts';
 
 /** The stages in order. `accepted`: the old secret is used and the new one accepted. `swapped`: the other way round. */

@@ -14,7 +14,7 @@ import {
 import { kubernetesImages } from '../machine-config/kubernetes-images.ts';
 import { shownArgument } from '../machine-config/redact.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { STATIC_POD_COMPONENTS, type KubernetesComponentState } from '../facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS, type KubernetesComponentState } from '../facts/kubernetes-components.ts';
 import { factsUnread } from './node-facts.ts';
 import { addonsAsIfRunning } from './offline-addons.ts';
 

@@ -33,7 +33,7 @@ import { bootIdFact } from '../facts/boot-id.ts';
 import { configKindsFact } from '../facts/config-kinds.ts';
 import { configTrialFact } from '../facts/config-trial.ts';
 import { etcdRoomFact } from '../facts/etcd-room.ts';
-import { kubernetesPartsFact } from '../facts/kubernetes-parts.ts';
+import { kubernetesPartsFact } from '../facts/kubernetes-components.ts';
 import { notInEffectFact } from '../facts/not-in-effect.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import { rotationFact } from '../facts/rotation.ts';

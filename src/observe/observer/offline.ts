@@ -10,7 +10,7 @@ import { parseConfig } from '../machine-config/canonical.ts';
 import { isWithinPath, stepsOf, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
-import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-words.ts';
+import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-format.ts';
 import { redactedConfig, redactedDocument } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { NodeSessions } from '../discovery/node-sessions.ts';

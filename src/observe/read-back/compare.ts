@@ -3,7 +3,7 @@ import { optional } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { textAt } from '../../talos/effective/words.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import {
   certificateNames,
   extensionServices,

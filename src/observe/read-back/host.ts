@@ -1,6 +1,6 @@
 /** Read-backs of the host's own settings: names, time, certificates, registries and the services of extensions. */
 import { canonicalIp } from '../../spec/ip.ts';
-import { listAt, textAt, textsAt } from '../../talos/effective/words.ts';
+import { listAt, textAt, textsAt } from '../../talos/effective/accessors.ts';
 import { expectAmong, expectValue, specOf, specsOf, type ReadBack } from './read-back.ts';
 import { durationText } from '../../talos/meta/duration.ts';
 

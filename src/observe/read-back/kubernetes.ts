@@ -2,7 +2,7 @@
  * Read-backs of a node's Kubernetes and cluster settings. They read the config that Talos derives for each component; Talos restarts the
  * component when that changes.
  */
-import { mapAt, textAt, textsAt, valueAt, type ConfigRecord } from '../../talos/effective/words.ts';
+import { mapAt, textAt, textsAt, valueAt, type ConfigRecord } from '../../talos/effective/accessors.ts';
 import { canonicalCidr } from './links.ts';
 import {
   expectSwitch,

@@ -5,7 +5,7 @@
 import { canonicalIp } from '../../spec/ip.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
 import { describeSelector, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
-import { listAt, textAt, textsAt } from '../../talos/effective/words.ts';
+import { listAt, textAt, textsAt } from '../../talos/effective/accessors.ts';
 import {
   expectAmong,
   expectSwitch,

@@ -2,7 +2,7 @@
 import { imageDifferences } from '../../app/views/images.ts';
 import { effectOf, planHeadline, emptyPlanText, outcomeRows } from '../../app/views/plan-outcomes.ts';
 import { isRisk, risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
-import { namesIn, type PlanViewInput } from '../../app/views/plan-scene.ts';
+import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { PollResult } from '../../app/watch/state.ts';
 import { roughDuration } from '../../base/duration.ts';
 import { groupBy } from '../../base/node-names.ts';

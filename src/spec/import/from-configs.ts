@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { DNS_NAME, hostOfUrl, isInside, networkOf, parseCidr } from '../ip.ts';
 import { clusterNameOf } from './cluster-name.ts';
-import { allowsScheduling, clusterNameIn, importedNetworkKeys } from './cluster-words.ts';
+import { allowsScheduling, clusterNameIn, importedNetworkKeys } from './cluster-keys.ts';
 import {
   certificateNames,
   effectiveOf,
@@ -14,16 +14,16 @@ import {
   importedRegistration,
   timeservers,
   versionsOf,
-} from './config-words.ts';
+} from './config-keys.ts';
 import { sameJson, type DraftNode, type DraftPatch, type SpecDraft } from './draft.ts';
-import { importedEndpoint } from './endpoint-word.ts';
+import { importedEndpoint } from './endpoint-key.ts';
 import {
   linkOfVip,
   importedLinkKeys,
   machineAddressing,
   unmanagedLinkKeys,
   type ImportedLinkKeys,
-} from './link-words.ts';
+} from './link-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { freeNodeName, nodeNameOf } from './node-name.ts';
 import type { ImportNote } from './note.ts';

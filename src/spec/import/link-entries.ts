@@ -1,7 +1,7 @@
 /** The links of a machine config as entries of `links` in the cluster file, whether the config has them as fields or as documents. */
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { exactMac } from '../network/link-forms.ts';
-import { documentsOf, legacyOf } from './config-words.ts';
+import { documentsOf, legacyOf } from './config-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList, type PlainMap } from './plain-yaml.ts';
 import { withPrefix, without } from './talhelper/devices.ts';

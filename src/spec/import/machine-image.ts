@@ -1,7 +1,7 @@
 /** The facts that an import has about a machine's image, and the resulting cluster file keys. */
 import { holdsSecret } from './secret-texts.ts';
 import { valueAt } from '../patch-facts.ts';
-import { effectiveOf, legacyOf } from './config-words.ts';
+import { effectiveOf, legacyOf } from './config-keys.ts';
 import type { BootedFacts, MachineConfig } from './machine-configs.ts';
 import { textList, type PlainMap } from './plain-yaml.ts';
 import type { ImportNote } from './note.ts';

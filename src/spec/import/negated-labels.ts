@@ -1,7 +1,7 @@
 /** Drops `node-labels: "!KEY"`, a mistaken attempt to remove a label. The kubelet cannot start with it, so no working node has it. */
 import { applyPatches } from '../../talos/patch/patch.ts';
 import { valueAt } from '../patch-facts.ts';
-import { legacyOf, versionsOf } from './config-words.ts';
+import { legacyOf, versionsOf } from './config-keys.ts';
 import { FALLBACK_VERSIONS } from './from-configs.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import type { ImportNote } from './note.ts';

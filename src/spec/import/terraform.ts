@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { isRecord, listAt, mapAt, valueAt } from '../patch-facts.ts';
 import { parseJsonFile } from '../../base/json-file.ts';
-import { machineAddressing } from './link-words.ts';
+import { machineAddressing } from './link-keys.ts';
 import { configsIn, type MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList } from './plain-yaml.ts';
 import type { PlainMap } from './plain-yaml.ts';
@@ -13,7 +13,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { tagOf, tryParseVersion } from '../../catalog/version.ts';
 import type { ImportNote } from './note.ts';
 import { imagesIn, installerFor, unusedImageNotes, type Resource, type StateImage } from './terraform-images.ts';
-import { effectiveOf } from './config-words.ts';
+import { effectiveOf } from './config-keys.ts';
 
 export interface TerraformMachine {
   /** The address of the Terraform resource that configured the machine. */

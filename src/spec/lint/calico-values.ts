@@ -1,6 +1,6 @@
 /** Settings of Calico's Installation that Talos or the operator refuses (tigera/operator, pkg/controller/installation/validation.go). */
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { listAt, textAt } from '../../talos/effective/words.ts';
+import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import { cannotWork, poolProblems, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 const POOLS = 'calicoNetwork.ipPools';

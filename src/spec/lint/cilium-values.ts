@@ -1,7 +1,7 @@
 /** Values of Cilium's chart that contradict the cluster, Talos or each other. Names and defaults are those of the charts 1.17 to 1.20. */
 import type { Fields } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { valueAt } from '../../talos/effective/words.ts';
+import { valueAt } from '../../talos/effective/accessors.ts';
 import { isInside } from '../ip.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
 import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type ValuesContext } from './values-problem.ts';

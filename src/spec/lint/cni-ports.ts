@@ -1,6 +1,6 @@
 /** The ports that a CNI needs between nodes, by the projects' own lists of requirements. */
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
-import { listAt, mapAt, textAt, valueAt, type ConfigRecord } from '../../talos/effective/words.ts';
+import { listAt, mapAt, textAt, valueAt, type ConfigRecord } from '../../talos/effective/accessors.ts';
 import type { Cni } from '../model.ts';
 
 export interface CniPort {

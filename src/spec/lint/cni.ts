@@ -1,5 +1,5 @@
 /** Compares the CNI that Ichor installs with the other network settings of the file. */
-import { textAt } from '../../talos/effective/words.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes } from '../model.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';

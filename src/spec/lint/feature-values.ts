@@ -1,5 +1,5 @@
 /** Detects chart values that override settings which Talos or the feature's options require. */
-import { valueAt } from '../../talos/effective/words.ts';
+import { valueAt } from '../../talos/effective/accessors.ts';
 import type { InstalledFeature } from '../node-features.ts';
 import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 

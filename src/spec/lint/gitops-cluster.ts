@@ -1,6 +1,6 @@
 /** Checks that the GitOps tool can run in this cluster. Findings are only warnings, because a running tool may have been adapted in Git. */
 import { byRule } from '../../reference/rules/rules.ts';
-import { mapAt, valueAt } from '../../talos/effective/words.ts';
+import { mapAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';

@@ -2,7 +2,7 @@
 import type { SourcePosition } from '../../base/errors.ts';
 import { deviceEntries, documentEntry } from '../../talos/effective/entries.ts';
 import { ipOf, isSameLink, type EffectiveLink } from '../../talos/effective/links.ts';
-import { isRecord, listAt } from '../../talos/effective/words.ts';
+import { isRecord, listAt } from '../../talos/effective/accessors.ts';
 import type { NodeSpec } from '../model.ts';
 import { wantedIp } from '../model.ts';
 import { linkForm } from '../network/link-forms.ts';

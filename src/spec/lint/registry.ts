@@ -29,7 +29,7 @@ import { ipv6Rule } from './ipv6.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
 import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
-import { kubernetesComponentRules } from './kubernetes-parts.ts';
+import { kubernetesComponentRules } from './kubernetes-components.ts';
 import { kubeSpanRule } from './kubespan.ts';
 import { machineFileRules } from './machine-files.ts';
 import { metaRule } from './meta.ts';

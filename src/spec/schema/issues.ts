@@ -8,7 +8,7 @@ import type { Finding } from '../finding.ts';
 import { findSecretsByPattern } from '../secret-forms.ts';
 import { isRelativeSize } from '../size.ts';
 import { keyWhereAt, treeAt, type MapTree, type Path, type Tree } from '../tree.ts';
-import { equivalentKey } from './other-words.ts';
+import { equivalentKey } from './foreign-keys.ts';
 
 type Issue = z.core.$ZodIssue;
 

@@ -1,7 +1,7 @@
 /** Reads the certificates of a node's services. The resources also contain private keys, which are never returned. */
 import { parse } from 'yaml';
 import { splitCertificates } from '../../pki/inspect.ts';
-import { listAt, textAt } from '../../talos/effective/words.ts';
+import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import { isTalosError } from '../errors.ts';
 import type { CallOptions, TalosNodeSession } from '../port.ts';
 

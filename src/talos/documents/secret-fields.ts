@@ -2,7 +2,7 @@
  * The fields of machine configs that hold secrets: those that Talos takes out itself before it shows a config (`Redact` of the documents in
  * `pkg/machinery/config/types`), by kind. `*` is every item of a list or map, `**` any depth.
  */
-import { isRecord } from '../effective/words.ts';
+import { isRecord } from '../effective/accessors.ts';
 
 const KEY_OF_DISK = ['encryption.keys.*.static.passphrase'];
 const VIP_TOKENS = ['vip.equinixMetal.apiToken', 'vip.hcloud.apiToken'];

@@ -1,7 +1,7 @@
 /** The documents of a machine config by their kind. */
 import { etcdAsFields } from '../etcd-documents.ts';
-import type { ConfigRecord } from './words.ts';
-import { isRecord, textAt } from './words.ts';
+import type { ConfigRecord } from './accessors.ts';
+import { isRecord, textAt } from './accessors.ts';
 
 export interface ConfigDocuments {
   readonly legacy: ConfigRecord;

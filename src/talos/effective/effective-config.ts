@@ -14,8 +14,8 @@ import { mergeLinks, type EffectiveLink } from './links.ts';
 import { effectiveMesh, type EffectiveMesh } from './mesh.ts';
 import { effectiveRegistries, type EffectiveRegistries } from './registries.ts';
 import { effectiveVolumes, installTarget, type EffectiveVolume, type InstallTarget } from './storage.ts';
-import type { ConfigRecord } from './words.ts';
-import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
+import type { ConfigRecord } from './accessors.ts';
+import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
 
 export interface EffectiveConfig {
   /** True if the config has a document of unknown kind, so the other fields may be incomplete. */

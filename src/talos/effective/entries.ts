@@ -2,8 +2,8 @@
  * Normalises link settings from v1alpha1 devices, their VLANs, and the link documents of Talos 1.12 and later. `links.ts` merges entries for
  * the same link.
  */
-import type { ConfigRecord } from './words.ts';
-import { isRecord, listAt, mapAt, textAt, valueAt } from './words.ts';
+import type { ConfigRecord } from './accessors.ts';
+import { isRecord, listAt, mapAt, textAt, valueAt } from './accessors.ts';
 
 export type LinkSelector =
   | { readonly kind: 'mac'; readonly mac: string }

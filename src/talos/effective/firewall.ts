@@ -1,6 +1,6 @@
 /** The ingress firewall of a config: `NetworkDefaultActionConfig` and all `NetworkRuleConfig`s. */
 import type { ConfigDocuments } from './documents.ts';
-import { listAt, textAt } from './words.ts';
+import { listAt, textAt } from './accessors.ts';
 
 export interface EffectiveFirewall {
   /** Traffic that matches no rule is dropped. */

@@ -1,6 +1,6 @@
 /** The host settings of a machine config: time, names, kernel, files, mounts and disk keys. */
 import type { ConfigDocuments } from './documents.ts';
-import { isRecord, listAt, mapAt, textAt, valueAt } from './words.ts';
+import { isRecord, listAt, mapAt, textAt, valueAt } from './accessors.ts';
 
 export interface EffectiveHost {
   /** The static host name, which may have a domain. */

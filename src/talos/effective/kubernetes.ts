@@ -1,8 +1,8 @@
 /** The Kubernetes settings of a machine config: endpoint, address ranges, CNI and component arguments. */
 import { optional } from '../../base/record.ts';
 import type { ConfigDocuments } from './documents.ts';
-import type { ConfigRecord } from './words.ts';
-import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './words.ts';
+import type { ConfigRecord } from './accessors.ts';
+import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
 
 export type EffectiveCni =
   | { readonly kind: 'flannel' }

@@ -1,6 +1,6 @@
 /** The settings of KubeSpan, and those of discovery and flannel that decide how it works. */
 import type { ConfigDocuments } from './documents.ts';
-import { mapAt, textsAt, valueAt } from './words.ts';
+import { mapAt, textsAt, valueAt } from './accessors.ts';
 
 export interface EffectiveMesh {
   readonly mtu: number;

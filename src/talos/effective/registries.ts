@@ -1,6 +1,6 @@
 /** Mirrors, certificates and credentials of registries, each by the name under which Talos looks it up. */
 import type { ConfigDocuments } from './documents.ts';
-import { isRecord, listAt, mapAt, textAt, textsAt } from './words.ts';
+import { isRecord, listAt, mapAt, textAt, textsAt } from './accessors.ts';
 
 export interface EffectiveRegistries {
   /** Mirrors, per registry in the image name. */

@@ -1,7 +1,7 @@
 /** The install disk and volumes of a machine config. */
 import type { ConfigDocuments } from './documents.ts';
-import type { ConfigRecord } from './words.ts';
-import { isRecord, mapAt, textAt, valueAt } from './words.ts';
+import type { ConfigRecord } from './accessors.ts';
+import { isRecord, mapAt, textAt, valueAt } from './accessors.ts';
 
 /** How the config selects the install disk. Source: `Install` in `v1alpha1_sequencer_tasks.go`; since 1.14 `runtime/unattended_install.go`. */
 export type InstallTarget =

@@ -5,7 +5,7 @@ import { parseGoUrl } from '../values/go-url.ts';
 import { quote } from './checks.ts';
 import { at, isSet, isTrue, items, text } from './field.ts';
 import type { Field } from './field.ts';
-import { isControlPlane } from './rules/legacy-parts.ts';
+import { isControlPlane } from './rules/machine-type.ts';
 import { protocolOf } from './rules/network.ts';
 import type { RuleContext } from './rule.ts';
 

@@ -4,7 +4,7 @@ import { ownerOf } from '../../../kubernetes/addons/owner.ts';
 import { objectName } from '../../../kubernetes/installations.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import { leavesOf } from '../../../spec/lint/values-problem.ts';
-import { listAt, mapAt, textAt, valueAt } from '../../../talos/effective/words.ts';
+import { listAt, mapAt, textAt, valueAt } from '../../../talos/effective/accessors.ts';
 import { repositoryKeys } from './git-login.ts';
 import { publicValues, withoutValues } from './public-values.ts';
 import { imageVersion, readData, secretData, type AddonReading } from './reading.ts';

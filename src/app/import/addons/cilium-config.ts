@@ -1,7 +1,7 @@
 /** Derives values of Cilium's chart from the objects that it has rendered, for installs that leave no Helm release. */
 import { merge } from '../../../base/merge.ts';
 import { fieldsOf, type Fields } from '../../../base/record.ts';
-import { listAt, textAt } from '../../../talos/effective/words.ts';
+import { listAt, textAt } from '../../../talos/effective/accessors.ts';
 import type { Data } from './reading.ts';
 
 /** Each key of the ConfigMap cilium-config, with the value that sets it and its default. The default also gives the type. */

@@ -4,7 +4,7 @@ import type { Fields } from '../../../base/record.ts';
 import { ownerOf } from '../../../kubernetes/addons/owner.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import { valuesNeedingCrds } from '../../../spec/lint/cilium-values.ts';
-import { mapAt, textAt, valueAt } from '../../../talos/effective/words.ts';
+import { mapAt, textAt, valueAt } from '../../../talos/effective/accessors.ts';
 import { valuesFromObjects } from './cilium-config.ts';
 import { publicValues, withoutValues } from './public-values.ts';
 import { imageVersion, readData, type AddonReading } from './reading.ts';

@@ -2,7 +2,7 @@
 import type { Fields } from '../../../base/record.ts';
 import { objectName, referredTo } from '../../../kubernetes/installations.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
-import { mapAt, textAt } from '../../../talos/effective/words.ts';
+import { mapAt, textAt } from '../../../talos/effective/accessors.ts';
 import { repositoryKeys } from './git-login.ts';
 import { importedSecret, readData, type AddonReading } from './reading.ts';
 

@@ -5,7 +5,7 @@ import { texts } from '../../../kubernetes/objects.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
-import { listAt, textAt } from '../../../talos/effective/words.ts';
+import { listAt, textAt } from '../../../talos/effective/accessors.ts';
 
 export interface AddonReading {
   readonly server: ObjectServer;

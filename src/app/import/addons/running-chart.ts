@@ -9,7 +9,7 @@ import { deployerOf, objectName, referredTo } from '../../../kubernetes/installa
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import type { ChartLocation } from '../../../spec/chart-mirror.ts';
 import { leavesOf } from '../../../spec/lint/values-problem.ts';
-import { listAt, mapAt, textAt } from '../../../talos/effective/words.ts';
+import { listAt, mapAt, textAt } from '../../../talos/effective/accessors.ts';
 import { readData, type AddonReading } from './reading.ts';
 import type { KnownSecrets } from './public-values.ts';
 

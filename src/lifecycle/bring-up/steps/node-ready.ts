@@ -2,7 +2,7 @@
 import { nodeIn, valueOf, type MachineStage, type Observation } from '../../../observe/facts/observation.ts';
 import { previousClusterJoinTime, earlierClusterText } from '../../../observe/facts/node-state.ts';
 import { hasLostNode } from './restart-kubelet.ts';
-import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import type { NodeStep } from '../../core/step/step.ts';

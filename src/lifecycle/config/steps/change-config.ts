@@ -7,7 +7,7 @@ import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { wantedForm } from '../../../observe/facts/config.ts';
 import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
-import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-parts.ts';
+import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
 import { groupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
@@ -25,7 +25,7 @@ import { settingDifferences, withSettings, type ConfigDifference } from '../../.
 import type { Digest } from '../../../observe/machine-config/digest.ts';
 import { withKubeletMoved } from '../../../observe/machine-config/kubelet-form.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
-import { inWantedFormat } from '../../../observe/machine-config/mixed-words.ts';
+import { inWantedFormat } from '../../../observe/machine-config/mixed-format.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { whyNoTimeServer } from '../../../observe/probes/network-tests.ts';
 import type { NodeSpec } from '../../../spec/model.ts';

@@ -10,7 +10,7 @@ import {
   type Facts,
 } from '../../../../test/support/step-table.ts';
 import { read, type KubernetesNodeObservation, type ServiceObservation } from '../../../observe/facts/observation.ts';
-import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-components.ts';
 import { upgradeKubernetes } from './upgrade-kubernetes.ts';
 
 const SERVER = 'registry.k8s.io/kube-apiserver';

@@ -6,7 +6,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
 import { compareVersions } from '../../../catalog/version.ts';
-import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-parts.ts';
+import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-components.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import {
   isImageOf,

@@ -7,7 +7,7 @@ import { podsNotRestarted, restartTier, TIERS } from '../../../kubernetes/restar
 import { splitCertificates } from '../../../pki/inspect.ts';
 import { decodePem } from '../../../secrets/bundle.ts';
 import { configValues } from '../../../talos/config-values.ts';
-import { textAt } from '../../../talos/effective/words.ts';
+import { textAt } from '../../../talos/effective/accessors.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import { openNode } from '../../core/step/change-node.ts';
 import { changeOf } from '../../core/step/rotation-tools.ts';

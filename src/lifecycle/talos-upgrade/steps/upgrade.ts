@@ -17,7 +17,7 @@ import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { configValues, isEmpty } from '../../../talos/config-values.ts';
-import { valueAt } from '../../../talos/effective/words.ts';
+import { valueAt } from '../../../talos/effective/accessors.ts';
 import { nodeImageDrift, withPlannedChanges, type NodeImageDrift } from '../../config/index.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';

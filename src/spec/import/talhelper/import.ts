@@ -15,7 +15,7 @@ import { adviceOn } from '../advice.ts';
 import { clusterNameOf } from '../cluster-name.ts';
 import { configDifferences } from '../differences.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
-import { importedEndpoint } from '../endpoint-word.ts';
+import { importedEndpoint } from '../endpoint-key.ts';
 import { factored } from '../factored.ts';
 import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import type { ImportNote } from '../note.ts';

@@ -17,7 +17,7 @@ import { document, without } from './devices.ts';
 import { patchYaml } from './links.ts';
 import { BALANCER_LABEL, evaluatedMap, extensionDocuments, firewallDocuments, templateData } from './made.ts';
 import { importedBoot } from './installer.ts';
-import { migratePatchForTalos } from './new-words.ts';
+import { migratePatchForTalos } from './migrate-patches.ts';
 import type { Project, ProjectNode } from './project.ts';
 import { volumesDraft } from './volumes.ts';
 

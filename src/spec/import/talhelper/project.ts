@@ -12,7 +12,7 @@ import { asText, plainDocuments, recordList, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { commentsOf, type FileComment } from './comments.ts';
 import { FORMER_KEYS, KEYS } from './keys.ts';
-import { migrateProjectPatches } from './new-words.ts';
+import { migrateProjectPatches } from './migrate-patches.ts';
 import { PatchReader, type PatchReaderDeps, type PatchSource } from './patch-reader.ts';
 import { foreignFields, withoutField } from './talos-fields.ts';
 import { firstDocument } from './patch-text.ts';

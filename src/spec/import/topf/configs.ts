@@ -27,7 +27,7 @@ import type { TopfSecrets } from './secrets.ts';
 import { nodeNameOf } from '../node-name.ts';
 import type { ImportNote } from '../note.ts';
 import { templateParts, type Inputs, type Placeholder, type TemplateParts } from './template-parts.ts';
-import { versionsOf } from '../config-words.ts';
+import { versionsOf } from '../config-keys.ts';
 
 export interface TopfSource {
   readonly project: TopfProject;

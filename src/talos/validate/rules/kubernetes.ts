@@ -3,7 +3,7 @@ import { formatGoUrl } from '../../values/go-url.ts';
 import { dnsSubdomainProblem, endpointProblem, isSubnetFilter, pemProblem, quote } from '../checks.ts';
 import { at, entries, integer, isSet, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
-import { nodeAnnotations, nodeLabels, nodeTaints, podResources } from './kubernetes-parts.ts';
+import { nodeAnnotations, nodeLabels, nodeTaints, podResources } from './kubernetes-shared.ts';
 import { all } from '../rule.ts';
 import type { DocumentRule, DocumentRules, RuleContext } from '../rule.ts';
 import { kubeNetwork } from './kubernetes-network.ts';

@@ -8,8 +8,8 @@ import { at, entries, isSet, isTrue, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
 import { since } from '../rule.ts';
 import type { RuleContext } from '../rule.ts';
-import { podResources } from './kubernetes-parts.ts';
-import { isControlPlane } from './legacy-parts.ts';
+import { podResources } from './kubernetes-shared.ts';
+import { isControlPlane } from './machine-type.ts';
 
 export function clusterSection(document: Field, context: RuleContext): void {
   const cluster = at(document, 'cluster');

@@ -8,11 +8,11 @@ import { at, entries, integer, isSet, isTrue, items, text, url } from '../field.
 import type { Field } from '../field.ts';
 import { since } from '../rule.ts';
 import type { RuleContext } from '../rule.ts';
-import { nodeAnnotations, nodeLabels, nodeTaints } from './kubernetes-parts.ts';
+import { nodeAnnotations, nodeLabels, nodeTaints } from './kubernetes-shared.ts';
 import { LATER_ROLES, protectedFields, TALOS_ROLES } from './kubernetes.ts';
 import { clusterSection, cniSection } from './legacy-cluster.ts';
 import { networkDevices } from './legacy-network.ts';
-import { isControlPlane, isWorker } from './legacy-parts.ts';
+import { isControlPlane, isWorker } from './machine-type.ts';
 import { baseRuntimeSpec } from './runtime-spec.ts';
 
 export function legacyRule(document: Field, context: RuleContext): void {

@@ -1,7 +1,7 @@
 /** Extracts cluster-wide settings from a control plane's config, as cluster file keys. */
 import { IPV4_RANGES } from '../default-ranges.ts';
 import { valueAt } from '../patch-facts.ts';
-import { CONTROL_PLANE_KEY, documentsOf, effectiveOf, legacyOf } from './config-words.ts';
+import { CONTROL_PLANE_KEY, documentsOf, effectiveOf, legacyOf } from './config-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, type PlainMap } from './plain-yaml.ts';
 import { without } from './talhelper/devices.ts';

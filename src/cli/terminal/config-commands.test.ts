@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseConfigCommand } from './config-orders.ts';
+import { parseConfigCommand } from './config-commands.ts';
 
 it.for([
   ['BCDF-GHJK', { kind: 'approve', code: 'BCDF-GHJK', verdict: 'config' }],

@@ -7,7 +7,7 @@ import { canonicalIp, parseCidr, parseIp } from '../ip.ts';
 import { exactMac } from '../network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../network/wanted-links.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
-import { documentsOf, effectiveOf, legacyOf } from './config-words.ts';
+import { documentsOf, effectiveOf, legacyOf } from './config-keys.ts';
 import { sameJson } from './draft.ts';
 import { linkEntries } from './link-entries.ts';
 import type { MachineConfig } from './machine-configs.ts';

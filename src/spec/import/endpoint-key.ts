@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { Document } from '../../talos/documents-text.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import { canonicalIp, hostOfUrl } from '../ip.ts';
-import { effectiveOf } from './config-words.ts';
+import { effectiveOf } from './config-keys.ts';
 import { ON_PORT_443 } from './advice.ts';
 
 export interface ImportedPlane {

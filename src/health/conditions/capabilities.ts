@@ -1,6 +1,6 @@
 /** Builds the checks for the images, hardware and features in the cluster spec. */
 import { findHardware } from '../../catalog/hardware/hardware.ts';
-import { probesOfFeature, probesOfHardware } from '../../catalog/probes/parts.ts';
+import { probesOfFeature, probesOfHardware } from '../../catalog/probes/capability-probes.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { featuresOf } from '../../spec/node-features.ts';
 import type { FeatureDefinition } from '../../catalog/features/feature.ts';

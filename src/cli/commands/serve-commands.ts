@@ -9,7 +9,7 @@ import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { renderBoots } from '../terminal/boots.ts';
-import { parseConfigCommand } from '../terminal/config-orders.ts';
+import { parseConfigCommand } from '../terminal/config-commands.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
 /** Executes an input line, and returns the reply to print, if any. */

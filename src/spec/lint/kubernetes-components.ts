@@ -3,7 +3,7 @@ import { kubeletConfigProblem } from '../../catalog/kubelet-config.ts';
 import { apiRemovedIn, runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from '../../catalog/kubernetes-arguments.ts';
 import type { EffectiveComponent } from '../../talos/effective/kubernetes.ts';
-import { mapAt } from '../../talos/effective/words.ts';
+import { mapAt } from '../../talos/effective/accessors.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
 import { isRefusedToKubelets } from './registration.ts';
