@@ -12,6 +12,7 @@ import {
   consentToken,
   type Plan,
 } from '../../lifecycle/core/index.ts';
+import { isWaitingReason } from '../../observe/facts/waiting-reason.ts';
 
 export interface Remainder {
   /** `held` needs a person. `waiting` continues automatically. */
@@ -33,7 +34,7 @@ export function remainderOf(plan: Plan): Remainder | undefined {
   const waitReasons = [...reasons('cluster'), ...windowTexts(held)];
   // List pending differences only if there is no other reason, since the other reasons usually cause them.
   const others = manualReasons.length + waitReasons.length === 0 ? differenceTexts(plan) : [];
-  const forPerson = [...manualReasons, ...others.filter((text) => !text.includes(': it waits '))];
+  const forPerson = [...manualReasons, ...others.filter((text) => !isWaitingReason(text))];
   const all = [...new Set([...manualReasons, ...waitReasons, ...others])];
   if (all.length === 0) return undefined;
   const more = all.length > MAX_REASONS ? `; and ${all.length - MAX_REASONS} more` : '';

@@ -23,6 +23,7 @@ import { isOnlyControlPlane } from '../core/step/admissions.ts';
 import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts';
 import { kindOf, sends } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
+import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 
 /** `isKubernetesNext` means that the same run upgrades Kubernetes after this plan's steps. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
@@ -97,7 +98,7 @@ function configDifferences(
   const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
   const unready = isChanging
     ? `an earlier run has begun to change the network of ${observed.node}: this change waits until the network change is done`
-    : 'it waits until the node runs';
+    : waitingReason('until the node runs');
   const needsConsent =
     node !== undefined &&
     isOnlyControlPlane(draft.input.cluster, node) &&

@@ -20,6 +20,7 @@ import type { Step } from '../core/step/step.ts';
 import { argumentsOf } from './plan-vm-teardown.ts';
 import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
 import { whyNoRoom } from './vm-hosts.ts';
+import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 
 interface Subject {
   readonly node: NodeSpec;
@@ -145,7 +146,7 @@ function planResize(draft: Draft, subject: Subject, differences: readonly Hardwa
   const held =
     whyNoRoom(cluster, observation, node) ??
     (isServing && seen.reached.kind !== 'secure'
-      ? `it waits until ${node.name} answers, or its VM is stopped`
+      ? waitingReason(`until ${node.name} answers, or its VM is stopped`)
       : undefined) ??
     (isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined);
   if (held !== undefined) return reportUnchanged(draft, node, differences, held);

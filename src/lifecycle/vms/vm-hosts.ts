@@ -7,6 +7,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { describeQuorumRiskHost } from '../../spec/lint/virtual-machine.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
+import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 
 const GIB = 2 ** 30;
 /** The default memory reserve for the host, which is Proxmox VE's own requirement. ZFS and Ceph need more. */
@@ -60,7 +61,7 @@ export function whyNoRoom(cluster: Cluster, observation: Observation, node: Node
   )
     return undefined;
   const shrinking = claims.flatMap((claim) => (claim.host === own.host && claim.moreBytes < 0 ? claim.node.name : []));
-  return `it waits until ${shrinking.join(', ')} has given memory back to ${own.host}`;
+  return waitingReason(`until ${shrinking.join(', ')} has given memory back to ${own.host}`);
 }
 
 export function hostFindings(cluster: Cluster, observation: Observation): readonly Finding[] {

@@ -7,6 +7,7 @@ import { registeredNode } from './kubernetes-nodes.ts';
 import { etcdAlarms, etcdText, isVoter } from './node-state.ts';
 import { nodeIn, valueOf, type Observation } from './observation.ts';
 import { waveOf } from './waves.ts';
+import { waitingReason } from './waiting-reason.ts';
 
 /** Guards steps that reboot the node, restart one of its services or change its network. */
 export function whyDisruptionMustWait(cluster: Cluster, observation: Observation, node: string): string | undefined {
@@ -22,30 +23,32 @@ export function whyChangeMustWait(cluster: Cluster, observation: Observation, no
 export function whyNotUp(cluster: Cluster, observation: Observation): string | undefined {
   for (const { name } of controlPlanes(cluster)) {
     const observed = nodeIn(observation, name);
-    if (observed?.reached.kind !== 'secure') return `it waits until ${name} answers with its config`;
-    if (!isVoter(observed)) return `it waits until all members of etcd are healthy: ${etcdText(observed)}`;
+    if (observed?.reached.kind !== 'secure') return waitingReason(`until ${name} answers with its config`);
+    if (!isVoter(observed)) return waitingReason(`until all members of etcd are healthy: ${etcdText(observed)}`);
     const etcd = valueOf(observed.facts.etcd);
     // A control plane that is missing from the file would miss every change.
     if (etcd?.kind === 'member' && etcd.members.length > controlPlanes(cluster).length)
-      return 'it waits until every member of etcd is in the file, or removed';
+      return waitingReason('until every member of etcd is in the file, or removed');
   }
   const [alarm] = etcdAlarms(observation);
-  if (alarm !== undefined) return `it waits until the etcd alarm ${alarm} is cleared`;
+  if (alarm !== undefined) return waitingReason(`until the etcd alarm ${alarm} is cleared`);
   const { kubernetes } = observation;
-  if (kubernetes.kind === 'unread') return `it waits for the Kubernetes API (${kubernetes.why})`;
+  if (kubernetes.kind === 'unread') return waitingReason(`for the Kubernetes API (${kubernetes.why})`);
   return whyCanaryHolds(cluster, observation);
 }
 
 function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {
   if (canary === undefined || !isAway(canary, observation)) return undefined;
-  return `it waits until the canary ${canary} is back; to continue without it, change \`limits.canary\``;
+  return waitingReason(`until the canary ${canary} is back; to continue without it, change \`limits.canary\``);
 }
 
 function whyWaveHolds({ limits }: Cluster, observation: Observation, node: string): string | undefined {
   if (node === limits.canary || limits.waves === undefined) return undefined;
   const away = awayByWave(limits.waves, observation).slice(0, waveOf({ limits }, node)).flat();
   if (away.length === 0) return undefined;
-  return `it waits for ${away.join(', ')} of an earlier wave to be back; to continue without a node, remove it from \`limits.waves\``;
+  return waitingReason(
+    `for ${away.join(', ')} of an earlier wave to be back; to continue without a node, remove it from \`limits.waves\``,
+  );
 }
 
 type Waves = NonNullable<Cluster['limits']['waves']>;

@@ -28,13 +28,13 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
       : planes.some(({ name }) => differencesOf(name)?.some(addsVip) === false);
     return hasVip
       ? undefined
-      : { why: `it waits until a control plane has the VIP ${host}`, holds: dependsOnNewEndpoint };
+      : { why: `the change is applied once a control plane has the VIP ${host}`, holds: dependsOnNewEndpoint };
   }
   const owner = planes.find((node) => wantedIp(node) === host);
   const seen = owner && nodeIn(observation, owner.name);
   if (seen === undefined || addressesOf(seen)?.includes(host) === true) return undefined;
   return {
-    why: `it waits until ${seen.node} has the address ${host}, the new endpoint`,
+    why: `the change is applied once ${seen.node} has the address ${host}, the new endpoint`,
     holds: (difference) =>
       dependsOnNewEndpoint(difference) || (isVipChange(difference) && difference.change === 'removed'),
   };
