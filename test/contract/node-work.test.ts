@@ -88,7 +88,7 @@ describe('a cluster of three control planes and a worker', () => {
     for (const { name } of home.simulation.inspect()) home.simulation.power(name, 'on');
     const back = await home.apply();
     expect(back.exit, back.message).toBe(0);
-    expect(JSON.stringify(home.events)).not.toContain('its Lease to run out');
+    expect(JSON.stringify(home.events)).not.toContain('its Lease to expire');
   });
 });
 
