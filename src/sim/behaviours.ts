@@ -238,7 +238,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'node-keys',
-    what: 'Talos writes the labels, annotations and taints of its config, and the names of its extensions, to its Node. It takes ownership of keys that are unset or have the same value, and leaves other keys alone. The restriction on the keys that a worker may set is not simulated.',
+    what: 'Talos writes the labels, annotations and taints of its config, and the names of its extensions, to its Node. It takes ownership of keys that are unset or have the same value, and leaves other keys alone.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/k8s/{node_apply,node_label_spec}.go',
   },
@@ -343,7 +343,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'extension-services',
-    what: "Extension services wait for containerd, for their ExtensionServiceConfig or EtcFileConfig, and for the device files of absent hardware. The boot finishes when all of them run. Talos' 70-minute timeout is not simulated.",
+    what: 'Extension services wait for containerd, for their ExtensionServiceConfig or EtcFileConfig, and for the device files of absent hardware. The boot finishes when all of them run.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/pkg/system/services/extension.go, v1alpha1_sequencer.go',
   },

@@ -11,9 +11,9 @@ import { listedCauses } from '../views/conditions.ts';
 /** The alerts that a poll can raise. Actors add their own. */
 export const PROBLEMS = {
   ClusterUnreachable: 'No node answers.',
-  BundleOutdated: 'The nodes use other secrets than those in the bundle.',
-  NodeDown: 'A node does not answer with its config.',
-  NodeNotReady: 'A node answers, and its Kubernetes Node is not Ready.',
+  BundleOutdated: 'The secrets on the nodes differ from the bundle.',
+  NodeDown: 'A node is unreachable, or does not run its config.',
+  NodeNotReady: 'A node answers, but its Kubernetes Node is not Ready.',
   CheckFailed: 'A health check of `ichor status` fails.',
   EtcdNearlyFull: 'The database of an etcd member is near its quota.',
   GitOpsNotInSync: 'Argo CD or Flux cannot sync.',
@@ -24,7 +24,7 @@ export const PROBLEMS = {
   BackupOld: 'The newest backup is older than `backup.maxAge`.',
   BackupsUnreadable: 'The backups cannot be listed.',
   FileInvalid: 'The cluster file or its secrets have an error.',
-  LookFailed: 'Ichor could not look at the cluster.',
+  LookFailed: 'Ichor could not poll the cluster.',
 } as const;
 
 type Found = Problem & { readonly name: keyof typeof PROBLEMS };

@@ -2,6 +2,7 @@
  * Detects network keys that a patch overrides. Imported files keep node networks in patches, so editing only `address` or `gateway` would
  * change nothing.
  */
+import { plural } from '../../base/plural.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
@@ -34,7 +35,7 @@ function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly Eff
     ...(link?.vips ?? []).map((ip) => `\`vip\` ${ip}`),
   ];
   if (link === undefined || keys.length === 0) return [];
-  const message = `${keys.join(' and ')} has no effect on \`${node.name}\`: its link does not exist`;
+  const message = `${keys.join(' and ')} ${plural(keys.length, 'has', 'have')} no effect on \`${node.name}\`: its link does not exist`;
   return [{ ...overriddenAt(cluster, node, link), message, hint: PRIMARY_LINK_DELETED_HINT }];
 }
 
