@@ -14,7 +14,7 @@ function sourcesOf(folder: string) {
 
 /** Finds a subject's step kinds in the strings of a folder. One-word kinds are skipped: impacts and consents have the same names. */
 function mentions(folder: string, subject: string) {
-  const kinds = SUBJECTS[subject]!.map(({ kind }) => kind).filter((kind) => kind.includes('-'));
+  const kinds = (SUBJECTS[subject] ?? []).map(({ kind }) => kind).filter((kind) => kind.includes('-'));
   return sourcesOf(folder).flatMap((file) => {
     const code = readFileSync(new URL(file, HERE), 'utf8').replaceAll(/\/\*\*.*?\*\//gs, '');
     return kinds.filter((kind) => new RegExp(`['\`]${kind}['/]`).test(code)).map((kind) => `${file}: ${kind}`);

@@ -57,7 +57,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
   if (typeof node.proxmox?.token === 'string')
     report(assembly, ['proxmox', 'token'], {
       rule: 'secret-as-text',
-      message: `\`nodes.${name}.proxmox.token\` is in the file as plain text`,
+      message: `\`nodes.${name}.proxmox.token\` is in the cluster file as plain text`,
       hint: SECRET_HINT,
     });
   const spec: NodeSpec = {

@@ -121,7 +121,7 @@ interface Verdict {
 }
 
 function classify(reason: unknown, signal: AbortSignal | undefined): Verdict {
-  // A server killed in mid-stream arrives as Canceled like our own abort: only our own signal tells them apart.
+  // The code is Canceled both when we abort and when the server dies in mid-stream. Only our signal tells which.
   if (signal?.aborted) {
     if (signal.reason instanceof DeadlineExceeded) return { code: 'deadline', why: signal.reason.message };
     if (signal.reason instanceof TalosApiError) return { code: signal.reason.talosCode, why: signal.reason.message };

@@ -150,7 +150,7 @@ test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
 
     expect(waiting.exit).toBe(2);
     expect(waiting.plan?.findings.map(({ rule }) => rule)).toContain('issuer-changes');
-    expect(JSON.stringify(waiting.plan?.differences)).toContain('it waits until a control plane has the VIP 10.0.4.99');
+    expect(JSON.stringify(waiting.plan?.differences)).toContain('applied once a control plane has the VIP 10.0.4.99');
     for (const config of configs) expect(config).not.toContain('https://10.0.4.99');
     expect(configs[0]).toContain('- 10.0.4.100');
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });

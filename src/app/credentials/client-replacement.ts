@@ -51,7 +51,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
       if (failure !== undefined)
         throw new IchorError(
           'refused',
-          `${cluster.secrets} is outdated, or belongs to another cluster: its ${api} CA gives no access to ${failure.endpoint}${lost === undefined ? '' : `, but the credential in ${path} does`}`,
+          `${cluster.secrets} is outdated, or belongs to another cluster: its ${api} CA does not give access to ${failure.endpoint}${lost === undefined ? '' : `, but the credential in ${path} does`}`,
           {
             hint: `${path} was not changed. Pull the current bundle. If the bundle is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` reads it back with a talosconfig that works. For a second cluster, choose another file with --to.`,
           },

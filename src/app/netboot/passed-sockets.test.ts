@@ -21,7 +21,7 @@ it('knows sockets by their ports, and by their names first', () => {
 it('takes none that were for another process, and refuses what it has no use for', () => {
   expect(passed({ LISTEN_FDS: '4', LISTEN_PID: '6' })).toEqual({});
   expect(passed({})).toEqual({});
-  expect(() => passed({ LISTEN_FDS: '1' }, [{ protocol: 'udp', port: 53 }])).toThrow('UDP port 53 (without a name)');
+  expect(() => passed({ LISTEN_FDS: '1' }, [{ protocol: 'udp', port: 53 }])).toThrow('UDP port 53 (unnamed)');
   expect(() =>
     passed(
       { LISTEN_FDS: '2' },

@@ -44,7 +44,7 @@ export const AMD_GPU: FeatureDefinition = {
   checks: () => checksOfHardware('amd-gpu'),
   addon: amdAddon,
   inCluster: 'the AMD device plugin, or with `operator: true` ROCm’s GPU operator with driver.enable=false',
-  removal: ['Remove the GPU pods first. An upgrade then removes the extension.'],
+  removal: ['Remove the GPU pods first. Then remove the feature; an upgrade removes the extension.'],
   notes: ['Keep the firmware’s memory carve-out (UMA) small, so that GTT can be large.'],
   source: `${GUIDES}/amd-gpu`,
 };

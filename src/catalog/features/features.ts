@@ -72,7 +72,9 @@ function featureFromProfile(profile: HardwareProfile): FeatureDefinition {
     }),
     ...(checks === undefined ? {} : { checks: () => checks }),
     ...(profile.inCluster === undefined ? {} : { inCluster: profile.inCluster.replace(/\.$/, '') }),
-    removal: ['Remove the workloads that use the feature first. An upgrade then removes the extensions.'],
+    removal: [
+      'Remove the workloads that use the feature first. Then remove the feature; an upgrade removes the extensions.',
+    ],
     ...(notes === undefined ? {} : { notes }),
     source,
   };

@@ -69,7 +69,7 @@ export const NVIDIA: FeatureDefinition = {
   removal: [
     'Remove the pods first, then the device plugin or the GPU operator; its CRDs remain, but nothing stays on disk.',
     'Next remove `default` and restart, because that runtime does not exist without the extension.',
-    'An upgrade then removes the extensions.',
+    'Then remove the feature; an upgrade removes the extensions.',
   ],
   source: `${GUIDES}/nvidia-gpu`,
 };

@@ -83,7 +83,7 @@ export const LONGHORN: FeatureDefinition = {
   removal: [
     'Delete the persistent volumes first: their data is lost.',
     'Then remove Longhorn with its own uninstall job, which needs the setting deleting-confirmation-flag; its CRDs remain.',
-    'An upgrade then removes the extensions. Longhorn’s data stays in each node’s volume or folder until you wipe it.',
+    'Then remove the feature; an upgrade removes the extensions. Longhorn’s data stays in each node’s volume or folder until you wipe it.',
   ],
   notes: [
     'Wait between nodes until every volume is healthy again.',

@@ -9,7 +9,7 @@ export const ISCSI: FeatureDefinition = {
   options: {},
   image: () => ({ extensions: ['iscsi-tools'] }),
   inCluster: 'the CSI driver, with the values for Talos (iscsiadm by nsenter)',
-  removal: ['Remove the volumes and the driver first. An upgrade then removes the extension.'],
+  removal: ['Remove the volumes and the driver first. Then remove the feature; an upgrade removes the extension.'],
   notes: ['Talos derives the initiator’s name from the node; the target must allow it.'],
   source: `${EXTENSIONS}/iscsi-tools`,
 };
@@ -26,7 +26,7 @@ export const NFS: FeatureDefinition = {
     modules: options['server'] === true ? [{ name: 'nfsd' }] : [],
   }),
   inCluster: 'csi-driver-nfs',
-  removal: ['Remove the volumes and the driver first. An upgrade then removes the extension.'],
+  removal: ['Remove the volumes and the driver first. Then remove the feature; an upgrade removes the extension.'],
   notes: [
     'NFSv4 does not need this feature: the client is in the kernel.',
     'rpcbind listens on port 111 of all interfaces.',

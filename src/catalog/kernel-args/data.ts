@@ -230,7 +230,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'amd_iommu',
     meaning:
-      'off turns the AMD IOMMU off: memory gets slightly faster, but you lose device passthrough (Kata, KubeVirt).',
+      'The value off disables the AMD IOMMU: memory gets slightly faster, but you lose device passthrough (Kata, KubeVirt).',
     default: 'on',
     source: KERNEL,
   },

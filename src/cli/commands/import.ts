@@ -97,7 +97,7 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
       ),
       context: textFlag('The context of the talosconfig (default: the current one)', 'NAME'),
       endpoints: listFlag('Control planes to ask, in place of those of the talosconfig', 'ADDRESS'),
-      nodes: listFlag('More nodes, which neither Talos nor Kubernetes lists', 'ADDRESS'),
+      nodes: listFlag('Also import these nodes, which discovery misses', 'ADDRESS'),
       skipUnreachable: { kind: 'boolean', brief: 'Skip nodes that do not answer', default: false },
       proxmox: textFlag('Ask this Proxmox VE for each VM’s id and host, with the token in $PROXMOX_TOKEN', 'URL'),
       proxmoxFingerprint: textFlag('The fingerprint of a self-signed Proxmox certificate', 'SHA256'),

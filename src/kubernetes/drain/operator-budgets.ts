@@ -5,7 +5,7 @@
 import type { PlacedPod } from './pods.ts';
 import type { ReplicatedVolume } from './longhorn.ts';
 
-export interface DrainedData {
+export interface DrainSubject {
   readonly node: string;
   /** The budget's pods that must be evicted. */
   readonly leaving: readonly PlacedPod[];
@@ -23,7 +23,7 @@ export interface BudgetOperator {
   /** The fix if the operator does not lift the budget. */
   readonly hint: string;
   /** Why the operator will never lift the budget, if a reason is known. */
-  whyNever?(data: DrainedData): string | undefined;
+  whyNever?(data: DrainSubject): string | undefined;
 }
 
 const POSTGRES_CLUSTER = 'cnpg.io/cluster';

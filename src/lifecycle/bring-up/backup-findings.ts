@@ -21,7 +21,9 @@ export async function findUnusedBackup(
     const newest = goodBackups(backups)[0] ?? backups[0];
     if (newest === undefined) return [];
     const message = `${cluster.name} has a backup from ${timeText(newest.takenAt)}. ${risk}`;
-    const caveat = newest.isMissingKey ? ' That backup holds an outdated bundle, so pull the current one first.' : '';
+    const caveat = newest.isMissingKey
+      ? ' That backup holds an outdated bundle, so pull the current bundle first.'
+      : '';
     const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows all backups.`;
     return [{ ...byRule('backup-exists'), message, hint }];
   } catch (reason) {

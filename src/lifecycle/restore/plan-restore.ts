@@ -198,7 +198,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens }: RestoreSource, first:
       estimateMs: ESTIMATES_MS.restart,
     });
   kubernetesApi.add(draft, {
-    because: 'etcd is restarted',
+    because: 'etcd starts from the restored data',
     waitsFor: planned(draft, [...restored, `clear-restored-alarm/${first.name}`]),
     waitingFor: 'the Kubernetes API to answer on a control plane',
     estimateMs: ESTIMATES_MS.kubernetesApi,

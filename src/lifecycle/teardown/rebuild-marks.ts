@@ -38,7 +38,7 @@ export async function noteEnding(notes: Notes | undefined, node: string | undefi
   await notes?.write(ENDING_NOTE, endingNote(node)).catch(noteFailure(AFTER_BUILD));
 }
 
-/** Clears the note that a rebuild is ending. Read errors are ignored, since every `apply` calls this. */
+/** Clears the `rebuild-ending` note. Read errors are ignored, since every `apply` calls this. */
 export async function noteEnded(notes: Notes | undefined): Promise<void> {
   if (await notes?.read(ENDING_NOTE).catch(() => undefined))
     await notes?.write(ENDING_NOTE, '').catch(noteFailure(AFTER_BUILD));

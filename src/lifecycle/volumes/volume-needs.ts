@@ -99,7 +99,7 @@ export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
   };
 }
 
-/** Returns the required change if a ready volume can match its document only by being recreated. */
+/** Returns the required change if a ready volume must be recreated to match its document. */
 export function whyNotAsDeclared(
   present: ObservedVolume,
   wanted: WantedVolume,

@@ -88,7 +88,7 @@ async function askMember(
     return {
       kind: 'silent',
       service: service.state,
-      why: isTalosError(reason, 'deadline') ? 'its etcd is running but does not answer' : messageOf(reason),
+      why: isTalosError(reason, 'deadline') ? 'its etcd runs but does not answer' : messageOf(reason),
     };
   }
 }
@@ -104,7 +104,7 @@ async function checkForData(
     options.signal?.throwIfAborted();
     if (isTalosError(reason, 'invalid-argument'))
       return read(
-        { kind: 'silent', service: service.state, why: `there is etcd data, and the service is ${stateText(service)}` },
+        { kind: 'silent', service: service.state, why: `there is etcd data, the service is ${stateText(service)}` },
         ETCD_DATA,
       );
     if (!isTalosError(reason, 'not-found'))

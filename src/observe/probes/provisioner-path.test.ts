@@ -23,7 +23,7 @@ test.each([
     { nodePathMap: [other, { node: 'w-1', paths: ['/var/mnt/data/pods'] }] },
     /^holds/,
   ],
-  ['without one the default counts', { nodePathMap: [other] }, /^fails: .* in \/var\/local, and u-data is mounted at/],
+  ['without one the default counts', { nodePathMap: [other] }, /^fails: .* in \/var\/local, but u-data is mounted at/],
   ['without either it refuses', { nodePathMap: [{ node: 'w-2', paths: ['/var/mnt/data'] }] }, /^fails: .*refuses/],
   ['an empty list refuses as well', { nodePathMap: [{ node: 'w-1', paths: [] }] }, /^fails: .*refuses/],
   ['every storage class counts', { storageClassConfigs: { a: { nodePathMap: [other] } } }, /^fails: .*\/var\/local/],

@@ -64,99 +64,86 @@ interface CachedNetwork {
   readonly definition: Machine['definition'];
   readonly surroundings: Machine['surroundings'];
   readonly meta: string | undefined;
-  readonly desiredNetwork: DesiredNetwork | undefined;
+  readonly desired: DesiredNetwork | undefined;
   readonly seed: string;
   readonly network: EffectiveNetwork;
 }
 
-export function networkOf(
-  machine: Machine,
-  desiredNetwork: DesiredNetwork | undefined,
-  seed: string,
-): EffectiveNetwork {
+export function networkOf(machine: Machine, desired: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
   const { definition, leases, surroundings } = machine;
   const meta = machine.meta[NETWORK_ID];
   const before = networkCache.get(leases);
   if (
     before?.definition === definition &&
-    before.desiredNetwork === desiredNetwork &&
+    before.desired === desired &&
     before.seed === seed &&
     before.meta === meta &&
     before.surroundings === surroundings
   )
     return before.network;
-  const network = effectiveNetwork(machine, desiredNetwork, seed);
-  networkCache.set(leases, { definition, surroundings, meta, desiredNetwork, seed, network });
+  const network = effectiveNetwork(machine, desired, seed);
+  networkCache.set(leases, { definition, surroundings, meta, desired, seed, network });
   return network;
 }
 
-function effectiveNetwork(
-  machine: Machine,
-  desiredNetwork: DesiredNetwork | undefined,
-  seed: string,
-): EffectiveNetwork {
+function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
   const physical = machine.definition.links;
   const slaves = new Map(
-    (desiredNetwork?.links ?? [])
-      .filter((desired) => desired.kind === 'bond' || desired.kind === 'bridge')
-      .flatMap((desired) => desired.members.map((member) => [member, desired.name ?? ''])),
+    (desired?.links ?? [])
+      .filter((wanted) => wanted.kind === 'bond' || wanted.kind === 'bridge')
+      .flatMap((wanted) => wanted.members.map((member) => [member, wanted.name ?? ''])),
   );
   const links: EffectiveLink[] = [];
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
   for (const link of physical) {
-    const own = (desiredNetwork?.links ?? []).filter((desired) => appliesToLink(desired, link, desiredNetwork));
+    const own = (desired?.links ?? []).filter((wanted) => appliesToLink(wanted, link, desired));
     const master = slaves.get(link.name);
-    const runsDhcp = master === undefined && doesDhcp(own, desiredNetwork);
-    links.push(effectiveLink(link, own, { master, runsDhcp, desiredNetwork }));
+    const runsDhcp = master === undefined && doesDhcp(own, desired);
+    links.push(effectiveLink(link, own, { master, runsDhcp, desired }));
     if (link.carrier === false) continue;
     addStatic(link.name, own, addresses, gateways);
     if (master === undefined)
       addInitial(link, initialAddresses(machine), runsDhcp, { addresses, gateways, isFirst: link === physical[0] });
   }
-  for (const desired of desiredNetwork?.links ?? []) {
-    if (desired.kind === 'physical' || desired.name === undefined) continue;
+  for (const wanted of desired?.links ?? []) {
+    if (wanted.kind === 'physical' || wanted.name === undefined) continue;
     const lower =
-      physical.find((link) => desired.members.includes(link.name) || desired.parent === link.name) ?? physical[0];
-    const vlan = desired.kind === 'vlan' ? (desired.vlanId ?? 0) : 0;
+      physical.find((link) => wanted.members.includes(link.name) || wanted.parent === link.name) ?? physical[0];
+    const vlan = wanted.kind === 'vlan' ? (wanted.vlanId ?? 0) : 0;
     links.push({
-      name: desired.name,
+      name: wanted.name,
       vlan,
-      ports: portsOf(desired, physical, desiredNetwork),
+      ports: portsOf(wanted, physical, desired),
       mac: lower?.mac ?? '00:00:00:00:00:00',
-      kind: desired.kind,
-      mtu: desired.mtu ?? 1500,
+      kind: wanted.kind,
+      mtu: wanted.mtu ?? 1500,
       isUp: true,
-      runsDhcp: desiredNetwork?.links.some(({ name, dhcp }) => name === desired.name && dhcp === true) === true,
-      vips: vipsOn([desired.name], [desired], desiredNetwork),
+      runsDhcp: desired?.links.some(({ name, dhcp }) => name === wanted.name && dhcp === true) === true,
+      vips: vipsOn([wanted.name], [wanted], desired),
     });
-    addStatic(desired.name, [desired], addresses, gateways);
+    addStatic(wanted.name, [wanted], addresses, gateways);
     const lease = machine.leases.find((initial) => initial.kind === 'dhcp');
-    if (desired.dhcp === true && lease !== undefined && machine.surroundings?.vlans.includes(vlan) !== false)
-      addInitial({ name: desired.name, mac: '' }, [{ ...lease, link: desired.name }], true, {
+    if (wanted.dhcp === true && lease !== undefined && machine.surroundings?.vlans.includes(vlan) !== false)
+      addInitial({ name: wanted.name, mac: '' }, [{ ...lease, link: wanted.name }], true, {
         addresses,
         gateways,
         isFirst: false,
       });
   }
-  const [hostname = '', ...domain] = hostnameOf(machine, desiredNetwork, addresses, seed).split('.');
+  const [hostname = '', ...domain] = hostnameOf(machine, desired, addresses, seed).split('.');
   const nameservers =
-    desiredNetwork === undefined || desiredNetwork.nameservers.length === 0
-      ? DEFAULT_NAMESERVERS
-      : desiredNetwork.nameservers;
+    desired === undefined || desired.nameservers.length === 0 ? DEFAULT_NAMESERVERS : desired.nameservers;
   return {
     links,
     ...connectivity({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
     gateways: acceptedRoutes(gateways),
-    routes: links.flatMap((link) => routesOn(link, addresses, desiredNetwork)),
+    routes: links.flatMap((link) => routesOn(link, addresses, desired)),
     hostname,
     domain: domain.join('.'),
     nameservers,
-    searchDomains: desiredNetwork?.searchDomains ?? [],
-    timeservers:
-      desiredNetwork === undefined || desiredNetwork.timeservers.length === 0
-        ? DEFAULT_TIMESERVERS
-        : desiredNetwork.timeservers,
+    searchDomains: desired?.searchDomains ?? [],
+    timeservers: desired === undefined || desired.timeservers.length === 0 ? DEFAULT_TIMESERVERS : desired.timeservers,
   };
 }
 
@@ -164,13 +151,11 @@ function effectiveNetwork(
 function routesOn(
   { name, definition }: EffectiveLink,
   addresses: readonly EffectiveAddress[],
-  desiredNetwork: DesiredNetwork | undefined,
+  desired: DesiredNetwork | undefined,
 ): EffectiveNetwork['routes'] {
-  const routes = (desiredNetwork?.links ?? [])
-    .filter((desired) =>
-      definition === undefined ? desired.name === name : appliesToLink(desired, definition, desiredNetwork),
-    )
-    .flatMap((desired) => desired.routes ?? []);
+  const routes = (desired?.links ?? [])
+    .filter((wanted) => (definition === undefined ? wanted.name === name : appliesToLink(wanted, definition, desired)))
+    .flatMap((wanted) => wanted.routes ?? []);
   const networks = [
     'fe80::/10',
     ...addresses.flatMap(({ ip, prefix, link }) => (link === name ? `${ip}/${prefix}` : [])),
@@ -183,18 +168,18 @@ function routesOn(
 
 /** The names of the physical links beneath a link. Members chosen by a selector are not resolved. */
 function portsOf(
-  desired: DesiredLink,
+  wanted: DesiredLink,
   links: readonly LinkDefinition[],
-  desiredNetwork: DesiredNetwork | undefined,
+  desired: DesiredNetwork | undefined,
 ): readonly string[] {
   const all = links.map(({ name }) => name);
-  const beneath = desired.kind === 'vlan' && desired.parent !== undefined ? [desired.parent] : desired.members;
+  const beneath = wanted.kind === 'vlan' && wanted.parent !== undefined ? [wanted.parent] : wanted.members;
   const ports = beneath.flatMap((name): readonly string[] => {
-    const master = desiredNetwork?.links.find(
+    const master = desired?.links.find(
       (link) => link.name === name && (link.kind === 'bond' || link.kind === 'bridge'),
     );
-    if (master !== undefined) return portsOf(master, links, desiredNetwork);
-    const alias = desiredNetwork?.aliases.find((item) => item.name === name);
+    if (master !== undefined) return portsOf(master, links, desired);
+    const alias = desired?.aliases.find((item) => item.name === name);
     return links
       .filter((link) => link.name === name || (alias !== undefined && matchesAlias(alias.match, link)))
       .map((link) => link.name);
@@ -259,14 +244,14 @@ function addStatic(
   addresses: EffectiveAddress[],
   gateways: DefaultRoute[],
 ): void {
-  for (const desired of desiredLinks) {
-    for (const cidr of desired.addresses) {
+  for (const wanted of desiredLinks) {
+    for (const cidr of wanted.addresses) {
       const [ip = '', prefix] = cidr.split('/');
       if (!addresses.some((address) => address.ip === ip)) {
         addresses.push({ ip, prefix: Number(prefix ?? (isIP(ip) === 6 ? 128 : 32)), link, source: 'configuration' });
       }
     }
-    for (const gateway of desired.gateways) gateways.push({ link, gateway, metric: desired.metrics?.[gateway] });
+    for (const gateway of wanted.gateways) gateways.push({ link, gateway, metric: wanted.metrics?.[gateway] });
   }
 }
 
@@ -289,31 +274,31 @@ function addInitial(link: LinkDefinition, leases: readonly InitialAddress[], run
   }
 }
 
-function doesDhcp(own: readonly DesiredLink[], desiredNetwork: DesiredNetwork | undefined): boolean {
-  if (own.some((desired) => desired.dhcp === true)) return true;
+function doesDhcp(own: readonly DesiredLink[], desired: DesiredNetwork | undefined): boolean {
+  if (own.some((wanted) => wanted.dhcp === true)) return true;
   if (own.length > 0) return false;
-  return desiredNetwork === undefined || !desiredNetwork.turnsDefaultDhcpOff;
+  return desired === undefined || !desired.turnsDefaultDhcpOff;
 }
 
 interface LinkContext {
   readonly master: string | undefined;
   readonly runsDhcp: boolean;
-  readonly desiredNetwork: DesiredNetwork | undefined;
+  readonly desired: DesiredNetwork | undefined;
 }
 
 function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], context: LinkContext): EffectiveLink {
-  const alias = context.desiredNetwork?.aliases.find((item) => matchesAlias(item.match, link))?.name;
+  const alias = context.desired?.aliases.find((item) => matchesAlias(item.match, link))?.name;
   return {
     name: link.name,
     vlan: 0,
     ports: [link.name],
     mac: link.mac,
     kind: 'physical',
-    mtu: Math.min(own.find((desired) => desired.mtu !== undefined)?.mtu ?? link.mtu ?? 1500, link.mtu ?? Infinity),
+    mtu: Math.min(own.find((wanted) => wanted.mtu !== undefined)?.mtu ?? link.mtu ?? 1500, link.mtu ?? Infinity),
     isUp: link.carrier !== false,
     definition: link,
     runsDhcp: context.runsDhcp,
-    vips: vipsOn([link.name, alias], own, context.desiredNetwork),
+    vips: vipsOn([link.name, alias], own, context.desired),
     ...(alias === undefined ? {} : { alias }),
     ...(context.master === undefined ? {} : { master: context.master }),
   };
@@ -322,32 +307,28 @@ function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], contex
 function vipsOn(
   names: readonly (string | undefined)[],
   own: readonly DesiredLink[],
-  desiredNetwork: DesiredNetwork | undefined,
+  desired: DesiredNetwork | undefined,
 ): readonly string[] {
-  const documents = (desiredNetwork?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
+  const documents = (desired?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
   return [...own.flatMap(({ vip }) => vip ?? []), ...documents.map(({ ip }) => ip)];
 }
 
-function appliesToLink(
-  desired: DesiredLink,
-  link: LinkDefinition,
-  desiredNetwork: DesiredNetwork | undefined,
-): boolean {
-  if (desired.kind !== 'physical') return false;
-  if (desired.name !== undefined) {
-    if (desired.name === link.name) return true;
-    const alias = desiredNetwork?.aliases.find((item) => item.name === desired.name);
+function appliesToLink(wanted: DesiredLink, link: LinkDefinition, desired: DesiredNetwork | undefined): boolean {
+  if (wanted.kind !== 'physical') return false;
+  if (wanted.name !== undefined) {
+    if (wanted.name === link.name) return true;
+    const alias = desired?.aliases.find((item) => item.name === wanted.name);
     return alias !== undefined && matchesAlias(alias.match, link);
   }
-  if (desired.selector === undefined) return false;
-  const mac = textAt(desired.selector, 'hardwareAddr') ?? textAt(desired.selector, 'permanentAddr');
-  const driver = textAt(desired.selector, 'driver');
-  const busPath = textAt(desired.selector, 'busPath');
-  const isPhysical = flagAt(desired.selector, 'physical');
+  if (wanted.selector === undefined) return false;
+  const mac = textAt(wanted.selector, 'hardwareAddr') ?? textAt(wanted.selector, 'permanentAddr');
+  const driver = textAt(wanted.selector, 'driver');
+  const busPath = textAt(wanted.selector, 'busPath');
+  const isPhysical = flagAt(wanted.selector, 'physical');
   if (mac !== undefined && !glob(mac.toLowerCase(), link.mac.toLowerCase())) return false;
   if (driver !== undefined && !glob(driver, link.driver ?? 'virtio_net')) return false;
   if (busPath !== undefined && !glob(busPath, link.busPath ?? '')) return false;
-  return (mac ?? driver ?? busPath) !== undefined || isPhysical === true || at(desired.selector, 'pciID') !== undefined;
+  return (mac ?? driver ?? busPath) !== undefined || isPhysical === true || at(wanted.selector, 'pciID') !== undefined;
 }
 
 /** Supports only the common link selectors, which compare the MAC address or the driver. */
@@ -367,12 +348,12 @@ export function glob(pattern: string, text: string): boolean {
 /** Without a configured hostname, Talos derives one from the first address, or from the machine's identity if stable hostnames are on. */
 function hostnameOf(
   machine: Machine,
-  desiredNetwork: DesiredNetwork | undefined,
+  desired: DesiredNetwork | undefined,
   addresses: readonly EffectiveAddress[],
   seed: string,
 ): string {
-  if (desiredNetwork?.hostname !== undefined) return desiredNetwork.hostname;
-  if (desiredNetwork?.autoHostname === 'stable' || desiredNetwork === undefined) {
+  if (desired?.hostname !== undefined) return desired.hostname;
+  if (desired?.autoHostname === 'stable' || desired === undefined) {
     const digits = seededHex(seed, `hostname/${machine.definition.uuid}`, 6);
     const name = BigInt(`0x${digits}`).toString(36).padStart(6, 'a').slice(-6);
     return `talos-${name.slice(0, 3)}-${name.slice(3)}`;

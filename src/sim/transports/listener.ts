@@ -31,7 +31,7 @@ export interface DesiredListener {
 
 /** The listening sockets of one API of one machine, and the TLS server that currently handles their connections. */
 export class Listener {
-  readonly #isReal: boolean;
+  readonly #bindsNodeAddresses: boolean;
   #key = '';
   #generation: ServerGeneration | undefined;
   #retired: ServerGeneration[] = [];
@@ -44,7 +44,7 @@ export class Listener {
   readonly #silencedSockets = new Set<Socket>();
 
   constructor(isReal: boolean) {
-    this.#isReal = isReal;
+    this.#bindsNodeAddresses = isReal;
   }
 
   /** Undefined while nothing listens. */
@@ -95,11 +95,13 @@ export class Listener {
   }
 
   async #listen(desired: DesiredListener): Promise<void> {
-    const wanted = this.#isReal ? desired.addresses.map((address) => `${address} ${desired.port}`).join() : 'loopback';
+    const wanted = this.#bindsNodeAddresses
+      ? desired.addresses.map((address) => `${address} ${desired.port}`).join()
+      : 'loopback';
     if (wanted === this.#bound && this.#servers.length > 0) return;
     await this.#closeServers();
     if (desired.addresses.length === 0) return;
-    const bindAddresses = this.#isReal
+    const bindAddresses = this.#bindsNodeAddresses
       ? desired.addresses.map((host) => ({ host, port: desired.port }))
       : [{ host: '127.0.0.1', port: 0 }];
     // Open the sockets in sequence, so that those already open can be closed if an address is missing on this host.

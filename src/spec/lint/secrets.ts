@@ -49,7 +49,7 @@ function textSecrets(cluster: LintedCluster, value: unknown, path: Path): readon
   return Object.entries(value).flatMap(([key, item]) => {
     const here = [...path, key];
     if (!isSecretKey(key) || !isWritten(item)) return textSecrets(cluster, item, here);
-    const message = `\`${here.join('.')}\` is in the file as plain text`;
+    const message = `\`${here.join('.')}\` is in the cluster file as plain text`;
     return [findingAt(cluster, { severity: 'error', rule: 'secret-as-text', message, hint: SECRET_HINT }, here)];
   });
 }

@@ -105,7 +105,7 @@ function readOwnText(name: string, node: ScalarNode, minor: TalosMinor): GoValue
       return checked(
         node,
         node.text === '' ? '' : canonicalPrefix(node.text),
-        'an address with prefix length, such as 10.0.0.0/8,',
+        'an address with prefix length, such as 10.0.0.0/8',
       );
     case 'AddrPort':
       return checked(node, node.text === '' ? '' : canonicalAddressPort(node.text), 'an address with port');

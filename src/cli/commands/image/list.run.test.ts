@@ -158,7 +158,7 @@ it('explain shows the final command line, and how the first boot goes', async ()
   expect(explained?.parts).toContainEqual(expect.objectContaining({ text: '-talos.halt_if_installed' }));
   expect(boot).toMatch(/disk.*USB.*network/);
   expect(boot).toMatch(/v1\.13\.4.*memory/);
-  expect(boot).toMatch(/installed.* v1\.13\.9/);
+  expect(boot).toMatch(/installs v1\.13\.9/);
 });
 
 // @proves F2-4

@@ -21,6 +21,6 @@ export const kubespanFormerPeer: Rule = {
           )
           .map(({ name }) => ({ from, to: nodeNamed(evidence, name) })),
       ),
-      ({ from, to }) => `${from} sends the traffic for ${to} to its former identity`,
+      ({ from, to }) => `${from} still routes traffic to the former identity of ${to}`,
     ),
 };

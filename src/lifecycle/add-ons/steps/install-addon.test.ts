@@ -50,7 +50,7 @@ testJudge(installAddon, CILIUM, [
     'DaemonSet kube-system/cilium (1 of 3)',
   ],
   ['a node waits for its network', platform([addon()], [AGENT], true), 'pending', 'the network of cp-1'],
-  ['another network runs', platform([], [{ ...AGENT, product: 'calico' }]), 'failed', 'the network of calico'],
+  ['another network runs', platform([], [{ ...AGENT, product: 'calico' }]), 'failed', 'the cluster runs calico'],
   ['the API is silent', seen(), 'pending', 'the API is silent'],
 ]);
 

@@ -118,7 +118,7 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
     args,
     because:
       installs.length > 0
-        ? `${title} must pass a test that ${proof.what}`
+        ? `${title} is ready only once a test shows that ${proof.what}`
         : `no test on ${untried.join(', ')} has shown yet that ${proof.what}`,
     impact: 'none',
     waitsFor: [...installs.map(({ id }) => id), ...(needsNoNetwork === true ? networkSteps(draft) : [])],

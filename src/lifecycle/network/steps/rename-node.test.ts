@@ -46,7 +46,7 @@ testJudge(renameNode, args, [
     'the Node old to be deleted',
   ],
   ['the API is silent', seen(RENAMED), 'pending', 'the Node old to be deleted'],
-  ['the old Node is gone', withApi(seen(RENAMED), kubernetesNode()), 'done', 'old is cp-1 now'],
+  ['the old Node is gone', withApi(seen(RENAMED), kubernetesNode()), 'done', 'old is now named cp-1'],
   ['away', seen(away('cp-1')), 'pending', 'to answer again'],
   ['in maintenance', seen(maintenance('cp-1')), 'failed', 'came up without its config'],
 ]);

@@ -43,7 +43,7 @@ export function imageDraft(
     .map((image) => ({ ...common, ...image }))
     .find((image) => installerOf({ talos: project.talos, platform: mode, image }) === installer);
   if (named !== undefined)
-    return { ...draftOf({ ...(mode !== 'metal' && { platform: mode }), image: named }), ...guestOf(named) };
+    return { ...withoutEmptyFields({ ...(mode !== 'metal' && { platform: mode }), image: named }), ...guestOf(named) };
   // A patched installer may be for a different platform, since `machineSpec` affects only talhelper's own installer.
   const platform = /\/[a-z0-9-]+-installer(-secureboot)?\//.test(installer) ? undefined : mode;
   return imageOf({ talos: project.talos, installer, platform, arch, kernelArgs: [] });
@@ -54,7 +54,7 @@ function guestOf(image: PlainMap): ImageDraft {
   return textList(image['extensions']).includes('qemu-guest-agent') ? { hardware: ['qemu'] } : {};
 }
 
-function draftOf({ platform, image }: ImageDraft): ImageDraft {
+function withoutEmptyFields({ platform, image }: ImageDraft): ImageDraft {
   return {
     ...(platform !== undefined && { platform }),
     ...(image !== undefined && Object.keys(image).length > 0 && { image }),

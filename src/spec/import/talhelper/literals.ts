@@ -1,4 +1,4 @@
-/** The `${NAME}` that talhelper leaves in a config on purpose: escaped ones, and those of a manifest with `skipEnvsubst`. */
+/** Preserves `${NAME}` placeholders that talhelper does not expand, because they are escaped or their manifest sets `skipEnvsubst`. */
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import type { SpecDraft } from '../draft.ts';
 import { withLiterals } from '../literals.ts';

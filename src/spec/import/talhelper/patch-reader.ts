@@ -20,7 +20,7 @@ export interface PatchSource {
   /** `@path` as it was written, when the file can be used as it is. */
   readonly reference?: string;
   readonly place: string;
-  /** The source file, if only its variables prevent referencing it directly. */
+  /** The source file. Set if it could be referenced directly, except that it contains variables. */
   readonly asWritten?: { readonly reference: string; readonly text: string };
   /** The raw text of an extra manifest, which is what talhelper uses. */
   readonly written?: string;
