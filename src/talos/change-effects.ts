@@ -127,10 +127,11 @@ const KUBERNETES: ChangeEffect = { kind: 'kubernetes' };
 const INSTALLER: ChangeEffect = { kind: 'installer' };
 const RESET: ChangeEffect = { kind: 'reset' };
 const VOLUMES: ChangeEffect = { kind: 'volumes' };
-const KEYS = never('cluster keys change only through a rotation, step by step on all nodes');
-const RANGES = never('pods, Services and cluster DNS keep the ranges and the domain that they were created with');
-const NAME = never('Kubernetes knows the node by its name, so a new name would register a second Node');
-const IDENTITY = never('it identifies this cluster');
+// Saved plans hash these reasons as part of the config fact, so rewording one makes such a plan stale.
+const KEYS = never('a key of the cluster is replaced step by step on all nodes, by a rotation');
+const RANGES = never('pods, Services and cluster DNS keep the ranges and the domain that they were made with');
+const NAME = never('Kubernetes knows the node by its name, and would get a second one');
+const IDENTITY = never('it tells this cluster from others');
 
 const API_SERVER = restart('kube-apiserver');
 const MANAGER = restart('kube-controller-manager');

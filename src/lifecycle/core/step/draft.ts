@@ -106,6 +106,7 @@ export function reachedDigest(draft: Draft, observed: NodeObservation): FactDige
   return { path: `nodes/${observed.node}/reached`, digest: draft.input.digest(observed.reached.kind) };
 }
 
+/** Saved plans store these digests. They cover any text in a fact, so rewording that text makes older plans stale. */
 export function factDigests(
   draft: Draft,
   observed: NodeObservation,
