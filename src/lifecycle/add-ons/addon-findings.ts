@@ -7,7 +7,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
 
-/** Reports known or possible differences from the file that no step changes. */
+/** Reports known or possible differences from the file that the plan leaves unresolved. */
 export function unresolvedAddonFindings(wanted: WantedAddon, { installed, foreign }: AddonState): readonly Finding[] {
   const { addon, title, adopts, overwrites } = wanted;
   const { edits = [], notCompared = [], foreignSecrets = [], staleUntilDeleted = [] } = installed ?? {};

@@ -23,7 +23,7 @@ export type WantedAddon = {
   overwrites?: true;
 };
 
-/** The file's add-ons, at their running versions where the file names none. */
+/** The file's add-ons. An add-on without a version in the file keeps its running version. */
 export function wantedRecipes(cluster: Cluster, { platform }: Observation): readonly Recipe[] {
   const { addons = [], foreignAddons = [] } = (platform && valueOf(platform)) ?? {};
   return recipesOf(cluster, [...foreignAddons, ...addons]);
@@ -37,7 +37,7 @@ export function addonState(name: string, { platform }: Observation): AddonState 
     gitOpsTools = [],
   } = (platform && valueOf(platform)) ?? {};
   const installed = addons.find((addon) => addon.name === name);
-  // Observation files of earlier releases name other owners only among the running products.
+  // Fall back to the running products: observation files from earlier releases record an add-on's other owner nowhere else.
   const [product] = (installed === undefined && { cni: networkAgents, gitops: gitOpsTools }[name]) || [];
   const foreign = foreignAddons.find((addon) => addon.name === name);
   return {

@@ -1,4 +1,4 @@
-/** The findings of a plan about a CNI that the GitOps repository has too. */
+/** Plan findings about a CNI that is also defined in the GitOps repository. */
 import type { Recipe } from '../../addons/recipe.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import type { Observation } from '../../observe/facts/observation.ts';

@@ -5,7 +5,7 @@ import type { KubernetesNode } from '../../kubernetes/port.ts';
 import { findUnmetPrerequisite } from './feature-gate.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
-test('a node that Kubernetes knows by another name is found by its address', async () => {
+test('a node with a different name in Kubernetes is found by its address', async () => {
   const cluster = await loadSound({
     'cluster.yaml': `${spoiled(['nodes:\n', 'proxmox: { node: atlas }\nnodes:\n'])}features: { proxmox-csi: { nodes: [w-1] } }`,
   });

@@ -5,7 +5,7 @@ import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
-/** `node` is the name in Kubernetes, which in an adopted cluster may differ from that in the file. */
+/** `node` is the Kubernetes Node name. In an adopted cluster, the file may use a different name. */
 export async function readNodeFile(
   { cluster, observation, reach, signal }: StepContext,
   node: string,

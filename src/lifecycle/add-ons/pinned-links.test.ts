@@ -7,7 +7,7 @@ test.each([
   ['eth.*', 'names eth.*, and cp-1 has enp1s0'],
   ['enp.*', undefined],
   ['(?i)ENP', undefined],
-])('Calico is to use the links %s', async (name, expected) => {
+])("Calico's interface pattern %s is checked against the node's links", async (name, expected) => {
   const cni = '{ calico: { version: v3.32.1 } }';
   const cluster = await loadSound(spoiled(['  vip:', `  cni: ${cni}\n  vip:`]));
   const link = { metadata: { id: 'enp1s0' }, spec: { type: 'ether', kind: '' } };

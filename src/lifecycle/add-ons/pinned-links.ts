@@ -12,8 +12,8 @@ export interface PinnedLinks {
 }
 
 /**
- * Names a node that lacks all links of a setting; undefined when every node has one. Only configured nodes are asked: their bonds and VLANs
- * exist.
+ * Reports a node that has none of the links that a CNI setting names; undefined if there is no such node. Skips unconfigured nodes, whose bonds
+ * and VLANs do not exist yet.
  */
 export async function missingLinks({
   cluster,

@@ -116,7 +116,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...(installed?.handedOver.length && !wanted.adopts ? ['stop managing objects that have another owner'] : []),
   ];
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
-  // The update needs this consent unless the file now has the edited values, which is known only after rendering.
+  // The consent is unnecessary if the file now has the edited values, but that is not known until the add-on is rendered.
   if (installed?.edits !== undefined && wanted.adopts !== true) {
     const loss = `the update of ${recipe.title} undoes other people's edits; without this consent, the update stops if it finds such an edit`;
     requestConsent(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });

@@ -28,15 +28,15 @@ function withAddon(proved: readonly string[], ...ready: readonly string[]): Obse
 testJudge(tryAddon, TRIED, [
   ['not tried yet', withAddon([], 'gpu-1', 'w-1'), 'pending', 'a test that a pod gets a GPU (gpu-1)'],
   ['tried', withAddon(['gpu-1'], 'gpu-1', 'w-1'), 'done', 'tried on gpu-1'],
-  ['its only node is away', withAddon([], 'w-1'), 'pending', 'gpu-1 to be Ready'],
+  ['its only node is NotReady', withAddon([], 'w-1'), 'pending', 'gpu-1 to be Ready'],
 ]);
 
 testAdmit(tryAddon, TRIED, [
-  ['its node is there', withAddon([], 'gpu-1'), 'go'],
-  ['its only node is away', withAddon([], 'w-1'), 'gpu-1 to be Ready'],
+  ['its node is Ready', withAddon([], 'gpu-1'), 'go'],
+  ['its only node is NotReady', withAddon([], 'w-1'), 'gpu-1 to be Ready'],
 ]);
 
-test('nodes are tried by the names that they have in Kubernetes', () => {
+test('the add-on test uses the Kubernetes names of the nodes', () => {
   const cluster = smallCluster({ controlPlanes: 1 });
   const observation = {
     ...withAddon([], 'gpu-1'),
