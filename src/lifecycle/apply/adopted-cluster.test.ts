@@ -1,4 +1,4 @@
-/** The first plan on a cluster that runs already, made by another tool or by hand: it neither reboots a node nor takes anything away. */
+/** The first plan for a running cluster that was built by hand or by another tool must not reboot a node or remove a setting. */
 import { expect, test } from 'vitest';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { smallImage, SmallWorld } from '../../../test/support/small-world.ts';

@@ -1,4 +1,4 @@
-/** Properties of whole runs over faulty worlds. A failing case prints its seed and the world's calls; fast-check replays it by seed. */
+/** Property tests of whole runs with injected faults. A failing case prints the simulated calls and a seed, which fast-check can replay. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createVirtualClock, type VirtualClock } from '../../sim/virtual-clock.ts';
@@ -61,7 +61,7 @@ describe('bring-up', () => {
     expect(on.world.births).toEqual(['cp-1']);
   });
 
-  test('every wait says what for and since when, and every step that ran ends with what was seen', async () => {
+  test('every wait reports its reason and start time, and every started step ends with evidence', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
 
     await run(on);
@@ -78,7 +78,7 @@ describe('bring-up', () => {
   });
 
   // @proves F2-8
-  test('with `cni: none` nodes end registered, and it is said that they wait for a CNI', async () => {
+  test('with `cni: none`, nodes register and are reported as waiting for a CNI', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, cni: 'none' }));
 
     const result = await run(on);
@@ -91,7 +91,7 @@ describe('bring-up', () => {
   });
 
   // @proves F0-9 S2-38
-  test('an unreachable control plane is unknown: nothing is bootstrapped until it answers', async () => {
+  test('etcd is not bootstrapped while a control plane is unreachable', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     on.world.machine('cp-3').isSilent = true;
     const stop = new AbortController();
@@ -116,7 +116,7 @@ describe('bring-up', () => {
     expect(result).toMatchObject({ exit: 5, message: expect.stringContaining('cp-3') });
   });
 
-  test('killed right after the bootstrap, with the first control plane silent on the second run, no second etcd is born', async () => {
+  test('a run killed right after the bootstrap causes no second etcd cluster, even if the next run cannot reach that node', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     const kill = new AbortController();
     on.world.onCall = (moment) => {
@@ -135,7 +135,7 @@ describe('bring-up', () => {
     expect(on.world.births).toEqual(['cp-1']);
   });
 
-  test('a first control plane that was replaced joins the etcd of the others, and waits while they are silent', async () => {
+  test('a replaced first control plane waits until the others are reachable, then joins their etcd', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     await run(on);
     Object.assign(on.world.machine('cp-1'), { configuredAt: undefined, etcd: undefined });
@@ -165,7 +165,7 @@ describe('bring-up', () => {
     expect(on.world.machine('cp-1').configs).toBe(2);
   });
 
-  test('with anything lost, held, broken, silenced or killed, every cluster ends up with one etcd, the same state, and nothing left to do', async () => {
+  test('after any mix of failed calls, outages and killed runs, the cluster converges to the same state with one etcd', async () => {
     await fc.assert(
       fc.asyncProperty(faultyRuns(), async (script) => {
         const on = bench(

@@ -58,8 +58,8 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
 }
 
 /**
- * Runs `apply` unattended. With `leftovers` it only cleans up after an interrupted run. If the cluster was unhealthy before, the run does not
- * wait for it to be healthy, since that would say nothing about the run.
+ * Runs `apply` unattended. With `leftovers`, does nothing but clean up after an interrupted run. If the cluster was already unhealthy, skips the
+ * wait for cluster health, which would not show whether the run worked.
  */
 export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean): Operation {
   return {
@@ -168,7 +168,7 @@ async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = t
  * expires.
  */
 const SETTLE_MS = 90_000;
-/** Checks that pass only a few seconds after a kubelet starts. */
+/** Checks that keep failing for a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
 /** A run never waits for an advisory rule. Even a run that does not wait for cluster health waits for its nodes' pods to start. */

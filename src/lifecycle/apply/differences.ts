@@ -1,4 +1,4 @@
-/** Differences on running nodes that no step of the plan changes. */
+/** Lists the differences on running nodes that the plan leaves unresolved. */
 import { whyChangeMustWait, whyDisruptionMustWait } from '../../observe/facts/holds.ts';
 import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';

@@ -38,7 +38,7 @@ function changed(
 }
 
 describe('planCluster', () => {
-  test('a machine that nothing identifies and no address names is refused at once, and the others go on', async () => {
+  test('a node with neither an identity nor an address gets an error, and the other nodes are still planned', async () => {
     const known = smallCluster({ controlPlanes: 1, workers: 2 });
     const nodes = known.nodes.map((node) =>
       node.name === 'w-1'
@@ -59,7 +59,7 @@ describe('planCluster', () => {
   });
 
   // @proves S4-40
-  test('where a machine that the file does not name may have etcd, no other is begun, and the machine is named', async () => {
+  test('an unlisted machine that may have etcd blocks the bootstrap and is named in the error', async () => {
     const cluster = smallCluster({ controlPlanes: 1 });
     const others = [
       { address: '10.0.4.9', etcd: { kind: 'silent', service: 'unknown', why: '10.0.4.9: no answer' } },
@@ -111,7 +111,7 @@ describe('planCluster', () => {
     ]);
   });
 
-  test('every step names the line of the spec, the fact behind it, and waits only for steps before it', async () => {
+  test('every step cites its spec line and observed fact, and depends only on earlier steps', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 2 });
 
     const { steps } = plan(cluster, await observed(cluster));
@@ -128,7 +128,7 @@ describe('planCluster', () => {
     }
   });
 
-  test('a machine that does not answer is planned for, and the bootstrap knows that it is not known', async () => {
+  test('an unreachable control plane gets steps, and the bootstrap does not treat it as lost', async () => {
     const cluster = smallCluster({ controlPlanes: 3 });
 
     const { steps } = plan(cluster, await observed(cluster, (world) => (world.machine('cp-3').isOn = false)));
@@ -171,7 +171,7 @@ describe('planCluster', () => {
   });
 
   // @proves F0-1
-  test('a node whose install disk does not exist gets no config; the finding lists the disks there are', async () => {
+  test('a node whose install disk does not exist gets no config; the finding lists the available disks', async () => {
     const cluster = smallCluster({
       controlPlanes: 1,
       nodes: { 'cp-1': { install: { device: '/dev/sda', wipe: false } } },
@@ -186,7 +186,7 @@ describe('planCluster', () => {
     });
   });
 
-  test('an install over existing data destroys, names what, and waits for its confirmation', async () => {
+  test('an install over existing data is marked as destructive and lists the data', async () => {
     const cluster = smallCluster({ controlPlanes: 1 });
     const disk = {
       name: 'nvme0n1',
@@ -228,7 +228,7 @@ describe('planCluster', () => {
     expect(isEmpty(made)).toBe(false);
   });
 
-  test('what changes nothing that runs is told apart, and the plan is empty', async () => {
+  test('a difference with no effect on the running node is marked as inert, and the plan is empty', async () => {
     const cluster = smallCluster({ controlPlanes: 1 });
     const differences = [
       { document: 'v1alpha1', path: 'machine.install.image', change: 'changed', isInert: true },
@@ -244,7 +244,7 @@ describe('planCluster', () => {
     expect(isEmpty(made)).toBe(true);
   });
 
-  test('a config that could not be read is said, never taken for equal', async () => {
+  test('an unreadable config gets a warning and is not assumed to match', async () => {
     const cluster = smallCluster({ controlPlanes: 1 });
     const observation = changed(await upAndRunning(cluster), 'cp-1', (seen) => ({
       ...seen,
@@ -254,7 +254,7 @@ describe('planCluster', () => {
     expect(plan(cluster, observation).findings).toMatchObject([{ severity: 'warning', rule: 'config-unread' }]);
   });
 
-  test('a cluster that is up plans nothing', async () => {
+  test('the plan for a running cluster has no steps', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 2 });
 
     expect(plan(cluster, await upAndRunning(cluster)).steps).toEqual([]);
@@ -291,8 +291,8 @@ describe('planCluster', () => {
   });
 });
 
-describe('a plan kept for later', () => {
-  test('fits the same world and spec', async () => {
+describe('a saved plan', () => {
+  test('stays valid while the machines and the spec are unchanged', async () => {
     const cluster = smallCluster({ controlPlanes: 3 });
 
     expect(
@@ -300,7 +300,7 @@ describe('a plan kept for later', () => {
     ).toBeUndefined();
   });
 
-  test('does not fit when a fact that it read has changed', async () => {
+  test('is stale once a fact that it relies on has changed', async () => {
     const cluster = smallCluster({ controlPlanes: 3 });
     const earlier = plan(cluster, await observed(cluster));
 
@@ -309,7 +309,7 @@ describe('a plan kept for later', () => {
     expect(whyPlanIsStale(earlier, later)).toContain('nodes/cp-2/reached');
   });
 
-  test('--node keeps only steps of those nodes and waits for nothing outside', async () => {
+  test('--node drops the steps of other nodes and the dependencies on them', async () => {
     const cluster = smallCluster({ controlPlanes: 3, workers: 1 });
 
     const part = subplanForNodes(plan(cluster, await observed(cluster)), new Set(['w-1']));

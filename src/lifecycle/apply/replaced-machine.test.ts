@@ -8,10 +8,10 @@ const identity = { identity: read({ macs: [], uuid: UUID }, 'test') };
 
 test.each([
   ['the same', UUID, false],
-  ['the same in the other byte order', '44454c4c-5100-1035-8052-b4c04f4e4c32', false],
+  ['the same but byte-swapped', '44454c4c-5100-1035-8052-b4c04f4e4c32', false],
   ['another', '4c4c4544-0051-3510-8052-b4c04f4e4c33', true],
-  ['one that many boards have', '03000200-0400-0500-0006-000700080009', false],
-  ['none', undefined, false],
+  ['a common placeholder', '03000200-0400-0500-0006-000700080009', false],
+  ['no', undefined, false],
 ])('a Node with %s UUID', (_, systemUuid, isOther) => {
   const node = systemUuid === undefined ? {} : { systemUuid };
   expect(belongsToOtherMachine(maintenance('w-1', '1', identity), node)).toBe(isOther);

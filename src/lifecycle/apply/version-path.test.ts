@@ -14,7 +14,7 @@ function versions(talos: readonly [string, string], kubernetes: readonly [string
 test.each<readonly [string, readonly [string, string], readonly [string, string], string]>([
   ['nothing', ['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.36.3'], ''],
   ['a patch of each', ['v1.13.8', 'v1.13.9'], ['v1.36.1', 'v1.36.3'], 'Talos v1.13.9, Kubernetes v1.36.3'],
-  ['a patch back', ['v1.13.9', 'v1.13.8'], ['v1.36.3', 'v1.36.1'], 'Talos v1.13.8, Kubernetes v1.36.1'],
+  ['a patch downgrade', ['v1.13.9', 'v1.13.8'], ['v1.36.3', 'v1.36.1'], 'Talos v1.13.8, Kubernetes v1.36.1'],
   [
     'several minors of both',
     ['v1.11.6', 'v1.14.1'],
@@ -22,7 +22,7 @@ test.each<readonly [string, readonly [string, string], readonly [string, string]
     'Talos v1.12.11, Talos v1.13.9, Talos v1.14.1, Kubernetes v1.35.4, Kubernetes v1.36.3, Kubernetes v1.37.0',
   ],
   [
-    'a Kubernetes that the next Talos no longer runs goes first',
+    'Kubernetes is upgraded first if the next Talos does not support it',
     ['v1.12.11', 'v1.14.1'],
     ['v1.30.0', 'v1.33.6'],
     'Kubernetes v1.31.0, Talos v1.13.9, Kubernetes v1.32.4, Talos v1.14.1, Kubernetes v1.33.6',
@@ -31,7 +31,7 @@ test.each<readonly [string, readonly [string, string], readonly [string, string]
   expect(pathText(versionPath(versions(talos, kubernetes)))).toBe(path);
 });
 
-test('a node that an earlier run left behind is brought up to the others first', () => {
+test('a node that an earlier run left behind catches up with the others first', () => {
   const talos = [
     { node: 'cp-1', runs: 'v1.12.11', wants: 'v1.13.9' },
     { node: 'cp-2', runs: 'v1.11.6', wants: 'v1.13.9' },
@@ -46,13 +46,13 @@ test('a node that an earlier run left behind is brought up to the others first',
 test.each([
   ['v1.36.3', 'Kubernetes v1.35.4, Kubernetes v1.36.3'],
   ['v1.35.5', 'Kubernetes v1.35.5'],
-])('a minor that a kubelet has not reached is finished before the next one: to %s', (wants, path) => {
+])('a lagging kubelet catches up before the next minor upgrade (target %s)', (wants, path) => {
   const talos = [{ node: 'cp-1', runs: 'v1.13.9', wants: 'v1.13.9' }];
 
   expect(pathText(versionPath({ talos, kubernetes: { runs: 'v1.35.4', wants, isUnfinished: true } }))).toBe(path);
 });
 
-test('a node that keeps its Talos and its kubelet does not hold the others', () => {
+test('a node pinned to its Talos and kubelet versions does not block the others', () => {
   const talos = [
     { node: 'cp-1', runs: 'v1.13.9', wants: 'v1.13.9' },
     { node: 'w-1', runs: 'v1.11.6', wants: 'v1.11.6', kubelet: 'v1.34.1' },
@@ -64,13 +64,13 @@ test('a node that keeps its Talos and its kubelet does not hold the others', () 
 });
 
 test.each([
-  ['a minor back', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'cannot be downgraded'],
+  ['a minor downgrade', versions(['v1.13.9', 'v1.13.9'], ['v1.36.3', 'v1.35.4']), 'cannot be downgraded'],
   [
-    'an old Kubernetes that stays',
+    'a Talos upgrade that keeps an unsupported Kubernetes',
     versions(['v1.12.11', 'v1.13.9'], ['v1.30.0', 'v1.30.0']),
     'which the file still specifies',
   ],
-])('%s has no path, and it says why', (_, wish, why) => {
+])('%s has no upgrade path, and the result explains why', (_, wish, why) => {
   expect(versionPath(wish)).toEqual({
     stages: [],
     stuck: { part: expect.any(String), why: expect.stringContaining(why) },

@@ -1,4 +1,4 @@
-/** Chooses the versions of this plan: the next stage on the way to those of the file. Later stages are listed. */
+/** Chooses this plan's target versions: the next stage of the upgrade path to the file's versions. Also lists the later stages. */
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, isAtLeastMinor, minorOf, tagOf } from '../../catalog/version.ts';
 import type { WantedImage } from '../../images/drift.ts';
@@ -127,7 +127,7 @@ function imagesAt(
   );
 }
 
-/** The image for an intermediate version. A custom installer has only one version, so the plan then reports skipped versions. */
+/** The image for an intermediate version. A custom installer exists only in its final version, so the plan then reports skipped versions. */
 function intermediateImage({ cluster }: PlanInput, node: NodeSpec, last: WantedImage, version: string): WantedImage {
   if (compareVersions(version, last.talos) === 0) return last;
   const image = wantedImage(imageOf(cluster, { ...node, talos: version }));
