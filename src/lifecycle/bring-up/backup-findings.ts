@@ -1,4 +1,4 @@
-/** Warns before `apply` creates an empty cluster although this one has a backup. Machines that lost their data look the same as new ones. */
+/** Warns before `apply` bootstraps an empty cluster although a backup exists. Machines that lost their data look the same as new machines. */
 import { goodBackups, timeText } from '../../backup/names.ts';
 import { messageOf } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';

@@ -22,7 +22,7 @@ test.each([
   ['v1.12.4', false],
   ['v1.13.9', false],
   ['v1.19.0', false],
-])('a machine that waits in Talos %s refuses documents that came later: %s', async (talos, isRefused) => {
+])('Talos %s in maintenance mode is too old for the config: %s', async (talos, isRefused) => {
   const findings = bootMediaFindings(CLUSTER, await waitingIn(talos), new Map([['cp-1', { config: CONFIG }]]));
 
   expect(findings.map(({ severity, rule, node }) => [severity, rule, node])).toEqual(

@@ -1,6 +1,6 @@
 /**
- * Detects machines in maintenance mode that booted an older Talos than the file's, such as from an old USB drive or boot image. The old Talos
- * can install the new one, but rejects newer config documents, and only when the config is sent.
+ * Detects machines in maintenance mode that booted an older Talos than the file's, such as from an old USB drive or boot image. The old Talos can
+ * install the new version, but rejects newer config documents. That error would not appear until the config is sent.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { isBeyondTables, isNewerThanCatalogue, NEWEST, OLDEST, releaseWithTables } from '../../catalog/versions.ts';
@@ -28,7 +28,7 @@ export function bootMediaFindings(
   });
 }
 
-/** The Talos on the disk of a machine in maintenance, if it refuses `config` as too new. */
+/** The Talos version installed on a machine in maintenance mode. Undefined unless that version is too old for `config`. */
 export function olderInstall(seen: NodeObservation | undefined, config: string): string | undefined {
   if (seen?.reached.kind !== 'maintenance' || valueOf(seen.facts.systemDisk) == null) return undefined;
   const talos = valueOf(seen.facts.talos);

@@ -15,11 +15,11 @@ const withData = (service: string): Facts => ({ etcd: read({ kind: 'silent', ser
 const TWO = [member('a', ['a', 'b']), member('b', ['a', 'b'])];
 
 test.each([
-  ['is not on the list', [...TWO, withData('Failed')], ['cp-3']],
-  ['is on the list', [member('a', ['a', 'b', 'c']), member('b', ['a', 'b', 'c']), withData('Failed')], []],
-  ['may have joined this moment', [...TWO, withData('Running')], []],
+  ['is not in the member list', [...TWO, withData('Failed')], ['cp-3']],
+  ['is in the member list', [member('a', ['a', 'b', 'c']), member('b', ['a', 'b', 'c']), withData('Failed')], []],
+  ['may have just joined', [...TWO, withData('Running')], []],
   ['may belong to the larger of two clusters', [member('a', ['a']), withData('Waiting'), withData('Waiting')], []],
-])('the advice to wipe a silent etcd that %s', async (_, facts, named) => {
+])('decides whether to advise wiping an unresponsive etcd that %s', async (_, facts, named) => {
   const { cluster } = await loadCluster({ path: 'cluster.yaml', readFile: () => homeCluster({ controlPlanes: 3 }) });
   const observation = seen(...facts.map((own, index) => secure(`cp-${index + 1}`, own)));
 

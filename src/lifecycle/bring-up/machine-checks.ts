@@ -1,7 +1,4 @@
-/**
- * Findings from an observation that a person must know: machines that differ from the spec, disks that do not exist, facts that could not
- * be read.
- */
+/** Turns an observation into findings for the user: machines that differ from the spec, missing disks, and facts that could not be read. */
 import { comparedVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';

@@ -157,6 +157,6 @@ function planReady(draft: Draft, node: NodeSpec): void {
         : `Node ${node.name} to be Ready`,
     estimateMs: ESTIMATES_MS.nodeReady,
   });
-  // Steps that are done already are left out. The kind itself decides, so that planning and running never disagree.
+  // Omit the step if it is already done. Use the step's own `judge`, so that the planner and the engine never disagree.
   if (step.waitsFor.length > 0 || nodeReady.judge(step, observation).kind !== 'done') draft.steps.push(step);
 }

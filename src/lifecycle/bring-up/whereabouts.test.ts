@@ -6,7 +6,7 @@ import { pendingFirstAnswer, pendingReturn } from './whereabouts.ts';
 const UP = true;
 const SILENT = false;
 
-/** Phases by how many seconds ago they began. */
+/** Each phase is a pair: whether the machine was up, and how many seconds ago the phase began. */
 function waitFor(...phases: readonly (readonly [boolean, number])[]): string {
   const away = phases.map(([isUp, secondsAgo]): AwayPhase => ({ isUp, since: -secondsAgo * 1000 }));
   const reached = { kind: 'unreachable', tried: [], code: 'unreachable', why: 'not reachable', away } as const;
@@ -15,9 +15,9 @@ function waitFor(...phases: readonly (readonly [boolean, number])[]): string {
 }
 
 test.each([
-  ['a closed port on a machine that is up is an install', [[UP, 600]], 'to be installed'],
+  ['a machine that is up with a closed port is installing', [[UP, 600]], 'to be installed'],
   [
-    'so it is after its address has moved',
+    'a machine is still installing after an address change',
     [
       [UP, 600],
       [SILENT, 598],
@@ -26,14 +26,14 @@ test.each([
     'to be installed',
   ],
   [
-    'silence is a reboot',
+    'a long silence means a reboot',
     [
       [UP, 600],
       [SILENT, 400],
     ],
     'to start again',
   ],
-  ['silence from the beginning may be either', [[SILENT, 400]], 'an install and slow firmware'],
+  ['silence from the start may be an install or a reboot', [[SILENT, 400]], 'an install and slow firmware'],
   [
     'a short silence may be anything',
     [
@@ -43,7 +43,7 @@ test.each([
     'to come back',
   ],
   [
-    'up again, it gets time to start',
+    'a rebooted machine gets time to start',
     [
       [UP, 600],
       [SILENT, 400],
@@ -52,7 +52,7 @@ test.each([
     'to come back',
   ],
   [
-    'one that stays closed has halted',
+    'a rebooted machine whose port stays closed has halted',
     [
       [UP, 900],
       [SILENT, 600],
@@ -66,17 +66,17 @@ test.each([
 });
 
 test.each<[string, readonly AwayPhase[], RegExp, number?]>([
-  ['installs, when an earlier run has sent its config', [{ isUp: UP, since: 0 }], /is still installing, or has halted/],
+  ['is installing a config from an earlier run', [{ isUp: UP, since: 0 }], /is still installing, or has halted/],
   [
-    'restarts after that',
+    'is rebooting after its install',
     [
       { isUp: UP, since: 0 },
       { isUp: SILENT, since: 100_000 },
     ],
     /to start again/,
   ],
-  ['gives no sign of itself', [{ isUp: SILENT, since: 0 }], /to answer/, 15 * 60_000],
-])('a machine that this run has not met %s', (_, away, waitingFor, patienceMs) => {
+  ['does not respond at all', [{ isUp: SILENT, since: 0 }], /to answer/, 15 * 60_000],
+])('a machine that this run has not reached yet %s', (_, away, waitingFor, patienceMs) => {
   const reached = { kind: 'unreachable', tried: [], code: 'unreachable', why: 'not reachable', away } as const;
 
   const wait = pendingFirstAnswer('cp-1', { node: 'cp-1', reached, facts: factsUnread('test') }, 200_000);

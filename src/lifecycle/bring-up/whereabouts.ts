@@ -11,7 +11,7 @@ export const INSTALL_DEADLINE_MS = 40 * 60_000;
 
 /** The shortest outage that counts as a reboot, as opposed to an address or link change. */
 const REBOOT_MS = 15_000;
-/** Talos opens its API within seconds of its start, on a worker once a control plane has signed its certificate. */
+/** Talos opens its API within seconds of starting. A worker first needs a control plane to sign its certificate. */
 const START_MS = 3 * 60_000;
 
 type Wait = Judgement & { readonly kind: 'pending' };

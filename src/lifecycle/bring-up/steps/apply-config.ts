@@ -1,6 +1,6 @@
 /**
- * Gives a machine in maintenance its config. Done when it answers with the certificates of the config's own CA: an accepted call
- * proves nothing. Up to Talos 1.12 that is after the install and the first boot from disk.
+ * Sends a machine in maintenance mode its config. An accepted call proves nothing, so the step is done when the machine presents a certificate
+ * from the config's CA. Up to Talos 1.12, that happens after the install and the first boot from disk.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { readDisks, readSystemDisk } from '../../../observe/facts/disks.ts';
@@ -150,7 +150,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
       const unread = await assertDisks(context, node, { config, identity });
       if (unread !== undefined) return { kind: 'retry', why: unread };
       await dryRunConfig(node, config);
-      // `auto` is the one mode that every version takes in maintenance.
+      // `auto` is the only apply mode that every Talos version accepts in maintenance mode.
       await node.session.applyConfiguration({ config, mode: 'auto' }, node.options);
       return { kind: 'accepted' };
     },
@@ -221,7 +221,7 @@ async function assertDisks(
   return `${name} to report ${first}`;
 }
 
-/** Asks the node itself to check the config. In maintenance Talos 1.12 and earlier accept a dry run but answer the same for any content. */
+/** Has the node validate the config. Up to Talos 1.12, a dry run in maintenance mode gives the same response for any config. */
 async function dryRunConfig({ name, session, options }: OpenNode, config: string): Promise<void> {
   try {
     await session.applyConfiguration({ config, mode: 'auto', dryRun: true }, options);

@@ -23,11 +23,11 @@ const EMPTY = secure('cp-1', BOOTING, NO_ETCD);
 
 testJudge(bootstrapEtcd, ARGS, [
   ['a healthy voter', seen(secure('cp-1', VOTER)), 'done', 'healthy voter'],
-  ['a learner is no voter', seen(secure('cp-1', LEARNER)), 'pending', 'etcd on cp-1'],
+  ['a learner is not a voter', seen(secure('cp-1', LEARNER)), 'pending', 'etcd on cp-1'],
   ['a voter that is not healthy', seen(secure('cp-1', SICK_VOTER)), 'pending', 'to become healthy'],
   ['etcd runs elsewhere', seen(EMPTY, secure('cp-2', VOTER)), 'done', 'on cp-2; cp-1 joins it'],
   ['an etcd that does not answer', seen(secure('cp-1', SILENT_ETCD)), 'pending', 'no leader'],
-  ['one that does not answer elsewhere', seen(EMPTY, secure('cp-2', SILENT_ETCD)), 'pending', 'to start'],
+  ['etcd on cp-2 does not answer', seen(EMPTY, secure('cp-2', SILENT_ETCD)), 'pending', 'to start'],
   ['an etcd service that failed', seen(secure('cp-1', ETCD_FAILED)), 'pending', 'it failed: no image'],
   ['no etcd yet', seen(EMPTY), 'pending', 'to start'],
   ['its etcd was not read', seen(secure('cp-1')), 'pending', 'to start'],
@@ -43,7 +43,7 @@ testAdmit(bootstrapEtcd, ARGS, [
   ['the etcd of the other one was not read', seen(EMPTY, secure('cp-2')), 'no etcd exists on cp-2'],
   ['the other one is away', seen(EMPTY, away('cp-2')), 'no etcd exists on cp-2'],
   ['another cluster answers for the other one', seen(EMPTY, foreign('cp-2')), 'no etcd exists on cp-2'],
-  ['the other one was not looked for', seen(EMPTY), 'no etcd exists on cp-2'],
+  ['the other one was not observed', seen(EMPTY), 'no etcd exists on cp-2'],
 ]);
 
 const ALONE = { controlPlanes: ['cp-1'], confirmed: [] };
@@ -53,7 +53,7 @@ testAdmit(bootstrapEtcd, ALONE, [
   ['in maintenance', seen(maintenance('cp-1', 'boot-1', NO_ETCD)), 'to run its config'],
   ['its stage was not read', seen(secure('cp-1', NO_ETCD)), 'to report its stage'],
   ['its etcd failed after that', seen(secure('cp-1', RUNNING, ETCD_FAILED)), 'go'],
-  // Another program takes it down: a call now would be lost.
+  // Another program is taking the node down, so a call now would be lost.
   ...['rebooting', 'shutting down', 'upgrading', 'resetting'].map(
     (name) => [name, seen(secure('cp-1', stage(name), NO_ETCD)), `cp-1, which is ${name}, to run again`] as const,
   ),
@@ -61,5 +61,5 @@ testAdmit(bootstrapEtcd, ALONE, [
 
 testAdmit(bootstrapEtcd, { ...ARGS, confirmed: ['cp-2'] }, [
   ['the user says that the other one is gone', seen(EMPTY, away('cp-2')), 'go'],
-  ['it is said to be gone, and has etcd', seen(EMPTY, secure('cp-2', VOTER)), 'etcd on cp-2 to answer'],
+  ['cp-2 is declared lost but has etcd', seen(EMPTY, secure('cp-2', VOTER)), 'etcd on cp-2 to answer'],
 ]);

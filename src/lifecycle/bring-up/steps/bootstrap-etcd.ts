@@ -1,6 +1,6 @@
 /**
- * Bootstraps etcd, once in the life of a cluster, on the first control plane of the spec and on no other. It acts only when one and the
- * same observation shows that every control plane was read and none has etcd data or membership.
+ * Bootstraps etcd once in the life of a cluster, always on the spec's first control plane. Before the step acts, a single observation must cover
+ * every control plane and show that none has etcd data or is a member.
  */
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
@@ -38,8 +38,8 @@ export const bootstrapEtcd = defineStep<BootstrapStep>({
 });
 
 /**
- * Calls Bootstrap unless the node is still handling an earlier call from any client. Each call stops the etcd service and its image pull, and
- * until etcd runs only the node's log shows that a call arrived.
+ * Calls Bootstrap unless the node is still handling an earlier call from any client, since each call stops the etcd service and its image pull.
+ * Until etcd runs, the node's log is the only evidence of an earlier call.
  */
 export function bootstrapOnce(
   step: BootstrapStep,

@@ -1,4 +1,4 @@
-/** Waits for the first answer of the Kubernetes API, asked at the control planes' own addresses: the VIP may not exist yet. */
+/** Waits until the Kubernetes API first answers. Uses the control planes' own addresses, since the VIP may not exist yet. */
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';

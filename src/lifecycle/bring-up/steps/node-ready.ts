@@ -32,7 +32,7 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   const kubernetes = node.facts.kubernetesNode;
   if (kubernetes.kind === 'unread') return pending(`the Node ${step.node} (${kubernetes.why})`);
-  // The planner missed this kubelet of an earlier cluster because the node or the API was unreachable.
+  // This kubelet belongs to an earlier cluster. The planner missed that because the node or the API was unreachable.
   if (kubernetes.value === null && previousClusterJoinTime(node) !== undefined)
     return step.args.role === 'worker'
       ? { kind: 'replan', why: earlierClusterText(node) }

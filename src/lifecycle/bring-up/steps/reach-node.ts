@@ -1,4 +1,4 @@
-/** Waits until the machine answers at all, in maintenance or with the cluster's certificates: powered on, booted, found. */
+/** Waits until the machine is powered on, booted and found. It may answer in maintenance mode or with the cluster's certificates. */
 import {
   monotonicTime,
   nodeIn,

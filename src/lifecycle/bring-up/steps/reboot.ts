@@ -46,7 +46,7 @@ function rebootText(node: NodeObservation, before: Observation | undefined): str
   return hasRebooted(node, before) ? `another boot (${valueOf(node.facts.bootId)})` : 'its kubelet has registered';
 }
 
-/** Unknown facts are no reason to reboot, and a kubelet that was started after the new cluster was created joins by itself. */
+/** Never admits a reboot while facts are unknown. A kubelet that started after the new cluster was created joins without a reboot. */
 function admit(step: RebootStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);

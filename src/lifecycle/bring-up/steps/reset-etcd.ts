@@ -1,4 +1,4 @@
-/** Empties a control plane's etcd by wiping the volume that holds it, so that it can begin again or join. Its config stays. */
+/** Wipes the volume that holds a control plane's etcd data, so that the node can start a new etcd cluster or join one. Keeps the config. */
 import { onNode } from '../../core/step/change-node.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';

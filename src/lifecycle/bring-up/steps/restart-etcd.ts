@@ -1,4 +1,4 @@
-/** Reboots a control plane whose etcd has left its cluster (`talosctl etcd leave`): Talos starts etcd again with the next boot only. */
+/** Reboots a control plane whose etcd has left its cluster (`talosctl etcd leave`). Talos does not start etcd again until the next boot. */
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { rebootNode } from '../../core/step/node-power.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';

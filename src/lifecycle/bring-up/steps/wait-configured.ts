@@ -1,6 +1,6 @@
 /**
- * Waits until the node runs from its disk under its config: the reboot after the install is seen by its stage and system disk, never
- * guessed from time.
+ * Waits until the node has booted from disk with its config. The step detects the reboot after the install from the node's stage and system disk,
+ * never from elapsed time.
  */
 import {
   monotonicTime,
@@ -67,7 +67,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
 /** Talos may detect a disk late. It retries a failed install with backoff, so a pause this long means several failures. */
 const PATIENCE_MS = { pending: 2 * 60_000, failed: 20_000 } as const;
 
-/** Since 1.14 a controller installs, and tries again by itself: `pending: no disk matched the selector`, `failed: …`. */
+/** Since Talos 1.14, a controller runs and retries the install. `reason` is its status: `pending: no disk matched the selector`, `failed: …`. */
 function judgeUnattended(step: WaitStep, reason: string, pull: string): Judgement {
   const phase = (['pending', 'failed'] as const).find((word) => reason.startsWith(`${word}: `));
   if (phase === undefined)
