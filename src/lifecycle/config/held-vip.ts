@@ -1,6 +1,6 @@
 /**
- * Holds kube-vip back while a control plane's running config has Talos announce the VIP, or could select the VIP as the node's own address.
- * Such a config remains in an adopted cluster, or while its change awaits consent.
+ * Delays kube-vip while a control plane's running config conflicts with it: Talos announces the VIP, or may pick it as the node's own address.
+ * This happens in an adopted cluster, or while the config change awaits consent.
  */
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';

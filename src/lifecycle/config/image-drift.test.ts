@@ -27,12 +27,12 @@ function observed(facts: Partial<NodeFacts>, kind: 'secure' | 'maintenance' = 's
   };
 }
 
-test('a node that runs what is wanted is the same', () => {
+test('a node that runs the desired image has no drift', () => {
   expect(nodeImageDrift(observed({}), WANTED)).toEqual({ kind: 'same' });
 });
 
 // @proves S1-6
-test('another schematic in the same version takes an upgrade, and the extensions are told apart', () => {
+test('a different schematic of the same version needs an upgrade, and the changed extensions are listed', () => {
   const other = observed({ schematic: read('b'.repeat(64), 'x'), extensions: read(['amdgpu', 'gvisor'], 'x') });
   const found = nodeImageDrift(other, WANTED);
 
@@ -43,14 +43,14 @@ test('another schematic in the same version takes an upgrade, and the extensions
 });
 
 // @proves S0-64
-test('a config that names the wanted installer already changes nothing, and that is said', () => {
+test('drift is still reported if the config already names the desired installer', () => {
   const config = read({ digest: 'x', wantedDigest: 'x', differences: [] }, 'MachineConfigs');
   const found = nodeImageDrift(observed({ schematic: read('b'.repeat(64), 'x'), config }), WANTED);
 
   expect(found.kind === 'differs' && found.drift.reasons.map(({ kind }) => kind)).toEqual(['schematic', 'config-only']);
 });
 
-test('what was not read is unknown, never the same', () => {
+test('drift is unknown if the installed image could not be read', () => {
   expect(nodeImageDrift(observed({ extensions: unread('timeout') }), WANTED)).toEqual({
     kind: 'unknown',
     why: 'timeout',
@@ -59,7 +59,7 @@ test('what was not read is unknown, never the same', () => {
   expect(nodeImageDrift(observed({ systemDisk: read(null, 'SystemDisk') }), WANTED).kind).toBe('unknown');
 });
 
-test('of an installer of one’s own of which the spec says nothing only the version is compared', () => {
+test('a custom installer with no extensions in the spec is compared by version alone', () => {
   const { extensions: _, ...rest } = WANTED;
   const own = { ...rest, installer: 'registry.example/installer:v1.13.9' };
 
@@ -68,7 +68,7 @@ test('of an installer of one’s own of which the spec says nothing only the ver
 });
 
 // @proves S1-7
-test('the right schematic with an extension missing or too many is told, and takes no upgrade', () => {
+test('a missing or extra extension under the right schematic is reported, but causes no upgrade', () => {
   const seen = observed({ extensions: read(['amdgpu', 'gvisor'], 'x') });
 
   expect(nodeImageDrift(seen, WANTED)).toEqual({ kind: 'same' });
@@ -79,7 +79,7 @@ test('the right schematic with an extension missing or too many is told, and tak
   expect(contentGaps(observed({}), WANTED)).toEqual([]);
 });
 
-test('kernel arguments are compared with those of the running schematic, and looked for on the command line', () => {
+test('kernel arguments are compared with the running schematic and with the kernel command line', () => {
   const wanted = { ...WANTED, kernelArgs: ['iommu=pt', '-init_on_alloc'] };
   const started = read({ commandLine: ['talos.platform=metal'], ofSchematic: ['mitigations=off'] }, 'KernelCmdlines');
   const other = nodeImageDrift(observed({ schematic: read('b'.repeat(64), 'x'), kernelArgs: started }), wanted);
@@ -104,7 +104,7 @@ test('a custom installer is compared with the extensions that the spec lists', (
   ]);
 });
 
-test('the release’s own image is what the empty schematic makes', () => {
+test('the stock release image matches the empty schematic', () => {
   const plain = {
     ...WANTED,
     schematicId: VANILLA_SCHEMATIC_ID,

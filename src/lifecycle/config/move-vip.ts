@@ -1,6 +1,6 @@
 /**
- * Moves the VIP off a control plane whose API server is about to restart. Talos leaves it there, and the endpoint would be silent for as long as the
- * restart takes.
+ * Moves the VIP off a control plane whose API server is about to restart. Talos would not move the VIP, so the endpoint would be down for the
+ * whole restart.
  */
 import { monotonic, sleep } from '../../base/system.ts';
 import { isVoter } from '../../observe/facts/node-state.ts';

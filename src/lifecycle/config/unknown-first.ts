@@ -1,10 +1,10 @@
-/** A setting that Ichor does not know goes to one node first, whatever the limits allow: a mistake then costs only that node. */
+/** Sends a setting that Ichor does not know to one node first, whatever the limits allow, so that a mistake breaks just that node. */
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { kindOf, sends, traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 
-/** `draft.steps` must be in an order in which they can run, so that the new waits form no cycle. */
+/** `draft.steps` must be in dependency order, so that the added dependencies form no cycle. */
 export function unknownOnOneNodeFirst({ steps, input }: Draft): readonly Step[] {
   const firstSenders = new Map<string | undefined, Step>();
   return steps.map((step) => {
@@ -21,7 +21,10 @@ export function unknownOnOneNodeFirst({ steps, input }: Draft): readonly Step[] 
   });
 }
 
-/** A node accepts a volume's config before it finds out whether the volume works. Checks that wait for more could form a cycle. */
+/**
+ * The volume checks that follow `first`. They are needed because a node accepts a volume's config before it knows whether the volume works. Checks
+ * with other dependencies are excluded, since they could form a cycle.
+ */
 function volumeChecksAfter(first: Step, steps: readonly Step[]): readonly string[] {
   return steps.filter((step) => traitsOf(step).verifiesConfig && step.waitsFor.join() === first.id).map(({ id }) => id);
 }

@@ -55,7 +55,7 @@ testJudge(changeConfig, args, [
     'pending',
     'it is 1, not 2',
   ],
-  ['another part is late', seen(secure('cp-1', config(), OLD_KUBELET)), 'done', 'in effect'],
+  ['an unrelated component lags', seen(secure('cp-1', config(), OLD_KUBELET)), 'done', 'in effect'],
   [
     'another setting differs still',
     seen(secure('cp-1', config({ ...SYSCTL, place: 'p2' }), late())),
@@ -67,9 +67,9 @@ testJudge(changeConfig, args, [
 testJudge(changeConfig, { ...args, restarts: ['kubelet'] }, [
   ['the kubelet runs as before', seen(secure('cp-1', config(), OLD_KUBELET, READY)), 'pending', 'still runs as before'],
   ['its Node is not Ready', seen(secure('cp-1', config(), late(), NOT_READY)), 'pending', 'to be Ready'],
-  ['all follows', seen(secure('cp-1', config(), late(), READY)), 'done', 'in effect'],
+  ['every component has the change', seen(secure('cp-1', config(), late(), READY)), 'done', 'in effect'],
   [
-    'nobody can have followed yet',
+    'the change is too recent to be in effect',
     seen(secure('cp-1', config(), late(), READY)),
     'pending',
     'to act on its new config',
@@ -79,7 +79,7 @@ testJudge(changeConfig, { ...args, restarts: ['kubelet'] }, [
 
 testAdmit(changeConfig, args, [
   ['it reboots', seen(secure('cp-1', stage('rebooting'))), 'to be running'],
-  ['its boot waits for what the change repairs', seen(secure('cp-1', stage('booting'))), 'go'],
+  ['its boot is stuck, and the change may fix it', seen(secure('cp-1', stage('booting'))), 'go'],
   ['it runs', seen(secure('cp-1', RUNNING)), 'go'],
 ]);
 

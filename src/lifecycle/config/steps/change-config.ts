@@ -341,7 +341,7 @@ async function run(step: ChangeStep, context: StepContext, node: OpenNode): Prom
   });
 }
 
-/** Sends the running config with the step's changes, after the tests that can be made beforehand. */
+/** Runs the preflight checks, then sends the running config with the step's changes. */
 export async function sendPlannedChanges(
   step: Step,
   context: StepContext,
@@ -385,7 +385,7 @@ interface PlannedChangesInput {
   readonly links: readonly ObservedLink[];
 }
 
-/** `config` with the settings that the step names in its `places`, and no others. */
+/** Returns `config` with exactly the changes that the step lists in `places`. */
 export function withPlannedChanges(
   config: string,
   step: Step,

@@ -1,6 +1,6 @@
 /**
- * Gives a node the parts of its config that its running image needs, and removes those that belonged to removed extensions. After an
- * upgrade, which already brings the documents, it only checks that the documents are there and their services run.
+ * Adds the config that a node's running image needs, and removes the config of removed extensions. An upgrade sends these documents itself; this
+ * step then just checks that they are present and that their services run.
  */
 import { shellWord } from '../../../base/shell-word.ts';
 import { shortName } from '../../../catalog/extensions/extensions.ts';
@@ -125,7 +125,7 @@ export function planImageMatches(draft: Draft): readonly Finding[] {
     if (observed === undefined || wanted === undefined || config === undefined || draft.barred.has(node.name))
       return [];
     const isUpgraded = wasPlanned(draft, `upgrade/${node.name}`);
-    // An upgrade that is held back brings its documents when it runs.
+    // A postponed upgrade sends the image's config documents itself when it runs.
     if (!isUpgraded && nodeImageDrift(observed, wanted).kind !== 'same') return [];
     return planNode(draft, {
       node,
@@ -185,7 +185,7 @@ function because(needs: readonly string[], leftovers: readonly Leftover[]): stri
   ].join('; ');
 }
 
-/** The leftovers that no extension of the image uses. Returns none if the image's extensions are unknown. */
+/** The leftover config that none of the image's extensions uses. Empty if the image's extensions are unknown. */
 function unused(
   { leftovers = [] }: ConfigObservation,
   { extensions }: Pick<WantedImage, 'extensions'>,

@@ -1,6 +1,6 @@
 /**
- * Waits for a failing service on one node before another node gets the same setting, because an earlier run may have broken the service with
- * that change.
+ * Waits for a failing service on one node to recover before another node gets the same setting. An earlier run may have broken the service with
+ * that setting.
  */
 import { shellWord } from '../../../base/shell-word.ts';
 import type { NodeSpec } from '../../../spec/model.ts';

@@ -17,7 +17,7 @@ function looks(...manifests: readonly ManifestStatus[]): Observation {
 }
 
 testJudge(syncManifests, { version: 'v1.36.3' }, [
-  ['as its manifest says', looks({ ...PROXY, state: 'same' }), 'done', 'kube-proxy v1.36.3'],
+  ['the object matches its manifest', looks({ ...PROXY, state: 'same' }), 'done', 'kube-proxy v1.36.3'],
   ['behind', looks({ ...PROXY, state: 'behind' }), 'pending', 'kube-proxy to be updated'],
   ['new pods start', looks({ ...PROXY, state: 'same', unready: 'ready on 1 of 3 nodes' }), 'pending', '1 of 3 nodes'],
   [
@@ -26,12 +26,17 @@ testJudge(syncManifests, { version: 'v1.36.3' }, [
     'pending',
     'not Ready: w-1',
   ],
-  ['all of it belongs to others', looks({ ...PROXY, state: 'foreign', unready: 'x' }), 'done', 'no versioned workload'],
+  [
+    'every object has another owner',
+    looks({ ...PROXY, state: 'foreign', unready: 'x' }),
+    'done',
+    'no versioned workload',
+  ],
   ['not read', { ...seen(), manifests: unread('the API is silent') }, 'pending', 'the API is silent'],
   ['not asked for', seen(), 'pending', 'to be read'],
 ]);
 
-test('a control plane that has just booted is no reason to fail', async () => {
+test('the sync retries if a freshly booted control plane has no manifests yet', async () => {
   const session = { listResources: async () => [] };
   const context = {
     cluster: smallCluster({ controlPlanes: 1 }),

@@ -53,7 +53,7 @@ export function planNodeWrites(draft: Draft): void {
   }
 }
 
-/** A taint from the kubelet's registration is removed only if all the taints to be removed once came from the file. */
+/** Keeps the taints from the kubelet's registration, unless every taint to be removed originally came from the file. */
 function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
   const differences = valueOf(facts.config)?.differences ?? [];
   const mayGo = differences.every(
