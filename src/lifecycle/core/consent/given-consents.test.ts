@@ -28,7 +28,7 @@ test.each([
 test.each([
   ['gates', 'skip:gates'],
   ['longhorn', 'remove:addon/longhorn'],
-])('the name of the node %s does not also mean %s', (typed, word) => {
+])('if a node is named %s, that value does not also mean %s', (typed, word) => {
   expect(new GivenConsents([typed], []).words).toContain(word);
   expect(new GivenConsents([typed], NODES).words).not.toContain(word);
 });
@@ -42,7 +42,7 @@ test('a bare name keeps the meaning that the first plan gave it', () => {
   expect(given.match([consent('reboot'), consent('move')]).map(({ givenAs }) => givenAs)).toEqual(['w-1', undefined]);
 });
 
-test('a bare name that stands for two things is refused, also beside one of them in full', () => {
+test('an ambiguous bare name is refused, even if one of its meanings is also given in full', () => {
   const given = new GivenConsents(['w-1', 'reboot:w-1'], NODES);
 
   expect(given.settle([consent('reboot'), consent('move')])).toMatchObject({ code: 'refused' });

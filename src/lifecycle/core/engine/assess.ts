@@ -1,4 +1,4 @@
-/** Judges a cluster by the health checks and the cheap rules. `status`, `watch`, the doctor and the end of a run all begin here. */
+/** Assesses a cluster with the health checks and the cheap health rules. Used by `status`, `watch`, `doctor` and the end of a run. */
 import { monotonic, sleep, type Clock } from '../../../base/system.ts';
 import type { Condition } from '../../../health/condition.ts';
 import { diagnose, type Cause } from '../../../health/diagnose.ts';

@@ -4,7 +4,7 @@ import { suspendedBudgets } from '../../../kubernetes/drain/suspend.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import { BudgetHolds } from './budget-holds.ts';
 
-/** A write takes longer than several reads. */
+/** A fake server on which one write takes longer than several reads. */
 function serverWithBudget(): ObjectServer {
   let budget: LiveObject = {
     apiVersion: 'policy/v1',
@@ -31,7 +31,7 @@ function serverWithBudget(): ObjectServer {
   };
 }
 
-test('a budget stays out for a node that needs it while another one puts it back', async () => {
+test('a budget stays suspended if one node needs it while another node releases it', async () => {
   const server = serverWithBudget();
   const holds = new BudgetHolds(new Set(['suspend:budget/shop/web']));
   const { signal } = new AbortController();

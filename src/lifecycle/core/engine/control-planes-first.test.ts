@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { createManualClock } from '../../../../test/support/manual-clock.ts';
 import { HeadStart } from './control-planes-first.ts';
 
-test('workers begin a second after the last control plane did', async () => {
+test('workers start one second after the last control plane', async () => {
   const clock = createManualClock();
   const headStart = new HeadStart(clock, ['apply-config/cp-1', 'apply-config/cp-2']);
 
@@ -18,7 +18,7 @@ test('workers begin a second after the last control plane did', async () => {
   expect(headStart.isOver()).toBe(true);
 });
 
-test('a control plane that does not come to act keeps nobody for longer than five seconds', async () => {
+test('a control plane that never starts delays the workers by at most five seconds', async () => {
   const clock = createManualClock();
   const headStart = new HeadStart(clock, ['apply-config/cp-1']);
 
@@ -29,6 +29,6 @@ test('a control plane that does not come to act keeps nobody for longer than fiv
   expect(headStart.isOver()).toBe(true);
 });
 
-test('without control planes that begin there is nothing to wait for', () => {
+test('workers start at once if there are no control plane steps', () => {
   expect(new HeadStart(createManualClock(), []).isOver()).toBe(true);
 });

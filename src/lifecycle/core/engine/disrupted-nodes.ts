@@ -6,7 +6,7 @@ import type { Step } from '../step/step.ts';
 import { traitsOf } from '../step/step-kind.ts';
 
 export class DisruptionLog {
-  /** Nodes whose gate commands these steps started, so that their records are not mistaken for an earlier run's. */
+  /** Nodes whose gate commands this run's steps started. Tracked so that their gate records are not mistaken for an earlier run's. */
   readonly gated: Set<string> = new Set();
   readonly #open: Map<string, number>;
   readonly #begun = new Map<string, Step>();

@@ -1,4 +1,4 @@
-/** The engine with its own kinds of steps: its guarantees for any steps. */
+/** Tests the guarantees that the engine gives for any step, using fake step kinds. */
 import { describe, expect, test } from 'vitest';
 import { smallCluster } from '../../../../test/support/small-cluster.ts';
 import { SmallWorld } from '../../../../test/support/small-world.ts';
@@ -35,7 +35,7 @@ function step(
 interface Bench {
   readonly clock: VirtualClock;
   readonly events: RunEvent[];
-  /** Everything registered and running, as if brought up long ago. */
+  /** Reports every node as registered and running, as in a long-established cluster. */
   readonly observe: () => Promise<Observation>;
   run(steps: readonly Step[], kind: StepDefinition, signal?: AbortSignal): Promise<readonly StepOutcome[]>;
 }
@@ -90,7 +90,7 @@ function bench(workers = 0): Bench {
   };
 }
 
-/** Acts once, and is done so long after that. */
+/** A step kind that acts once and is done `lastsMs` later. */
 function timedKind(
   clock: VirtualClock,
   lastsMs: number,
@@ -127,7 +127,7 @@ function timedKind(
 }
 
 describe('runSteps', () => {
-  test('a step begins when those that it waits for are done, and what waits for nothing runs beside', async () => {
+  test('a step starts when its dependencies are done, and independent steps run in parallel', async () => {
     const on = bench();
     const log = { begun: [], busy: 0, most: 0 };
 
@@ -143,7 +143,7 @@ describe('runSteps', () => {
     expect(at('step-started', 'c')).toBeGreaterThanOrEqual(Math.max(at('step-done', 'a'), at('step-done', 'b')));
   });
 
-  test('what is done already is skipped and not acted on', async () => {
+  test('a step that is already done is skipped without running its action', async () => {
     const on = bench();
     const log = { begun: [], busy: 0, most: 0 };
     const kind: StepDefinition = { ...timedKind(on.clock, 0, log), judge: () => done('seen') };
@@ -153,7 +153,7 @@ describe('runSteps', () => {
     expect(on.events.at(-1)).toMatchObject({ kind: 'step-skipped', evidence: 'seen', step: 'a' });
   });
 
-  test('a failure blocks what waits for it, directly or not, and nothing else', async () => {
+  test('a failed step blocks its direct and indirect dependents, and no other step', async () => {
     const on = bench();
     const log = { begun: [], busy: 0, most: 0 };
     const good = timedKind(on.clock, 1_000, log);
@@ -205,7 +205,7 @@ describe('runSteps', () => {
 
   const LOST = ['unreachable', 'deadline', 'interrupted'] as const;
 
-  test.each(LOST)('a reply that was lost (%s) is looked into before anything is asked again', async (code) => {
+  test.each(LOST)('after a lost reply (%s), the step observes before it repeats the call', async (code) => {
     const on = bench();
     let calls = 0;
     let arrived = false;
@@ -231,7 +231,7 @@ describe('runSteps', () => {
     expect(calls).toBe(1);
   });
 
-  test('an error that is no lost reply fails the step at once', async () => {
+  test('any error other than a lost reply fails the step at once', async () => {
     const on = bench();
     const kind: StepDefinition = {
       kind: 'test',
@@ -252,7 +252,7 @@ describe('runSteps', () => {
     ]);
   });
 
-  test('stopped, every step ends, and none is called failed', async () => {
+  test('an abort ends every step without reporting a failure', async () => {
     const on = bench();
     const stop = new AbortController();
     on.clock.setTimer(3_000, () => stop.abort());
@@ -267,7 +267,7 @@ describe('runSteps', () => {
     expect(on.events.some((event) => event.kind === 'step-failed')).toBe(false);
   });
 
-  test('of workers that are taken away, one at a time: the others wait for their turn and say why', async () => {
+  test('workers are disrupted one at a time, and the queued workers report why they wait', async () => {
     const on = bench(3);
     const log = { begun: [], busy: 0, most: 0 };
     const reboots = ['w-1', 'w-2', 'w-3'].map((node) => step(`reboot/${node}`, { node, impact: 'reboot' }));
@@ -279,7 +279,7 @@ describe('runSteps', () => {
     expect(on.events.some((event) => event.kind === 'step-waiting' && event.what.includes('its turn'))).toBe(true);
   });
 
-  test('a control plane whose etcd was not read is not taken away', async () => {
+  test('a control plane whose etcd state is unknown is not disrupted', async () => {
     const on = bench();
 
     const [outcome] = await on.run(

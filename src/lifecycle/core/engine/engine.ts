@@ -26,7 +26,7 @@ export interface Engine {
   readonly tools: StepTools;
   readonly clock: Clock;
   readonly emit: Emit;
-  /** Number of actions that run at once, for control planes and for workers each. */
+  /** The maximum number of concurrent actions. Control planes and workers are counted separately. */
   readonly parallel: number;
   readonly kindOf?: (step: Step) => StepDefinition;
   /** True if the step still fits its maintenance window. Absent if no window applies. */
@@ -50,7 +50,7 @@ export type StepOutcome =
   | { readonly kind: 'blocked'; readonly step: Step; readonly by: string }
   | { readonly kind: 'interrupted'; readonly step: Step };
 
-/** Resolves when every step has an outcome; a failed one blocks only those that wait for it. Never rejects. */
+/** Resolves when every step has an outcome. A failed step blocks only its dependents. Never rejects. */
 export async function runSteps(
   engine: Engine,
   steps: readonly Step[],

@@ -53,7 +53,7 @@ export type EventBody =
 /** The exit codes with which a run can end. */
 export type RunExit = 0 | 1 | 2 | 3 | 4 | 5 | 130;
 
-/** Takes every event in order. It must not throw; a sink that cannot write reports that by its own means. */
+/** Receives every event in order. Must not throw: a sink has to report its own write errors. */
 export type EventSink = (event: RunEvent) => void;
 
 export interface NodeDrill {

@@ -20,7 +20,7 @@ import { settingProvenance, isUnasked, readRecord, recordedName } from '../../..
 import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 
-/** At `begun` the file's former settings stay in the record, since a staged config may still apply them. */
+/** At the `begun` stage, settings that were deleted from the file stay in the record, since a staged config may still apply them. */
 export type ApplyStage = 'begun' | 'done';
 
 export interface RecordDeps {

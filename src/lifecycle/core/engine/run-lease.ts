@@ -1,6 +1,6 @@
 /**
- * Holds the cluster's Lease from before a run's first change, or from when the cluster accepts writes, until the run ends. Step traits
- * determine when it is needed; operations and steps do not request it.
+ * Holds the cluster's Lease until the run ends. The Lease is acquired before the first change, or else as soon as the cluster accepts writes. Step
+ * traits determine when it is needed; operations and steps do not request it.
  */
 import { BusyError } from '../../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../../base/system.ts';

@@ -1,4 +1,4 @@
-/** Runs that wait for machines which may not come by themselves. */
+/** Tests runs that wait for machines which may never answer without the user's help. */
 import { describe, expect, test } from 'vitest';
 import { smallCluster } from '../../../../test/support/small-cluster.ts';
 import { SmallWorld } from '../../../../test/support/small-world.ts';
@@ -18,13 +18,13 @@ interface Trial {
   readonly world: SmallWorld;
   readonly events: readonly RunEvent[];
   run(ask?: (reasons: string, signal: AbortSignal) => Promise<boolean>): Promise<RunResult>;
-  /** Since the beginning. */
+  /** The time since the trial began. */
   spentMs(): number;
-  /** So long after the beginning. */
+  /** Calls `act` after `ms` milliseconds. */
   after(ms: number, act: () => void): void;
 }
 
-/** `seen` replaces how every machine is met. */
+/** `seen` overrides the `reached` state of every machine. */
 function trial(seen?: () => Reached | undefined): Trial {
   const clock = createVirtualClock({ idleTurns: 1 });
   const cluster = smallCluster({ controlPlanes: 3 });
@@ -65,8 +65,8 @@ function trial(seen?: () => Reached | undefined): Trial {
 
 const UNREACHABLE = { kind: 'unreachable', tried: ['10.0.4.101'], code: 'unreachable', why: 'no answer' } as const;
 
-describe('machines that may not come by themselves', () => {
-  test('that they are off is said within a minute, once for all, and who does not want to wait is not made to', async () => {
+describe('stalled machines', () => {
+  test('machines that are off are reported in one prompt within a minute, and the user can stop waiting', async () => {
     const on = trial();
     for (const machine of on.world.machines.values()) machine.isSilent = true;
     const asked: string[] = [];
@@ -83,12 +83,12 @@ describe('machines that may not come by themselves', () => {
 
   test.each<[string, Reached, string]>([
     [
-      'no route',
+      'a missing route',
       { ...UNREACHABLE, away: [{ isUp: false, barrier: 'no-route', since: 0 }] },
       'has no route to its network',
     ],
-    ['clocks a day apart', { ...UNREACHABLE, why: CLOCKS_APART, hint: 'Compare the clocks.' }, 'Compare the clocks.'],
-  ])('%s is also noticed of machines that answered before', async (_, reached, reason) => {
+    ['a day of clock skew', { ...UNREACHABLE, why: CLOCKS_APART, hint: 'Compare the clocks.' }, 'Compare the clocks.'],
+  ])('%s is also detected for machines that answered earlier', async (_, reached, reason) => {
     let isAway = false;
     const on = trial(() => (isAway ? reached : undefined));
     on.after(20_000, () => (isAway = true));
@@ -104,7 +104,7 @@ describe('machines that may not come by themselves', () => {
     expect(result.exit).toBe(5);
   });
 
-  test('the question is taken back when they answer, and the run goes on', async () => {
+  test('the prompt is cancelled when the machines answer, and the run continues', async () => {
     const on = trial();
     for (const machine of on.world.machines.values()) machine.isSilent = true;
     on.after(3 * MINUTE_MS, () => {
@@ -126,7 +126,7 @@ describe('machines that may not come by themselves', () => {
     expect(result.exit).toBe(0);
   });
 
-  test('where there is no terminal to ask the reason is told within a minute, and the wait stays as long as it was', async () => {
+  test('without a terminal, the reason is reported within a minute and the timeout is unchanged', async () => {
     const on = trial();
     on.world.machine('cp-2').isSilent = true;
 

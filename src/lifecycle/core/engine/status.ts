@@ -78,7 +78,7 @@ export class StatusReader {
     );
   }
 
-  /** The holder of the Lease, unless its run is known to be over. This is only a notice: a run takes the Lease before it changes anything. */
+  /** The Lease holder, unless its run is known to have ended. Informational: a run still acquires the Lease before it changes anything. */
   async leaseHolder(signal: AbortSignal): Promise<string | undefined> {
     const held = await this.#observer.kubernetes
       .session()

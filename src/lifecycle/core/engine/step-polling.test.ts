@@ -12,10 +12,10 @@ test.each([
   ['after a quiet half minute', waitConfigured, { quietMs: 30_000 }, 3_000],
   ['after a quiet hour', waitConfigured, { quietMs: 3_600_000 }, 5_000],
   ['after a slow poll', waitConfigured, { pollMs: 900 }, 900],
-  ['where streams tell all', waitConfigured, { isFollowed: true }, 5_000],
-  ['where they do not tell of etcd', joinEtcd, { isFollowed: true }, 2_000],
-  ['where they do not tell of Kubernetes', nodeReady, { isFollowed: true }, 1_000],
+  ['when watch streams cover every fact', waitConfigured, { isFollowed: true }, 5_000],
+  ['for etcd, which has no watch stream', joinEtcd, { isFollowed: true }, 2_000],
+  ['for Kubernetes, which has no watch stream', nodeReady, { isFollowed: true }, 1_000],
   ['where an action waits for its turn', joinEtcd, { isFollowed: true, mayAct: true }, 250],
-])('the pause %s', (_, kind, pace, ms) => {
+])('the poll interval %s', (_, kind, pace, ms) => {
   expect(pauseMs(kind, { ...POLLED, ...pace })).toBe(ms);
 });

@@ -262,8 +262,8 @@ export class StepRun {
   }
 
   /**
-   * Checks the Lease and observes the node's peers. Skipped if an invariant already fails, unless a renamed machine's old Node may be the
-   * cause.
+   * Checks the Lease and observes the node's peers. Skips both if an invariant is already violated, unless the violation may come from a renamed
+   * machine's old Node.
    */
   async #observePeers(observation: Observation, signal: AbortSignal): Promise<Clearance> {
     const { engine, step } = this.#deps;
@@ -415,7 +415,10 @@ const RECOVERY_WAIT = {
   patienceMs: 45 * 60_000,
 };
 
-/** True if the call may have arrived without a response. `interrupted` occurs when another step's poll closes a silent node's session. */
+/**
+ * True if the call may have reached the node although no response came back. The code is `interrupted` when another step's poll closes the session
+ * of an unresponsive node.
+ */
 function isLostReply(reason: unknown): boolean {
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }

@@ -95,7 +95,7 @@ export class WaitCauses {
     }
   }
 
-  /** Finds a component that the step needs, and that refuses a setting which this run will not correct. */
+  /** Finds a permanent failure: a component that the step needs rejects a setting, and this run will not correct that setting. */
   async #findFinal(node: OpenNode, problems: readonly NodeProblem[]): Promise<NodeProblem | undefined> {
     const refusing = problems.filter(
       ({ refused, service = '' }) => refused !== undefined && this.#needed.includes(service),

@@ -18,8 +18,8 @@ function createNews(): NodeEventFeed & { sign(): void; readonly listeners: Set<(
   };
 }
 
-describe('a rest', () => {
-  test('lasts as long as it should when nothing is heard', async () => {
+describe('waitForChange', () => {
+  test('waits for the full pause if no event arrives', async () => {
     const clock = createManualClock();
     let isOver = false;
     const rest = waitForChange(clock, { pauseMs: 5_000, feed: createNews() }, new AbortController().signal).then(() => {
@@ -34,7 +34,7 @@ describe('a rest', () => {
     expect(clock.pending()).toBe(0);
   });
 
-  test('ends shortly after a sign, and listens no longer', async () => {
+  test('resolves shortly after an event, and removes its listener', async () => {
     const clock = createManualClock();
     const feed = createNews();
     const rest = waitForChange(clock, { pauseMs: 5_000, feed }, new AbortController().signal);
@@ -48,7 +48,7 @@ describe('a rest', () => {
     expect(feed.listeners.size).toBe(0);
   });
 
-  test('ends at once when it is stopped', async () => {
+  test('rejects at once when aborted', async () => {
     const clock = createManualClock();
     const controller = new AbortController();
     const feed = createNews();

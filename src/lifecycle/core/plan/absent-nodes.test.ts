@@ -22,7 +22,7 @@ interface Seen {
   readonly reached?: NodeObservation['reached'];
 }
 
-/** cp-2 as it is said, all others well. */
+/** An observation in which cp-2 has the given state and all other nodes are healthy. */
 function seeing({ stage = 'running', services = [], late = [], node = {}, reached }: Seen): Observation {
   const nodes = cluster.nodes.map(({ name }): NodeObservation => {
     const isIt = name === 'cp-2';
@@ -59,17 +59,17 @@ test.each<readonly [string, Seen, string | undefined]>([
   ['it is away', { reached: away }, 'cp-2 does not answer'],
   ['its etcd stops', { services: [{ id: 'etcd', state: 'Stopping', health: 'unknown' }] }, 'etcd on cp-2 is Stopping'],
   [
-    'its kubelet is ill',
+    'its kubelet is unhealthy',
     { services: [{ id: 'kubelet', state: 'Running', health: 'unhealthy' }] },
     'kubelet on cp-2 is not healthy',
   ],
   ['an extension service fails', { services: [{ id: 'ext-a', state: 'Failed', health: 'unknown' }] }, undefined],
   [
-    'its API server starts anew',
+    'its API server is restarting',
     { late: [{ part: 'kube-apiserver', why: 'its pod is not Ready' }] },
     'kube-apiserver on cp-2 is not ready',
   ],
-  ['a kernel parameter is not taken', { late: [{ part: 'sysctl vm.x', why: 'unknown' }] }, undefined],
+  ['a sysctl is not in effect', { late: [{ part: 'sysctl vm.x', why: 'unknown' }] }, undefined],
   ['it is not Ready', { node: { ready: false } }, 'cp-2 is not Ready'],
   ['it waits for a CNI', { node: { ready: false, waitsForCni: true } }, undefined],
   ['somebody drains it', { node: { schedulable: false, cordonedAt: NOW - 60_000 } }, 'cp-2 is cordoned, so'],

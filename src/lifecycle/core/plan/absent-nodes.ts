@@ -88,7 +88,7 @@ export function absentWorkers(cluster: Fleet, observation: Observation, spared: 
   return [...named, ...deadUnnamedNodes(cluster, observation)];
 }
 
-/** True for a new node that will take over an existing node's address, so that the Node at that address is not its own. */
+/** True for a new node that will take over an existing node's address. The Node at that address still belongs to the existing node. */
 function isSuccessor(name: string, { nodes }: Fleet, observation: Observation): boolean {
   if (nodeIn(observation, name)?.reached.kind === 'secure') return false;
   const found = registeredNode(name, observation)?.name;

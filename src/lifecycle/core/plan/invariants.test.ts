@@ -36,7 +36,7 @@ interface Seen {
   readonly inMaintenance?: boolean;
 }
 
-/** All nodes with etcd belong to one cluster of `voters` voters, whether they answer or not. */
+/** All voters, learners and `down` nodes are members of one etcd cluster, whether they answer or not. */
 function world(nodes: Readonly<Record<string, Seen>>): Observation {
   const members = Object.entries(nodes)
     .filter(([, seen]) => seen.etcd === 'voter' || seen.etcd === 'learner' || seen.etcd === 'down')
@@ -76,7 +76,7 @@ const names = (violations: readonly { readonly invariant: string }[]): readonly 
   violations.map((violation) => violation.invariant);
 
 describe('bootstrap', () => {
-  test('only the first control plane of the spec', () => {
+  test("is allowed only on the spec's first control plane", () => {
     const observation = world({ 'cp-1': { etcd: 'none' }, 'cp-2': { etcd: 'none' }, 'cp-3': { etcd: 'none' } });
 
     expect(
@@ -91,7 +91,7 @@ describe('bootstrap', () => {
     ).toEqual(['bootstrap-elsewhere']);
   });
 
-  test('once', () => {
+  test('is allowed only once', () => {
     const observation = world({ 'cp-1': { etcd: 'none' } });
     const twice = [step('bootstrap-etcd', 'cp-1', 'none'), step('bootstrap-etcd', 'cp-1', 'none')];
 
@@ -101,7 +101,7 @@ describe('bootstrap', () => {
   });
 
   test.each(['voter', 'learner', 'silent'] as const)(
-    'not while another control plane has etcd (%s), even when confirmed',
+    'is refused while another control plane has etcd (%s), even when confirmed',
     (etcd) => {
       const observation = world({ 'cp-1': { etcd: 'none' }, 'cp-2': { etcd }, 'cp-3': { etcd: 'none' } });
 
@@ -118,8 +118,8 @@ describe('bootstrap', () => {
   );
 });
 
-describe('destroying', () => {
-  test('takes the name of that very node', () => {
+describe('a destructive step', () => {
+  test('needs a consent that names its own node', () => {
     const observation = world({ 'w-1': { inMaintenance: true } });
     const destroying = step('apply-config', 'w-1', 'destroys');
 
@@ -133,7 +133,7 @@ describe('destroying', () => {
 });
 
 // @proves F1-29
-test('all that would be lost is said at once, with all names that confirm it', () => {
+test('one refusal lists all data losses and all the consents that they need', () => {
   const observation = world({ 'w-1': { inMaintenance: true }, 'w-2': { inMaintenance: true } });
   const steps = [step('apply-config', 'w-1', 'destroys'), step('apply-config', 'w-2', 'destroys')];
 
@@ -146,13 +146,13 @@ test('all that would be lost is said at once, with all names that confirm it', (
 describe('quorum', () => {
   const reboot = step('reboot', 'cp-1', 'reboot');
 
-  test('one of three voters may go', () => {
+  test('one of three voters may be disrupted', () => {
     const observation = world({ 'cp-1': { etcd: 'voter' }, 'cp-2': { etcd: 'voter' }, 'cp-3': { etcd: 'voter' } });
 
     expect(names(violationsOfStart(reboot, [], { cluster: three, observation, confirmed: new Set() }))).toEqual([]);
   });
 
-  test('none may go while another voter is down, is a learner, or is being disrupted', () => {
+  test('no voter may be disrupted while another member is down, is a learner, or is being disrupted', () => {
     const down = world({ 'cp-1': { etcd: 'voter' }, 'cp-2': { etcd: 'voter' }, 'cp-3': { etcd: 'down' } });
     const learner = world({ 'cp-1': { etcd: 'voter' }, 'cp-2': { etcd: 'voter' }, 'cp-3': { etcd: 'learner' } });
     const all = world({ 'cp-1': { etcd: 'voter' }, 'cp-2': { etcd: 'voter' }, 'cp-3': { etcd: 'voter' } });
@@ -174,7 +174,7 @@ describe('quorum', () => {
     ).toEqual(['quorum', 'max-unavailable']);
   });
 
-  test('a control plane whose etcd was not read is never taken away', () => {
+  test('a control plane whose etcd state is unknown is never disrupted', () => {
     const observation = world({
       'cp-1': { etcd: 'down', isRegistered: true },
       'cp-2': { etcd: 'voter' },
@@ -186,7 +186,7 @@ describe('quorum', () => {
     );
   });
 
-  test('a machine in maintenance takes nothing away', () => {
+  test('installing a machine in maintenance mode is not a disruption', () => {
     const observation = world({
       'cp-1': { inMaintenance: true, isRegistered: true },
       'cp-2': { etcd: 'voter' },
@@ -207,7 +207,7 @@ describe('quorum', () => {
 });
 
 describe('limits', () => {
-  test('at most `maxUnavailable` workers at once; control planes are counted apart', () => {
+  test('at most `maxUnavailable` workers are disrupted at once; control planes are counted separately', () => {
     const observation = world({ 'w-1': { isRegistered: true }, 'w-2': { isRegistered: true } });
     const start = (busy: readonly Step[]): readonly string[] =>
       names(

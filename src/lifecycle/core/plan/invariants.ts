@@ -1,7 +1,4 @@
-/**
- * Rules that no plan may ever break. The planner's output is checked as a whole, and the engine asks again before each action, against the
- * observation of that moment.
- */
+/** Rules that no plan may ever break. They are checked for the whole plan, and again before each action against a fresh observation. */
 import { plural } from '../../../base/plural.ts';
 import { isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Fleet } from '../../../observe/facts/machine-spec.ts';
@@ -42,7 +39,7 @@ export interface InvariantInput {
   readonly cluster: Fleet;
   readonly observation: Observation;
   readonly confirmed: Confirmed;
-  /** Workers that are still joining. A replacement machine under an old name has no Node until then. */
+  /** Workers that are still joining. A replacement machine that reuses an old name has no Node until it has joined. */
   readonly joining?: readonly string[];
 }
 

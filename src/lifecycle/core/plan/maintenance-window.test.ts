@@ -13,12 +13,12 @@ function at(text: string): number {
 
 describe('a maintenance window', () => {
   test.each([
-    ['in it', NIGHT, '2026-12-26T21:30:00Z', 1, 'open'],
+    ['inside the window', NIGHT, '2026-12-26T21:30:00Z', 1, 'open'],
     ['after midnight', NIGHT, '2026-12-27T01:00:00Z', 1, 'open'],
-    ['too late to end in it', NIGHT, '2026-12-27T02:30:00Z', 1, '2027-01-02T21:00:00.000Z'],
+    ['too late to finish inside the window', NIGHT, '2026-12-27T02:30:00Z', 1, '2027-01-02T21:00:00.000Z'],
     ['before it', NIGHT, '2026-12-23T12:00:00Z', 1, '2026-12-26T21:00:00.000Z'],
     ['right after it', NIGHT, '2026-12-27T03:00:00Z', 0, '2027-01-02T21:00:00.000Z'],
-    ['longer than any', NIGHT, '2026-12-26T21:30:00Z', 7, 'never'],
+    ['work that is longer than any window', NIGHT, '2026-12-26T21:30:00Z', 7, 'never'],
     [
       'the night in which clocks go forward is an hour shorter',
       NIGHT,
@@ -44,17 +44,17 @@ describe('a maintenance window', () => {
     expect(opens).toBe(expected);
   });
 
-  test('windows that touch are one', () => {
+  test('adjacent windows are merged', () => {
     const allDay: MaintenanceWindow = { days: [0, 1, 2, 3, 4, 5, 6], from: 0, to: 0, timezone: 'UTC' };
 
     expect(windowStateAt([allDay], at('2026-12-23T23:59:00Z'), 30 * HOUR)).toEqual({ kind: 'open' });
   });
 
-  test('without one any time will do', () => {
+  test('any time is allowed if there is no window', () => {
     expect(windowStateAt([], 0, HOUR)).toEqual({ kind: 'open' });
   });
 
-  test('a moment is told by the clocks there', () => {
+  test("a timestamp is formatted in the window's time zone", () => {
     expect(momentText(at('2026-12-26T21:00:00Z'), 'Europe/Berlin')).toBe('Sat 2026-12-26 22:00 Europe/Berlin');
   });
 });

@@ -30,7 +30,10 @@ export function planOnNode(
   return planOf({ ...draft, steps: [...afterLeftovers({ ...draft, steps })], findings });
 }
 
-/** Refuses to remove the endpoint's node unless it is unreachable, since the endpoint can be changed only while all nodes are up. */
+/**
+ * Refuses to remove a reachable node whose address is the cluster endpoint. An unreachable node is exempt, since the endpoint cannot be changed
+ * while a node is down.
+ */
 function endpointFindings(
   { cluster }: PlanInput,
   node: string,

@@ -84,7 +84,7 @@ export function subplanForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   };
 }
 
-/** The steps that only wait for the CNI on joining nodes, if none of those nodes is selected. */
+/** The CNI steps that merely wait for joining nodes. Empty if any joining node is selected. */
 function waitsForOthers(steps: readonly Step[], names: ReadonlySet<string>): readonly string[] {
   const wait = steps.find((step) => traitsOf(step).cni === 'install' && step.impact === 'none');
   const joining = steps.filter(
@@ -112,7 +112,7 @@ export function withoutPrecautions(steps: readonly Step[]): readonly Step[] {
   return steps.every(isChange) ? steps : withoutSteps(steps, isChange);
 }
 
-/** The steps that prepare the next plan, with those that they wait for. */
+/** The steps that prepare the next plan, and their dependencies. */
 export function preparingSteps(steps: readonly Step[]): readonly Step[] {
   const ids = steps.flatMap((step) => (traitsOf(step).preparesPlan ? [step.id, ...step.waitsFor] : []));
   return steps.filter(({ id }) => ids.includes(id));

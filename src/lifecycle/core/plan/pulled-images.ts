@@ -1,4 +1,4 @@
-/** The images that a plan has machines pull from an Image Factory, and what their schematics would make public. */
+/** Lists the images that a plan's machines will pull from an Image Factory, and the data that their schematics would make public. */
 import { isContainer } from '../../../catalog/platforms.ts';
 import { publicationsOf, type RequiredImage } from '../../../images/factory/provide-images.ts';
 import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';

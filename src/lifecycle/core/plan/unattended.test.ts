@@ -19,13 +19,13 @@ function step(kind: string, more: Partial<Step> = {}): Step {
   return { ...made, impact: 'live', ...more, args: made.args };
 }
 
-/** A kind that is added here changes clusters with nobody watching. */
+/** Add a step kind here with care: it will change clusters unattended. */
 const ROUTINE =
   `apply-volumes change-config change-network change-vm change-vm-network disarm-alarm install-addon match-image pass-gates
   pull-kubernetes resize-vm restart-addon restart-kubelet restore-manifests resume-budget resume-gitops sync-manifests try-addon uncordon unstage-config upgrade
   upgrade-kubernetes write-meta write-node`.split(/\s+/);
 
-describe('of all kinds of steps', () => {
+describe('among all step kinds', () => {
   const acting = Object.values(SUBJECTS)
     .flat()
     .filter(({ action }) => action !== undefined)
@@ -43,13 +43,13 @@ describe('of all kinds of steps', () => {
     ['upgrade', 'with a window'],
     ['reinstall', 'never'],
     ['destroys', 'never'],
-  ] as const)('only the routine ones change a cluster, and with the impact %s they run %s', (impact, when) => {
+  ] as const)('only routine kinds run unattended, and with the impact %s they run %s', (impact, when) => {
     expect(acting.length).toBeGreaterThan(2 * ROUTINE.length);
     expect(allowed({ impact })).toEqual(when === 'never' ? [] : ROUTINE);
     expect(allowed({ impact }, {})).toEqual(when === 'always' ? ROUTINE : []);
   });
 
-  test('none runs as a part of the end of the cluster', () => {
+  test('none runs unattended as part of a cluster teardown', () => {
     expect(allowed({ args: { givesUpQuorum: true } })).toEqual([]);
   });
 });
@@ -72,7 +72,7 @@ test('the window of a wave allows only the nodes of that wave', () => {
   expect(whyNotUnattended(step('upgrade', { impact: 'upgrade' }), limits)).toContain('no maintenance window');
 });
 
-describe('a plan', () => {
+describe('an unattended plan', () => {
   const cut = (steps: Step[], more: Partial<Plan> = {}) => {
     const part = unattendedSubplan({ steps, differences: [], findings: [], ...more } as Plan, input());
     return {
@@ -81,7 +81,7 @@ describe('a plan', () => {
     };
   };
 
-  test('loses what comes after a step that is left, except for a change that disturbs nobody', () => {
+  test('skips the dependents of a skipped step, except for a non-disruptive change', () => {
     const waitsFor = ['bootstrap-etcd/cp-1'];
 
     expect(
@@ -95,7 +95,7 @@ describe('a plan', () => {
     });
   });
 
-  test('asks no person for a node that only does not answer', () => {
+  test('does not call for the user if a node is merely unreachable', () => {
     expect(cut([step('reach-node'), step('apply-config', { waitsFor: ['reach-node/cp-1'] })])).toEqual({
       runs: [],
       left: [

@@ -47,7 +47,7 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
   return { ...plan, differences: [...waiting, ...others] };
 }
 
-/** True for a disk error on an unselected node, which does not fail the run unless etcd may be waiting for that control plane. */
+/** True for a disk error on an unselected node, which should not fail the run. False if etcd may be waiting for that node. */
 function isUnrelatedDiskError(
   { severity, rule, node }: Plan['findings'][number],
   names: ReadonlySet<string>,

@@ -45,7 +45,7 @@ function mayNeedPrecaution(step: Step): boolean {
   return Boolean(destroys ?? emptiesEtcd ?? needsBackup ?? restores);
 }
 
-/** Precautions run one after another, so a closed gate leaves no needless backup. */
+/** Precautions run one after another, so that no needless backup is taken if a gate fails. */
 function next({ steps }: Draft, because: string, waitingFor: string) {
   return { because, waitingFor, waitsFor: steps.slice(-1).map(({ id }) => id), estimateMs: ESTIMATES_MS.apply };
 }
@@ -111,7 +111,7 @@ function endsCluster(step: Step): boolean {
   return traitsOf(step).givesUpQuorum === true;
 }
 
-/** True if an earlier run has wiped a machine: the cluster still lists it, or it is a control plane. */
+/** True if an earlier run has wiped a machine. A blank machine counts if it still has a Node or, with the API down, is a control plane. */
 function hasTeardownBegun({ inventory, input }: Draft): boolean {
   return inventory.bindings.some(
     ({ spec, seen, registered, vm }) =>

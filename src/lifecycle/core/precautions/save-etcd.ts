@@ -20,7 +20,7 @@ export type SaveEtcdArguments = {
   mayBeUnreadable?: true;
   /** The file to write, which this run then restores. Defaults to a new backup. */
   into?: string;
-  /** The backup ends a rotation, which must not be repeated if only this step fails. */
+  /** The backup is the last step of a rotation. If just the backup fails, the rotation must not be repeated. */
   isLast?: true;
 };
 

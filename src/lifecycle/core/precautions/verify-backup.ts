@@ -1,4 +1,7 @@
-/** Verifies the file of a restore right before the first wipe. This run may have written it, or it may have changed while a person read the plan. */
+/**
+ * Verifies the backup to be restored, right before the first wipe. This run may have written the file, or the file may have changed while the user
+ * read the plan.
+ */
 import { requireIntactDatabase } from '../../../backup/database-file.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';

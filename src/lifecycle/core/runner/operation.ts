@@ -148,7 +148,7 @@ export interface Progress {
   plan?: Plan;
   outcomes: readonly StepOutcome[];
   conditions: readonly Condition[];
-  /** What the health rules have found at the end of the run. */
+  /** The problems that the health rules found at the end of the run. */
   causes?: Assessment['causes'];
   vipDrill?: VipDrill;
   /** Files that the run wrote, even if it failed later. */

@@ -19,7 +19,7 @@ import { needsLease, whyNoLease } from '../engine/run-lease.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
-/** A separate limit for harmless rounds whose steps were all done already, because a node answered slowly during planning. */
+/** A separate limit for harmless rounds in which every step was already done. They occur when a node answers slowly during planning. */
 const MAX_IDLE_ROUNDS = 20;
 const IDLE_PAUSE_MS = 1_000;
 /** Extra rounds for an operation that first waits for machines and wipes them. */
@@ -211,7 +211,7 @@ function noLeaseText(why: string): string {
   return `This run starts without a Lease, since ${why}: it locks out only other runs on this computer.`;
 }
 
-/** A run that waited for another one goes on only if its plan still holds. Otherwise it would silently undo the other's work. */
+/** After waiting for another run's Lease, continues only if the plan is still valid. A stale plan would silently undo the other run's work. */
 async function takeLease({ parts, operation, request, signal }: Session, { input, plan }: Reading): Promise<void> {
   const lease = await parts.lease?.acquire(input.observation, signal);
   if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {

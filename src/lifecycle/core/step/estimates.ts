@@ -47,7 +47,7 @@ export const ESTIMATES_MS = {
   relayout: 6 * MINUTE,
 } as const;
 
-/** Length of the longest chain of steps that wait for each other. Steps must come after those that they wait for. */
+/** The duration of the longest dependency chain. `steps` must be in dependency order. */
 export function criticalPathMs(steps: readonly Step[]): number {
   const endOf = new Map<string, number>();
   let longest = 0;

@@ -1,6 +1,6 @@
 /**
- * Runs a gate's commands before and after a node's disruption. The gate is recorded on the Node before `before` starts, so that any later run
- * can run `after`. A command may therefore run twice, and `after` may follow a failed `before`.
+ * Runs a gate's commands before and after a node's disruption. The gate is first recorded on the Node, so that any later run can run its `after`
+ * command. A command may therefore run twice, and `after` may follow a failed `before`.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { dueCommands, noteCommands } from '../../../kubernetes/gates/due-gates.ts';

@@ -39,7 +39,7 @@ export function checkRecovered(node: NodeObservation, place: ExpectedNodeState):
 
 export type RecoveryArguments = { role: NodeSpec['role']; cni: string; cordoned: boolean };
 
-/** The facts that a step remembers about a healthy node before it disrupts it: `checkNodeHealthy` reads them. */
+/** Captures a healthy node's state before a disruption, for `checkNodeHealthy` to compare afterwards. */
 export function recoveryArguments(
   { network }: Pick<Cluster, 'network'>,
   { role }: Pick<NodeSpec, 'role'>,
@@ -48,7 +48,7 @@ export function recoveryArguments(
   const registered = valueOf(facts.kubernetesNode);
   return {
     role,
-    // With `cni: none` a Node may wait for a CNI afterwards, unless one runs there already.
+    // With `cni: none`, a Node that lacks only a CNI counts as recovered, unless it had a working CNI before.
     cni: registered?.ready === true && network.cni.kind === 'none' ? 'runs' : network.cni.kind,
     // Someone else's cordon is preserved.
     cordoned: registered?.schedulable === false && registered.cordonedBy === undefined,
@@ -74,6 +74,6 @@ export function cameUpWithoutConfig(node: string): Judgement {
   };
 }
 
-/** The boot menu lists entries that wipe the disk next to the normal ones, with the same version. */
+/** The boot menu has entries that wipe the disk. They are next to the normal entries and show the same version. */
 export const BOOT_MENU =
   'In the boot menu, choose the entry with only a Talos version; after an upgrade there are two. Never choose one that says "Reset": it wipes the node.';

@@ -1,6 +1,6 @@
 /**
- * All steps reboot, shut down and reset nodes through this module. If Talos cannot do it, the user is asked to, and the step waits for the
- * same effect.
+ * All steps reboot, shut down and reset nodes through this module. If Talos cannot perform the action, the step asks the user to do it and waits
+ * for the same result.
  */
 import { isContainer } from '../../../catalog/platforms.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';

@@ -15,7 +15,7 @@ import type { PowerLookup } from '../../../providers/power/machines.ts';
 import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
 
-/** Resolves with the reasons why the gates block this node's disruption or the next one's; undefined if they pass. */
+/** Runs the gate checks before or after a node's disruption. Resolves with the reasons why they fail; undefined if they pass. */
 export type AskGates = (
   about: { readonly node: string; readonly when: 'before' | 'after'; readonly skips: (gate: string) => boolean },
   signal: AbortSignal,
@@ -68,7 +68,7 @@ export interface StepTools {
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
-  /** The database that etcd starts with; only in a recovery. */
+  /** The database that etcd starts from. Absent unless the run restores etcd. */
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 

@@ -4,7 +4,7 @@ import { SUBJECTS } from '../../subjects.ts';
 
 const kinds = Object.values(SUBJECTS).flat();
 
-test('there are kinds, and no two have the same name', () => {
+test('step kinds are registered, and their names are unique', () => {
   expect(kinds.length).toBeGreaterThan(40);
   expect(new Set(kinds.map(({ kind }) => kind)).size).toBe(kinds.length);
 });

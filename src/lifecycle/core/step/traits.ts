@@ -39,13 +39,13 @@ export interface Traits {
   readonly helpsLeaseHolder?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
-  /** The file that etcd starts from. Without a revision it does not exist yet, and the survivors' data is saved there. */
+  /** The backup that etcd starts from. If `revision` is absent, the file does not exist yet, and the surviving members' data is saved to it. */
   readonly restores?: { readonly path: string; readonly revision?: number | undefined };
   /** Requests an etcd backup first. A step that erases the last copy of etcd gets one automatically. */
   readonly needsBackup?: BackupOccasion | undefined;
   /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
-  /** The rest of the plan depends on the step's result. Only such steps run in this round, and the run then replans. */
+  /** The rest of the plan depends on the step's result. The round is limited to the preparing steps, and the run then replans. */
   readonly preparesPlan?: boolean;
   /** The data that the step destroys. Each subject needs a consent. */
   readonly destroys?: Erasure | undefined;
@@ -85,7 +85,7 @@ export interface Traits {
   readonly isIndependent?: boolean;
   /** The step may remove an extension, mount or label that an add-on needs. */
   readonly mayBreakAddons?: boolean;
-  /** The step waits until a setting works that the node has already accepted. */
+  /** The step waits for an already accepted setting to take effect. */
   readonly verifiesConfig?: boolean;
   /** The step's role in providing the pod network. */
   readonly cni?: 'install' | 'test' | undefined;
