@@ -1,4 +1,4 @@
-/** Measures what users of the cluster notice while a node reboots without a drain. It only reads, once a second. */
+/** Measures the impact on the cluster's users while a node reboots without a drain. Polls once a second and changes nothing. */
 import { monotonic, sleep } from '../../base/system.ts';
 import { placedPod, podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
 import { isTrue } from '../../kubernetes/port.ts';
