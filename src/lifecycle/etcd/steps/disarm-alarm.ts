@@ -32,7 +32,7 @@ export const disarmAlarm = defineStep<ClusterStep>({
   },
 });
 
-/** Disarms after the reboots that raise the quota, or at once if there is room. Skipped under a CORRUPT alarm, which it would also clear. */
+/** Disarms NOSPACE after the reboots that raise the quota, or at once if there is room. Skipped if that would also clear a CORRUPT alarm. */
 export function planDisarming(draft: Draft): void {
   const { observation } = draft.input;
   if (etcdAlarms(observation).join() !== 'NOSPACE') return;
