@@ -241,8 +241,8 @@ function componentsToUpgrade(draft: Draft, version: string): readonly ComponentU
       return [{ name, node, observed, image, from, seen }];
     }),
   );
-  // A restarting static pod briefly reports no image, and an unregistered kubelet no version. An upgrade waits for them, but they alone do not
-  // trigger one.
+  // A restarting static pod briefly reports no image, and an unregistered kubelet reports no version. An upgrade waits for these components, but
+  // is not started just for them.
   const isStarting = ({ seen, image, observed }: ComponentUpgrade): boolean =>
     (seen.name === 'kubelet'
       ? runningVersion(seen, observed) === undefined
