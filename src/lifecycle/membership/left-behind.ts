@@ -52,7 +52,7 @@ export function planTakeover(draft: Draft, node: NodeSpec): void {
   const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
   const member = binding && formerMember(draft, binding);
   if (member !== undefined) addMemberRemoval(draft, node, member);
-  // A Node with another name and only the same address is left to `ichor remove`.
+  // A Node that has the same address but a different name is left to `ichor remove`.
   const name = binding?.replaces === true ? binding.registered?.name : undefined;
   if (name !== undefined && [node.name, member?.hostname].includes(name)) addNodeRemoval(draft, node, name);
 }

@@ -12,7 +12,7 @@ import {
 } from '../../../../test/support/step-table.ts';
 import { deleteNode, removeMember } from './leave-cluster.ts';
 
-/** The members that the others tell of in `VOTER`. */
+/** `LISTED` is in the member list of the `VOTER` fixture, and `GONE` is not. */
 const LISTED = { memberId: '00000000000000a1' };
 const GONE = { memberId: '00000000000000b2' };
 
@@ -39,5 +39,5 @@ testJudge(deleteNode, { name: 'cp-1' }, [
 
 testAdmit(deleteNode, { name: 'cp-1' }, [
   ['the machine is gone', seen(away('cp-1')), 'go'],
-  ['its kubelet would be without its Node', seen(secure('cp-1')), 'cp-1 to be gone'],
+  ['a running kubelet would lose its Node', seen(secure('cp-1')), 'cp-1 to be gone'],
 ]);

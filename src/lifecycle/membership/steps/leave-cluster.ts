@@ -11,7 +11,7 @@ type MemberStep = NodeStep<{
   memberId: string;
   /** The member's name, if it differs from the node's. */
   name?: string;
-  /** The node is a worker that has the member's name now. */
+  /** The node is a worker that reuses the member's name. */
   isNamesake?: true;
 }>;
 
