@@ -16,11 +16,11 @@ function rules(spec: Partial<NodeSpec>, links: readonly ObservedLink[]): readonl
 }
 
 describe('checkLinks', () => {
-  test('the link with the MAC of the spec is there', () => {
+  test("a link with the spec's MAC passes", () => {
     expect(rules({}, [link('enp1s0', macOf(101)), link('enp2s0', '00:23:24:ff:ff:ff', false)])).toEqual([]);
   });
 
-  test('a bonded link is known by its permanent address', () => {
+  test('a bonded link is recognised by its permanent MAC', () => {
     expect(rules({}, [{ ...link('enp1s0', '00:23:24:ff:ff:ff'), permanentMac: macOf(101) }])).toEqual([]);
   });
 
@@ -28,7 +28,7 @@ describe('checkLinks', () => {
     expect(rules({}, [link('enp1s0', '00:23:24:ff:ff:ff')])).toEqual(['error link-missing']);
   });
 
-  test('a port of a bond that the machine does not have is an error', () => {
+  test('a missing bond port is an error', () => {
     const bond = {
       mode: 'active-backup',
       deviceSelectors: [macOf(101), macOf(231)].map((hardwareAddr) => ({ hardwareAddr })),
@@ -39,12 +39,12 @@ describe('checkLinks', () => {
     expect(rules(spec, [link('enp1s0', macOf(101)), link('enp2s0', macOf(102))])).toEqual(['error link-missing']);
   });
 
-  test('the link that is to carry the address has no cable', () => {
+  test('a primary link without a cable gets a warning', () => {
     expect(rules({}, [link('enp1s0', macOf(101), false)])).toEqual(['warning link-down']);
   });
 
   // @proves S4-8 F3-11
-  test('a link named by the kernel that is not there is an error that lists those that are', () => {
+  test('an unknown link name is an error that lists the available links', () => {
     const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { link: 'eth0' } } });
 
     const [remark] = cluster.nodes.flatMap((node) => checkLinks(cluster, node, [link('enp1s0', macOf(101))]));
@@ -57,14 +57,14 @@ describe('checkLinks', () => {
     });
   });
 
-  test('a name that the installed system may give the link is a warning, and another name of the link is right', () => {
+  test('a name that the link may get after the install is a warning, and an alternative name passes', () => {
     expect(rules({ link: 'eth0', platform: 'nocloud' }, [link('enp1s0', macOf(101))])).toEqual([
       'warning link-missing',
     ]);
     expect(rules({ link: 'enp0s18' }, [{ ...link('ens18', macOf(101)), altNames: ['enp0s18'] }])).toEqual([]);
   });
 
-  test('without MAC or name one physical link is meant, several are a guess', () => {
+  test('without a MAC or name, a single physical link passes and several are ambiguous', () => {
     const spec = { identity: { macs: [], uuid: 'x' } };
 
     expect(rules(spec, [link('enp1s0', macOf(101))])).toEqual([]);

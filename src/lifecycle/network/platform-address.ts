@@ -19,7 +19,7 @@ export async function dropPlatformAddress(
   node: OpenNode,
   context: StepContext,
 ): Promise<ActionOutcome> {
-  // Test the new address first: the trial may have passed over the old one, and this change cannot be rolled back.
+  // Test the new address first: the trial may have reached the node at its old address, and this change cannot be rolled back.
   const isDirect = seen.reached.kind === 'secure' && seen.reached.via === undefined;
   if (to !== '' && isDirect && (await context.reach.portState(to, TALOS_API_PORT, context.signal)) !== 'open')
     throw new IchorError('failed', `${node.name} has the address ${to}, but does not answer there`, {

@@ -1,6 +1,6 @@
 /**
- * Verifies and keeps a config sent in Talos' try mode, which the node reverts unless it is sent again in time. No other config may be sent
- * meanwhile, even as a dry run: that would cancel the rollback, and a second try would make the first its rollback target.
+ * Verifies and keeps a config sent in Talos' try mode. The node reverts that config unless it is sent again in time. No other config may be sent
+ * meanwhile: even a dry run would cancel the rollback, and a second try would roll back to the first tried config.
  */
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
@@ -60,7 +60,7 @@ async function openTrial(
 
 const PAUSE_MS = 3_000;
 
-/** Runs a complete trial of `variant`. The step's own loop cannot, since it treats any config but the file's as foreign. */
+/** Runs a complete trial of `variant`. The step's own loop cannot do this, since it treats any config other than the file's as foreign. */
 async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
   const { clock, signal } = context;
   let [why, isSent] = [`${name} to answer through its new gateway`, false];
