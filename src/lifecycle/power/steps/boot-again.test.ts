@@ -35,7 +35,7 @@ testJudge(restartNode, WELL, [
   ['not a voter yet', seen(secure('cp-1', RUNNING, LEARNER, READY, boot('2'))), 'pending', 'is a learner'],
   ['not Ready yet', seen(secure('cp-1', RUNNING, VOTER, NOT_READY, boot('2'))), 'pending', 'kubelet stopped'],
   [
-    'Ready is what the kubelet said before the reboot',
+    'the Ready status predates the reboot',
     seen(secure('cp-1', RUNNING, VOTER, registered({ bootId: '1' }), boot('2'))),
     'pending',
     'to report after the reboot',
@@ -51,7 +51,12 @@ testJudge(restartNode, WELL, [
 ]);
 
 testJudge(restartNode, { bootId: '1', wasVoter: false, wasReady: false }, [
-  ['it was ill before, and is so again', seen(secure('cp-1', RUNNING, NOT_READY, boot('2'))), 'done', 'has rebooted'],
+  [
+    'it was already unhealthy before the reboot',
+    seen(secure('cp-1', RUNNING, NOT_READY, boot('2'))),
+    'done',
+    'has rebooted',
+  ],
 ]);
 
 testAdmit(restartNode, WELL, [
@@ -64,7 +69,7 @@ testAdmit(restartNode, WELL, [
 
 testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
   [
-    'it is back with the version of before',
+    'it is back with the previous version',
     seen(secure('cp-1', RUNNING, VOTER, READY, boot('2'), { talos: read('v1.13.8', 'test') })),
     'done',
     'has rebooted, and runs v1.13.8',
@@ -73,7 +78,7 @@ testJudge(rollBack, { ...WELL, talos: 'v1.13.9' }, [
 ]);
 
 // @proves F1-33
-test('the wait for a node that does not come back names the boot entries to take and to avoid', () => {
+test('the hint for a node that stays down names the boot entries to choose and to avoid', () => {
   const judgement = restartNode.judge(stepOf(restartNode, {}), seen(away('cp-1')));
 
   expect(judgement).toMatchObject({ hint: expect.stringMatching(/only a Talos version.*Never choose .*"Reset"/) });
