@@ -33,7 +33,10 @@ export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: s
   return only === undefined ? plan : subplanForNodes(plan, new Set([only]));
 }
 
-/** Adds the step that announces the new cluster or node, and the consents that it will need. Returns the release notes for its upgrades, and throws if the build would fail. */
+/**
+ * Adds the step that announces the new cluster or node, and the consents that the build will need. Returns the release notes for the build's
+ * upgrades. Throws if the build would fail.
+ */
 export function announceBuild(draft: Draft, only: string | undefined): readonly Finding[] {
   const { input, steps } = draft;
   const plan = planAfterWipes(input, steps, only);
