@@ -1,6 +1,6 @@
 /**
- * Checks that a cluster can run on a backup's data. Talos and Kubernetes do not, so etcd or the API server would fail after the wipe, or
- * Secrets would be unreadable.
+ * Checks that a cluster can run on a backup's data. Talos and Kubernetes do not check this, so etcd or the API server would fail after the wipe,
+ * or Secrets would be unreadable.
  */
 import type { SnapshotContents } from '../../backup/contents.ts';
 import { tryDecryptionKeys } from '../../backup/stored-secret.ts';

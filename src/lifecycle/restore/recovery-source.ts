@@ -13,7 +13,7 @@ interface RecoverySource {
   readonly isUnsaved?: boolean;
 }
 
-/** Reads a survivor's database without storing it, so that a dry run has all checks too. Rejects if there is no data, or nothing to recover. */
+/** Reads a survivor's database without storing it, so that a dry run can run every check. Rejects if there is no data or nothing to recover. */
 export async function readRecoverySource(
   file: DatabaseFile,
   { observation, now }: PlanInput,

@@ -36,7 +36,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
   return {
     command: 'ichor restore',
     goal: `restore ${path}`,
-    // Load the configs only if a new machine needs one, so that a feature's secret or a patch cannot make any other restore fail.
+    // Load the configs only if a new machine needs one. Otherwise a problem with a feature's secret or a patch could needlessly fail the restore.
     sends: 'configs-if-planned',
     withoutLease: 'runs',
     stoppedHint:
