@@ -99,7 +99,7 @@ function endingOf({ plan, facts: { changes, file, copy } }: Run<Rotation>, isAll
     .filter(({ id }) => ids.includes(id))
     .map(({ id, name }) => (id === name ? SECRET_TITLES[name] : id));
   const isDrop = changes.some(({ id, name }) => id !== name);
-  // With `all`, always suggest both commands: an interrupted run may have rotated these CAs without printing them.
+  // With `all`, always suggest both commands: an interrupted run may have rotated these CAs without printing the commands.
   const configs = [
     ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
     ...(isAll || ids.includes('kubernetes-ca') ? ['ichor kubeconfig --replace'] : []),

@@ -53,7 +53,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
 }
 
 /**
- * Reports the stray CAs that this rotation drops. A stray CA of another secret blocks a new rotation, since someone else's may be in progress
+ * Reports the stray CAs that this rotation drops. A stray CA of any other secret blocks a new rotation: someone else may be rotating that secret,
  * and neither bundle would end up complete.
  */
 export function planStrayCas({ input, findings }: Draft, changes: readonly SecretChange[], isBeginning: boolean): void {
