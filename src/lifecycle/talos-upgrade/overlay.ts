@@ -1,4 +1,4 @@
-/** Warns if an upgrade changes a board's overlay, whose boot files and kernel arguments it needs. A new schematic id alone would hide that. */
+/** Warns if an upgrade changes the overlay that supplies a board's boot files and kernel arguments. The schematic id would not show that. */
 import type { WantedImage } from '../../images/drift.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';

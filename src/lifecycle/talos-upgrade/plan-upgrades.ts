@@ -1,6 +1,6 @@
 /**
- * Plans upgrades for nodes that run another image than the spec wants, and lists those that have to wait, with the reason. An upgrade
- * disrupts a node, so it is only planned in a cluster that is up.
+ * Plans upgrades for nodes whose image differs from the spec, and lists the nodes that must wait, with the reason. An upgrade disrupts a node, so
+ * none is planned until the cluster is up.
  */
 import { plural } from '../../base/plural.ts';
 import { optional } from '../../base/record.ts';

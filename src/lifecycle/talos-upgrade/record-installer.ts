@@ -1,4 +1,4 @@
-/** Keeps the record of a node's installer on its Node. A node that never had a custom installer needs none. */
+/** Records a node's installer image on its Kubernetes Node. A node that never had a custom installer needs no record. */
 import { IchorError } from '../../base/errors.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
 import { writeInstallerRecord, type InstallerRecord } from '../../kubernetes/installer-record.ts';

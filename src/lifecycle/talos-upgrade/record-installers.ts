@@ -1,4 +1,4 @@
-/** Records the custom installer of nodes that are seen to run it, so that a later edit of the file is known to be a change. */
+/** Records the custom installer that each node is observed to run, so that a later change of installer in the file can be detected. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
 import { installerRecord, installerState } from '../../observe/facts/installer.ts';

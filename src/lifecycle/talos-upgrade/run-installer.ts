@@ -16,7 +16,7 @@ const NO_ROLLBACK_HINT =
   'The installer may have deleted the previous image, so `ichor rollback` is not available until an upgrade succeeds. ';
 const KEPT_OUTPUT = 2_000;
 
-/** Resolves with the name that the image has in the node's store. An image that is there is not pulled again. */
+/** Resolves with the image's name in the node's store. An image that is already present is not pulled again. */
 export async function pullInstaller({ name, session, options }: OpenNode, installer: string): Promise<string> {
   try {
     return (await session.imagePull(installer, STORE, options)).name;
@@ -32,8 +32,8 @@ export async function pullInstaller({ name, session, options }: OpenNode, instal
 }
 
 /**
- * Whether the node's next boot starts this image already. Throws `in-progress` while an installer runs, such as that of a killed run, and
- * `refused` when another image waits for the next boot.
+ * True if this image is already set for the node's next boot. Throws `in-progress` while an installer is running, such as a killed run's
+ * installer. Throws `refused` if a different image is set for the next boot.
  */
 export async function isInstalledForNextBoot(node: OpenNode, image: string): Promise<boolean> {
   const last = await readEndedInstaller(node);

@@ -91,7 +91,7 @@ test.each<[RegExp, string, has: readonly Edit[], lacks: readonly Edit[]]>([
     [],
   ],
   [/talosconfig/, TO_12, [patch('cp-1', '{ machine: { features: { apidCheckExtKeyUsage: false } } }')], []],
-])('the note %s of %s is only for a cluster that has its subject', async (note, way, has, lacks) => {
+])('the note %s for %s is shown only if the cluster is affected', async (note, way, has, lacks) => {
   expect(await notes(way, has)).toMatch(note);
   expect(await notes(way, lacks)).not.toMatch(note);
 });
@@ -109,6 +109,6 @@ test.each([
   ['1.11.6 → 1.13.9', 'zfs', /1\.12: ZFS/],
   ['1.13.0 → 1.14.1', 'zfs', /3\.6\.11/],
   [TO_14, 'iscsi-tools', /^(?!.*(3\.6\.11|iSCSI|ghcr))/s],
-])('%s with %s', async (way, extension, expected) => {
+])('the notes for %s with the extension %s', async (way, extension, expected) => {
   expect(await notes(way, [], [extension])).toMatch(expected);
 });

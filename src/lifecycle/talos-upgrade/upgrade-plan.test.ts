@@ -15,7 +15,7 @@ function waits({ steps }: Plan): readonly (readonly [string, readonly string[]])
 
 describe('the plan', () => {
   // @proves S1-6 S0-64
-  test('another schematic in the same version: control planes one by one, then workers by the limit', async () => {
+  test('a new schematic upgrades control planes one by one, then workers in parallel up to the limit', async () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 })));
 
     expect(waits(plan)).toEqual([
@@ -39,7 +39,7 @@ describe('the plan', () => {
   });
 
   // @proves F1-21
-  test('a node whose `install.disk` takes another disk than it runs from is not upgraded', async () => {
+  test('a node whose `install.disk` does not select its system disk is not upgraded', async () => {
     const nodes = { 'w-1': { install: { device: '/dev/sdb', wipe: false } } };
     const on = bench(smallCluster({ controlPlanes: 1, workers: 1, nodes }));
     on.confirmed = ['cp-1'];
@@ -71,7 +71,7 @@ describe('the plan', () => {
   });
 
   // @proves S4-59
-  test('a node that boots from the network takes its boot server along', async () => {
+  test('a node that always boots from the network gets a notice about its boot server', async () => {
     const nodes = { 'w-1': { boot: { primary: 'pxe', persistent: true } } } as const;
 
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 2, nodes })));
@@ -82,13 +82,13 @@ describe('the plan', () => {
     expect(plan.findings).toMatchObject([{ severity: 'notice', rule: 'boot-server-follows', node: 'w-1' }]);
   });
 
-  test('what runs the wanted image already gets no step', async () => {
+  test('a node that already runs the desired image gets no step', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 1 }), OLD);
 
     expect(await planOf(on)).toMatchObject({ steps: [], differences: [], findings: [] });
   });
 
-  test('of a selection the control planes still go one after another', async () => {
+  test('control planes selected with --node are still upgraded one by one', async () => {
     const plan = subplanForNodes(await planOf(bench(smallCluster({ controlPlanes: 3 }))), new Set(['cp-1', 'cp-3']));
 
     expect(waits(plan)).toEqual([
@@ -98,7 +98,7 @@ describe('the plan', () => {
     ]);
   });
 
-  test('nothing is taken away from a cluster that is not up, and it is said what it waits for', async () => {
+  test('no node is upgraded while a control plane is down, and the plan explains the wait', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 1 }));
     on.world.machine('cp-2').isOn = false;
 
@@ -112,7 +112,7 @@ describe('the plan', () => {
     ]);
   });
 
-  test('no minor is skipped: the one between comes first', async () => {
+  test('an upgrade across two minors goes through the intermediate minor first', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, workers: 1 }), smallImage('a', 'v1.14.1'));
     on.world.grow(smallImage('a', 'v1.12.11'));
 
@@ -141,7 +141,7 @@ describe('the plan', () => {
     },
   );
 
-  test('a Talos that does not run the Kubernetes which is there is refused', async () => {
+  test('a Talos version that does not support the running Kubernetes is refused', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, workers: 1 }), smallImage('a', 'v1.12.11'));
     on.world.grow(smallImage('a', 'v1.12.5'));
 
@@ -151,7 +151,7 @@ describe('the plan', () => {
     ]);
   });
 
-  test('of two voters neither can be spared, and the workers may go', async () => {
+  test('with two voters, neither control plane is upgraded, but the workers are', async () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 2, workers: 1 })));
 
     expect(plan.steps.map(({ id }) => id)).toEqual(['upgrade/w-1']);

@@ -1,4 +1,4 @@
-/** Runs that upgrade: the gates, and states that no fault may ever cause. */
+/** Tests upgrade runs: their safety checks, and the states that no fault may ever cause. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { inCi } from '../../../test/support/runs.ts';
@@ -9,7 +9,7 @@ import { bench, NEW, OLD, planOf, run, type Bench } from '../../../test/support/
 
 describe('the run', () => {
   // @proves S1-6
-  test('every node ends on the new schematic, never more than one control plane and two workers away, quorum never lost', async () => {
+  test('every node gets the new schematic, quorum holds, and at most one control plane and two workers are down at once', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 }));
     const seen = watch(on);
 
@@ -28,7 +28,7 @@ describe('the run', () => {
     expect(seen()).toEqual({ mostPlanes: 1, mostWorkers: 2, fewestVoters: 2 });
   });
 
-  test('the only voter goes only when it was confirmed by name', async () => {
+  test('the only voter is not upgraded until the user confirms it by name', async () => {
     const on = bench(smallCluster({ controlPlanes: 1 }));
 
     const plan = await planOf(on);
@@ -44,7 +44,7 @@ describe('the run', () => {
     expect(on.world.calls).toEqual(['upgrade cp-1']);
   });
 
-  test('a node that comes back as it was ends the rollout, and no other node is taken away', async () => {
+  test('a node that falls back to its old image stops the rollout before another node is disrupted', async () => {
     const on = bench(smallCluster({ controlPlanes: 3, workers: 1 }));
     on.world.machine('cp-2').fallsBack = true;
 
@@ -54,7 +54,7 @@ describe('the run', () => {
     expect(on.world.calls).toEqual(['upgrade cp-1', 'upgrade cp-2']);
   });
 
-  test('a worker that is away already counts: with a limit of one the others wait', async () => {
+  test('a worker that is already down counts towards the limit, so the others wait', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, workers: 2 }));
     on.image = OLD;
     on.world.machine('w-1').schematic = NEW.schematicId;
@@ -70,7 +70,7 @@ describe('the run', () => {
     ).toBe(true);
   });
 
-  test('a worker that an earlier run has taken away a moment ago counts, though Kubernetes calls it Ready', async () => {
+  test('a worker that an earlier run just took down counts towards the limit, although its Node is still Ready', async () => {
     const on = bench(smallCluster({ controlPlanes: 1, workers: 2 }));
     on.world.machine('cp-1').schematic = NEW.schematicId;
     on.world.machine('w-2').upgrading = { since: on.clock.now(), installer: NEW.installer };
@@ -86,7 +86,7 @@ describe('the run', () => {
     expect(awayAtCall).toEqual([[]]);
   });
 
-  test('a lost reply is looked into and never answered with a second upgrade', async () => {
+  test('a lost reply never causes a second upgrade call', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     on.world.trouble = (_, n) => (n === 1 ? 'reply-lost' : undefined);
 
@@ -96,7 +96,7 @@ describe('the run', () => {
     expect(on.world.calls).toEqual(['upgrade cp-1', 'upgrade cp-2', 'upgrade cp-3']);
   });
 
-  test('upgrades that come to light after the bring-up are approved apart, and a reviewed plan does not grow', async () => {
+  test('upgrades discovered after the bring-up need their own approval, and are not added to a reviewed plan', async () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     const late = on.world.machine('cp-3');
     late.etcd = { cluster: 1, since: on.clock.now() };
@@ -147,7 +147,7 @@ function anyFaults(): fc.Arbitrary<Faults> {
 }
 
 describe('with any fault', () => {
-  test('quorum is never taken away by the run, no limit is passed, no node is asked twice, and every run ends the same', async () => {
+  test('the run keeps quorum, respects the limits, upgrades no node twice, and always reaches the same state', async () => {
     await fc.assert(
       fc.asyncProperty(anyFaults(), async (faults) => {
         const on = bench(smallCluster({ controlPlanes: 3, workers: 3, maxUnavailable: 2 }));
@@ -182,11 +182,11 @@ describe('with any fault', () => {
 interface Most {
   readonly mostPlanes: number;
   readonly mostWorkers: number;
-  /** Healthy voters that were left when a control plane was asked to go. */
+  /** The lowest number of other healthy voters at any upgrade call to a control plane. */
   readonly fewestVoters: number;
 }
 
-/** Looks at the world whenever the run does, and at every call. */
+/** Samples the simulated cluster at every observation and every call. */
 function watch(on: Bench): () => Most {
   const most = { mostPlanes: 0, mostWorkers: 0, fewestVoters: Number.POSITIVE_INFINITY };
   on.onLook = () => {

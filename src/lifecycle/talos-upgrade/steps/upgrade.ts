@@ -333,9 +333,10 @@ async function upgradeByLegacyCall(
   if (clearing.kind === 'retry') return clearing;
   context.report(`${node.name} upgrades`);
   try {
-    // Talos runs its own drain, which only a staged upgrade skips, so stage if the pods must stay. There are two exceptions. A staged upgrade
-    // installs while the API is closed, so a boot server would keep serving the old version. Its second boot also ignores the reboot mode;
-    // only the file's setting, through its sysctl, prevents kexec there.
+    // Stage the upgrade if the pods must stay, because Talos runs its own drain for any other upgrade. There are two exceptions. With a persistent
+    // network boot, the boot server would keep serving the old version, since a staged upgrade installs while the API is closed. With
+    // `--reboot-mode powercycle`, the staged upgrade's second boot would ignore the flag; only the file's setting prevents kexec there, through
+    // its sysctl.
     const stage = !clearing.isDrained && step.args.persistentBoot !== true && context.rebootMode !== 'powercycle';
     return await withInstallerRecorded(context, node.name, recordOf(step, context), async () => {
       const { actorId } = await node.session.upgrade(
