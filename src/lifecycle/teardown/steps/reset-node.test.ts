@@ -28,7 +28,7 @@ function goneFor(ms: number): Observation {
 }
 
 testJudge(resetNode, ASKED, [
-  ['it waits as a new machine does', seen(maintenance('cp-1')), 'done', 'in maintenance at 10.0.4.101'],
+  ['it is in maintenance mode', seen(maintenance('cp-1')), 'done', 'in maintenance at 10.0.4.101'],
   ['it is drained', before, 'pending', 'to be wiped'],
   ['it boots', goneFor(600_000), 'pending', 'to come up in maintenance', { before }],
   ['it came back as it was', seen(secure('cp-1', RUNNING, boot('2'))), 'failed', 'was not wiped'],
@@ -37,7 +37,13 @@ testJudge(resetNode, ASKED, [
 testJudge(resetNode, { ...ASKED, systemDisk: true }, [
   ['nothing is left to boot from', goneFor(600_000), 'done', 'boot only from the network', { before, accepted: 1 }],
   ['it may never have got the call', goneFor(600_000), 'failed', 'not known whether', { before }],
-  ['its firmware may still look', goneFor(60_000), 'pending', 'to come up in maintenance', { before }],
+  [
+    'its firmware may still be searching for a boot device',
+    goneFor(60_000),
+    'pending',
+    'to come up in maintenance',
+    { before },
+  ],
 ]);
 
 testJudge(resetNode, { ...ASKED, end: 'off' }, [
@@ -45,7 +51,7 @@ testJudge(resetNode, { ...ASKED, end: 'off' }, [
   ['it may be rebooting', goneFor(1_000), 'pending', 'to stay off', { before, accepted: 1 }],
   ['silent, and no answer to the call', goneFor(360_000), 'failed', 'not known whether', { before }],
   ['it is back with its config', seen(secure('cp-1', RUNNING, boot('2'))), 'failed', 'instead of switching off'],
-  ['it is back without', seen(maintenance('cp-1')), 'failed', 'instead of switching off'],
+  ['it is back without its config', seen(maintenance('cp-1')), 'failed', 'instead of switching off'],
 ]);
 
 testJudge(resetNode, { ...ASKED, end: 'back', endsEtcd: true }, [
@@ -76,6 +82,6 @@ test.each<[string, StepArguments, object]>([
     { mode: 'system-disk', partitions: [], userDisks: [], reboot: false },
   ],
   ['the system disk and another', { systemDisk: true, disks: ['/dev/sdb'] }, { mode: 'all', partitions: [] }],
-])('what Talos is asked for: %s', (_what, args, request) => {
+])('the reset request sent to Talos: %s', (_what, args, request) => {
   expect(requestOf(stepOf(resetNode, args))).toMatchObject(request);
 });

@@ -108,7 +108,7 @@ async function run(step: ResetStep, context: StepContext, node: OpenNode): Promi
   return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
 }
 
-/** An empty list of partitions means the whole system disk, unless the mode says that only user disks are meant. */
+/** Talos treats an empty partition list as the whole system disk, unless the mode is `user-disks`. */
 export function requestOf(step: Pick<ResetStep, 'args'>): ResetRequest {
   const partitions = step.args.volumes.map((label) => ({ label, wipe: true }));
   const userDisks = step.args.disks;
