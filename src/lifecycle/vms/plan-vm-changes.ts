@@ -86,7 +86,7 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
   const isMoving =
     machine.differences.length > 0 &&
     movesOf(draft.input.cluster, draft.input.observation).some((move) => move.node === node);
-  // The cloud-init drive has no rollback, so leave it to the move step, and write a new gateway only after its trial.
+  // A change to the cloud-init drive cannot be rolled back. So the move step writes a new address, and a new gateway must first pass its trial.
   const isUntried = isMoving || networkChanges(seen).length > 0 || triesConfig(seen);
   const differences = machine.differences.filter(({ key }) => key !== 'address' || !isUntried);
   const of = (change: HardwareDifference['change']): readonly HardwareDifference[] =>

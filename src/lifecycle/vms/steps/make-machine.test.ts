@@ -10,7 +10,7 @@ function machine(more: Partial<FoundMachine>): Facts {
 
 const ABSENT: Facts = { virtualMachine: read({ kind: 'absent', host: 'pve', vmid: 101 }, 'test') };
 
-// Before a new machine is switched on, somebody may have removed it or given its id to another one.
+// Before a new VM is started, someone may have deleted it or given its id to another VM.
 for (const kind of [createVm, startVm]) {
   testJudge(kind, { vmid: 101, host: 'pve' }, [
     ['it runs', seen(secure('cp-1', machine({ isRunning: true }))), 'done', 'runs on pve'],
@@ -23,8 +23,8 @@ for (const kind of [createVm, startVm]) {
       'failed',
       'not created by Ichor',
     ],
-    ['Proxmox did not tell', seen(secure('cp-1')), 'pending', 'Proxmox to report'],
-    ['not looked for', seen(), 'pending', 'not asked yet'],
-    ['away, and Proxmox did not tell', seen(away('cp-1')), 'pending', 'Proxmox to report'],
+    ['Proxmox reported nothing', seen(secure('cp-1')), 'pending', 'Proxmox to report'],
+    ['not observed', seen(), 'pending', 'not asked yet'],
+    ['unreachable, and Proxmox reported nothing', seen(away('cp-1')), 'pending', 'Proxmox to report'],
   ]);
 }

@@ -1,6 +1,6 @@
 /**
- * Stops a VM, deletes it, or gives the VM a new system disk. Each cuts the power without a drain, and works on a VM that is off or silent. Each
- * reads mark, UUID and disks again just before it acts, and refuses a VM that is not the one of the plan.
+ * Steps that stop a VM, delete it, or replace its system disk. They cut the power without a drain, and also work on a VM that is off or
+ * unreachable. Just before acting, each step rereads the VM's mark, UUID and disks, and refuses if they do not match the plan.
  */
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { whyNotSame, type PlannedVm } from '../../../providers/proxmox/guard.ts';
