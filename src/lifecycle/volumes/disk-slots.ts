@@ -8,7 +8,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
-/** A wrong slot is an error only for a new volume or the one with the id `recreated`. Talos finds existing volumes by label. */
+/** A wrong slot is an error only if the volume is new or is being `recreated`, since Talos finds existing volumes by label. */
 export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, recreated?: string): readonly Finding[] {
   const machine = valueOf(facts.virtualMachine);
   const wanted = node.proxmox?.disks;

@@ -14,7 +14,7 @@ test.each([
   ['the node has booted with the other key', 1, {}, []],
   ['its config has changed since the boot', 2, {}, ['not-booted']],
   ['Talos could not write the other key', 1, { lacksKeys: true }, ['not-written']],
-] as const)('an old key is to go: %s', (_, changes, state, kinds) => {
+] as const)('the risks of removing an old key when %s', (_, changes, state, kinds) => {
   const differences = [{ document, path: 'encryption.keys[0]', change: 'removed' }] as const;
   const node = secure('w-1', {
     config: read({ digest: 'a', wantedDigest: 'b', differences }, 'test'),

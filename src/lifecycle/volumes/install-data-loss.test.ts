@@ -26,7 +26,7 @@ function lossesOf(
   return installLosses(node, observed, edit(installConfig(node)));
 }
 
-test('a disk that is given by a link loses its content, for any value of `wipe`', () => {
+test('a disk selected by a symlink loses its data, regardless of `wipe`', () => {
   const used = disk('sda', { contents: ['EPHEMERAL'], symlinks: [LINK] });
 
   expect(lossesOf([used, disk('sdb')], { device: LINK })).toEqual({
@@ -36,7 +36,7 @@ test('a disk that is given by a link loses its content, for any value of `wipe`'
   });
 });
 
-test('the disk that a patch names is the one that loses, not that of the cluster file', () => {
+test("if a patch overrides the install disk, the losses are reported for the patch's disk", () => {
   const used = disk('sdb', { foreign: ['Ceph OSD on /dev/sdb'], contents: ['bluestore'] });
   const patched = (config: string): string => config.replace('/dev/sda', '/dev/sdb');
 
@@ -47,7 +47,7 @@ test('the disk that a patch names is the one that loses, not that of the cluster
   });
 });
 
-test('a disk that Talos has not looked at yet is unread, not empty', () => {
+test('a disk that Talos has not scanned yet counts as unread, not empty', () => {
   expect(lossesOf([disk('sda', { isUnread: true })], { device: '/dev/sda' })).toEqual({
     losses: [],
     names: ['w-1'],
@@ -55,7 +55,7 @@ test('a disk that Talos has not looked at yet is unread, not empty', () => {
   });
 });
 
-test('where only Talos can tell which disk it takes, it may be any', () => {
+test('if Ichor cannot evaluate the selector, the data on every disk is at risk', () => {
   const disks = [disk('sda', { contents: ['EPHEMERAL'] }), disk('sdb', { contents: ['xfs'] })];
   const odd = (): string => '{"machine": {"install": {"diskSelector": {"size": "about 1TB"}}}}';
 

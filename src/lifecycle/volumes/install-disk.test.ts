@@ -43,13 +43,13 @@ describe('installDiskText', () => {
     );
   });
 
-  test('does not call a disk empty that Talos has not looked at yet', () => {
+  test('does not describe an unscanned disk as empty', () => {
     expect(installDiskText(config, [disk('sda', { serial: 'S6Z1', isUnread: true })])).toContain(
       'Talos has not read its contents yet',
     );
   });
 
-  test('is silent where it is not sure which disk it will be', () => {
+  test('returns undefined if several disks match', () => {
     const [hdd = ''] = configs({ disk: { type: 'hdd' } });
 
     expect(installDiskText(hdd, [...disks, disk('sdc', { rotational: true })])).toBe(undefined);
@@ -66,18 +66,18 @@ describe('the disk that a rendered config installs on', () => {
     [{ disk: { name: LINK } }, '/dev/sda'],
     [{ device: '/dev/sdb' }, '/dev/sdb'],
     [{ device: LINK }, '/dev/sda'],
-  ])('%j is %s, in the words of 1.13 and of 1.14', (install, devPath) => {
+  ])('%j resolves to %s in both the 1.13 and the 1.14 config format', (install, devPath) => {
     for (const config of configs(install))
       expect(resolveInstallDisk(config, disks)).toMatchObject({ kind: 'found', disk: { devPath } });
   });
 
-  test('an expression is judged as Talos does before the install: no disk is the system disk', () => {
+  test('`system_disk` is false for every disk, as in Talos before the install', () => {
     const [, config = ''] = configs({ disk: { match: 'disk.transport == "nvme" && !system_disk' } });
 
     expect(resolveInstallDisk(config, disks)).toMatchObject({ kind: 'found', disk: { devPath: '/dev/nvme0n1' } });
   });
 
-  test('a selector that fits several disks says which', () => {
+  test('an ambiguous selector is reported with the matching disks', () => {
     for (const config of configs({ disk: { type: 'ssd' } }))
       expect(resolveInstallDisk(config, disks)).toMatchObject({
         kind: 'ambiguous',
@@ -86,7 +86,7 @@ describe('the disk that a rendered config installs on', () => {
   });
 
   // @proves F0-1
-  test('a device that is not there lists the disks that are, without read-only ones', () => {
+  test('a missing device is reported with the available disks, except read-only disks', () => {
     const [config = ''] = configs({ device: '/dev/vda' });
 
     const result = resolveInstallDisk(config, disks);
@@ -98,19 +98,19 @@ describe('the disk that a rendered config installs on', () => {
     expect(result).not.toMatchObject({ why: expect.stringContaining('sr0') });
   });
 
-  test('a link that no disk has lists the links that there are', () => {
+  test('an unknown symlink is reported with the available symlinks', () => {
     const [config = ''] = configs({ device: '/dev/disk/by-id/ata-other' });
 
     expect(resolveInstallDisk(config, disks)).toMatchObject({ kind: 'missing', why: expect.stringContaining(LINK) });
   });
 
-  test('before the node has listed any link, a link is not judged', () => {
+  test('a symlink is `unread` until the node has listed its symlinks', () => {
     const [config = ''] = configs({ device: LINK });
 
     expect(resolveInstallDisk(config, [disk('sda'), disk('sdb')]).kind).toBe('unread');
   });
 
-  test('what only Talos can judge is not judged, and no install is none', () => {
+  test('a selector that Ichor cannot evaluate is `unjudged`, and a config without an install is `none`', () => {
     const [, config = ''] = configs({ disk: { match: 'disk.' } });
 
     expect(resolveInstallDisk(config, disks).kind).toBe('unjudged');

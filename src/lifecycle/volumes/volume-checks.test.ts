@@ -51,13 +51,13 @@ function remarksOf(
   return volumeFindings(cluster, { node, observed, config: installConfig(node) });
 }
 
-describe('what the disks of a machine in maintenance say', () => {
-  test('nothing, where every volume has its disk and fits', () => {
+describe('disk checks on a machine in maintenance mode', () => {
+  test('nothing is reported if every volume has a disk and fits on it', () => {
     expect(rulesOf([volume('data', 500n, { type: 'nvme' })])).toEqual([]);
   });
 
   // @proves F1-24
-  test('a selector that takes no disk is an error, with the disks that there are', () => {
+  test('a selector that matches no disk is an error that lists the available disks', () => {
     const [remark] = remarksOf([volume('data', 500n, { wwid: 'eui.0' })], {});
 
     expect(remark).toMatchObject({ severity: 'error', rule: 'volume-disk-missing' });
@@ -65,18 +65,18 @@ describe('what the disks of a machine in maintenance say', () => {
   });
 
   // @proves F3-19
-  test('one that takes several empty disks is a warning', () => {
+  test('a selector that matches several empty disks is a warning', () => {
     expect(rulesOf([volume('data', 5n, { match: 'disk.size > 1u' })])).toEqual(['warning volume-disk-ambiguous']);
   });
 
   // @proves S1-28
-  test('what does not fit is an error to the byte, and so is a volume behind an EPHEMERAL without a maximum', () => {
+  test('a volume is an error if it is even slightly too large, or shares a disk with an unlimited EPHEMERAL', () => {
     expect(rulesOf([volume('data', 1001n, { type: 'nvme' })])).toEqual(['error disk-over-committed']);
     expect(rulesOf([volume('data', 5n, { match: 'system_disk' })])).toContain('error ephemeral-takes-all');
   });
 
   // @proves F1-29
-  test('a volume on a disk of another system is an error, since Talos would not make it', () => {
+  test("a volume on a disk with another system's data is an error, since Talos would not create it", () => {
     const used = { ...NVME, foreign: ['ZFS pool on /dev/nvme0n1p1'] };
 
     expect(rulesOf([volume('data', 5n, { type: 'nvme' })], { disks: [SDA, used] })).toEqual([
@@ -85,7 +85,7 @@ describe('what the disks of a machine in maintenance say', () => {
   });
 
   // @proves F0-19
-  test('a boot disk is compared with the images of its role, with the largest that can be pulled', () => {
+  test('a boot disk that is small for its role is reported, with the largest image that fits', () => {
     const small = disk('sda', 32e9, { serial: 'S1', transport: 'ata' });
 
     const [remark] = remarksOf([], { disks: [small] });
@@ -98,7 +98,7 @@ describe('what the disks of a machine in maintenance say', () => {
   });
 
   // @proves F3-17
-  test('storage on a boot disk wants more of it, or images that are cleared in time', () => {
+  test('a volume on the boot disk calls for a larger disk or earlier image garbage collection', () => {
     const disks = [disk('sda', 64 * 2 ** 30, { serial: 'S1', transport: 'ata' })];
     const volumes = [volume('data', 5n, { match: 'system_disk' })];
     const patches = [
@@ -112,13 +112,13 @@ describe('what the disks of a machine in maintenance say', () => {
     expect(rulesOf(volumes, { disks }, { patches })).not.toContain('warning install-disk-tight');
   });
 
-  test('Talos that is there already is said; on another disk than the wanted one it is an error', () => {
+  test('an existing Talos install is a warning on the install disk, and an error on any other disk', () => {
     expect(rulesOf([], { systemDisk: { devPath: '/dev/sda' } })).toEqual(['warning already-installed']);
     expect(rulesOf([], { systemDisk: { devPath: '/dev/nvme0n1' } })).toEqual(['error already-installed']);
   });
 });
 
-test('a running node whose `install.disk` takes another disk than it runs from is warned of', () => {
+test('a running node gets a warning if `install.disk` does not select its system disk', () => {
   expect(rulesOf([], { kind: 'secure', systemDisk: { devPath: '/dev/nvme0n1' } })).toEqual([
     'warning install-disk-is-another',
   ]);

@@ -15,7 +15,7 @@ import { resolveInstallDisk } from './install-disk.ts';
 
 export type VolumeFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
-/** A node, the facts that were observed, and the config that it is to run: that config decides where Talos is installed. */
+/** A node with its observed facts and desired config. The config determines the install disk. */
 export interface InstallingNode {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;

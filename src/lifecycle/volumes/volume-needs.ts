@@ -59,7 +59,7 @@ export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
   return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${decimalAndBinarySize(BigInt(sizeBytes))}`}`;
 }
 
-/** A declared volume as a step carries it; `wantedIn` reads it back. */
+/** A declared volume in the form of step arguments. `wantedIn` converts it back. */
 export type VolumeArguments = {
   volume: string;
   document: string;
@@ -114,7 +114,7 @@ function changeOf(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwn
   return planVolumeChanges([presentOf(present)], [wanted], node)[0];
 }
 
-/** The disks that the selector of a volume matches on this machine; Talos itself takes the first with room. Undefined if that is not known. */
+/** The disks that match a volume's selector on this machine; undefined if unknown. Talos uses the first matching disk with enough space. */
 function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);
