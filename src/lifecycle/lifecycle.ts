@@ -99,7 +99,7 @@ export interface Lifecycle {
   run(operation: Operation, request: RunRequest, signal: AbortSignal): Promise<RunResult>;
   /** Runs `converge`. */
   apply(request: RunRequest & { readonly nodes?: ReadonlySet<string> }, signal: AbortSignal): Promise<RunResult>;
-  /** The run that changes this cluster at present, on this computer or another; undefined when there is none. */
+  /** The run that is currently changing this cluster, from any computer; undefined if there is none. */
   otherRun(signal: AbortSignal): Promise<string | undefined>;
   /** Checks the current state once. */
   status(signal: AbortSignal, options?: StatusOptions): Promise<Assessment>;

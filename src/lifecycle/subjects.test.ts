@@ -23,16 +23,16 @@ function mentions(folder: string, subject: string) {
 
 const foldersExcept = (folder: string) => Object.keys(SUBJECTS).filter((other) => other !== folder);
 
-test("the core knows no subject's steps by name", () => {
+test("the core never refers to another folder's step kinds by name", () => {
   expect(foldersExcept('core').flatMap((subject) => mentions('core', subject))).toEqual([]);
 });
 
-test('only the folder of volumes knows the volume steps by name', () => {
+test('no folder but `volumes` refers to the volume step kinds by name', () => {
   expect(mentions('volumes', 'volumes')).not.toEqual([]);
   expect(foldersExcept('volumes').flatMap((folder) => mentions(folder, 'volumes'))).toEqual([]);
 });
 
-test('the list names every folder', () => {
+test('SUBJECTS lists every folder', () => {
   const folders = readdirSync(HERE, { withFileTypes: true }).flatMap((entry) =>
     entry.isDirectory() ? entry.name : [],
   );
@@ -48,7 +48,7 @@ test.each(Object.entries(SUBJECTS))('the entry of %s lists all its kinds of step
   expect(new Set(listed.map(({ kind }) => kind))).toEqual(new Set(defined));
 });
 
-test('a step gets its kind back after a trip through JSON', () => {
+test("bindStep restores a step's kind after a JSON round trip", () => {
   for (const kind of Object.values(SUBJECTS).flat())
     expect(kindOf(bindStep(JSON.parse(JSON.stringify(stepOf(kind, {})))))).toBe(kind);
 });

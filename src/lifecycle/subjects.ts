@@ -1,4 +1,4 @@
-/** The one list of subjects, with their kinds of steps and their operations. `tools/lint/house.json` says which may use which. */
+/** Lists the subjects (the folders of `lifecycle/`) with their step kinds and operations. `tools/lint/house.json` defines the allowed imports. */
 import { ADD_ONS_STEPS } from './add-ons/index.ts';
 import { converge } from './apply/index.ts';
 import { BRING_UP_STEPS } from './bring-up/index.ts';
