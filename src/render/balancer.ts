@@ -1,6 +1,6 @@
 /**
- * The config of a load balancer outside of the cluster, in front of the Kubernetes API: its backends are the control planes of the file, so
- * that no list is kept by hand. TCP passes unchanged: clients check the API server's own certificate.
+ * Renders the config of an external load balancer for the Kubernetes API. The backends come from the cluster file, so nobody has to
+ * maintain a second list. The balancer passes TCP through, so clients verify the API server's own certificate.
  */
 import { IchorError } from '../base/errors.ts';
 import { visibleText } from '../base/visible-text.ts';

@@ -40,14 +40,14 @@ describe.each([
     ]);
   });
 
-  test('a reserved or found address keeps DHCP', async () => {
+  test('a node with a reserved or dynamic address keeps DHCP', async () => {
     for (const address of ['{ reserved: 10.0.4.111 }', 'dhcp'])
       expect(
         (await configured(spoiled(...version, ['address: 10.0.4.111', `address: ${address}`]))).links,
       ).toMatchObject([{ dhcp: true, isRouteLeased: true, addresses: [] }]);
   });
 
-  test('a patch for the physical link is one for the link with the MAC', async () => {
+  test('a patch that selects `physical: true` applies to the link with the node’s MAC', async () => {
     const patch =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, mtu: 9000 }] } }\n';
 
@@ -56,7 +56,7 @@ describe.each([
     ]);
   });
 
-  test('the API port, the ranges, the CNI, resolvers and names come from patches as from keys', async () => {
+  test('patches set the effective API port, ranges, CNI, resolvers and names, just as cluster file keys do', async () => {
     const isOld = version !== NEW;
     const patch = isOld
       ? `patches:
@@ -87,7 +87,7 @@ describe.each([
   });
 });
 
-test('one link document ends default DHCP on all links; interface entries do not', async () => {
+test('any link document turns off default DHCP on all links, but interface entries do not', async () => {
   const unnamed = spoiled([W1, 'address: dhcp, proxmox: { vmid: 300 }']);
 
   expect((await configured(spoiled(...OLD))).defaultDhcp).toBe(true);
@@ -97,7 +97,7 @@ test('one link document ends default DHCP on all links; interface entries do not
   expect((await configured(unnamed + document)).defaultDhcp).toBe(false);
 });
 
-test('a patch may name the link by its alias, or bring links, VLANs, routes and subnets of its own', async () => {
+test('a patch may refer to the link by its alias, or add links, VLANs, routes and subnets', async () => {
   const config = await configured(`${SOUND}patches:
   - machine:
       network:
@@ -123,7 +123,7 @@ test('a patch may name the link by its alias, or bring links, VLANs, routes and 
   expect(config.links[2]?.routes).toEqual([{ network: '10.9.0.0/16', gateway: '10.0.4.9' }]);
 });
 
-test('the network of the cluster is that of its control planes', async () => {
+test('the cluster’s effective network settings come from the control plane config', async () => {
   const cluster = await loadSound(
     `${SOUND.replace('  vip: 10.0.4.100\n', '')}patches:
   - { cluster: { network: { cni: { name: none } } } }

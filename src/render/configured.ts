@@ -1,5 +1,5 @@
 /**
- * Renders machine configs without secrets, for rules, checks and commands that need a setting's effective value wherever it was written. Each
+ * Renders machine configs without secrets. Rules, checks and commands use them to get a setting's effective value, wherever it was set. Each
  * node's config is cached per cluster.
  */
 import type { Finding } from '../spec/finding.ts';
@@ -28,7 +28,7 @@ export function configFindings(cluster: Cluster): readonly Finding[] {
   return lintConfigs(cluster, configs);
 }
 
-/** Undefined when no config can be made from the file; `verifyNode` reports why, and where. */
+/** Returns undefined if the config cannot be rendered. `verifyNode` reports the cause and its position. */
 export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | undefined {
   const { renderer, configs } = renderCacheFor(cluster);
   if (!configs.has(node.name)) configs.set(node.name, tryRender(renderer, node));

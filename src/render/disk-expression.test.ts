@@ -23,11 +23,11 @@ describe('disk selectors', () => {
     expect(diskExpression(selector)).toBe(expression);
   });
 
-  it('refuses a size that is no comparison', () => {
+  it('rejects a size that is not a comparison', () => {
     expect(() => diskExpression({ size: 'about 1TB' })).toThrow('not a comparison');
   });
 
-  it('says when the legacy selector cannot express it', () => {
+  it('returns undefined if the legacy format cannot express the selector', () => {
     expect(installDiskSelector({ type: 'virtio' })).toBeUndefined();
     expect(installDiskSelector({ type: 'nvme', wwid: 'x*' })).toEqual({ type: 'nvme', wwid: 'x*' });
   });

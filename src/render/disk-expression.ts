@@ -1,6 +1,6 @@
 /**
- * Disk selectors in the two languages of Talos: the fields of `machine.install.diskSelector`, and CEL over `disk` for every document.
- * The CEL is what Talos itself makes of such a selector (machinery `InstallConfig.DiskMatchExpression`).
+ * Renders disk selectors in both Talos formats: the fields of `machine.install.diskSelector`, and the CEL expression that documents use.
+ * The CEL matches the expression that Talos derives from those fields (machinery `InstallConfig.DiskMatchExpression`).
  */
 import { IchorError } from '../base/errors.ts';
 import { diskFieldExpression, diskSizeExpression } from '../talos/disk-field.ts';

@@ -1,4 +1,4 @@
-/** Renders a node in the config form of an earlier Talos, which an upgraded node keeps. */
+/** Renders a node in the config format of an earlier Talos version. A node keeps its old format when it is upgraded. */
 import { IchorError } from '../base/errors.ts';
 import { futurePatchOf, isBeyondTables, releaseWithTables } from '../catalog/versions.ts';
 import type { NodeSpec } from '../spec/model.ts';

@@ -1,4 +1,4 @@
-/** The fragments of a setting as one patch text. */
+/** Serialises a setting's fragments as a single patch. */
 import { stringify } from 'yaml';
 import type { Fragment } from './setting.ts';
 

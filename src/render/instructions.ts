@@ -1,6 +1,6 @@
 /**
- * One page about the cluster for people and coding agents that edit the repository, made from the cluster file: the rules of Talos, the
- * commands, the nodes.
+ * Generates a page about the cluster for people and coding agents who edit the repository. The page lists the rules of Talos, the
+ * commands and the nodes of the cluster file.
  */
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { shellWord } from '../base/shell-word.ts';

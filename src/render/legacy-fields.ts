@@ -3,7 +3,7 @@ import { fieldsOf, textField } from '../base/record.ts';
 import { disablesDefaultDhcp } from '../talos/effective/entries.ts';
 import { valueAt } from '../talos/effective/accessors.ts';
 
-/** Settings that Talos 1.12 and later take as fields and as documents. Other tools still write the fields. */
+/** Settings that Talos 1.12 and later accept either as fields or as documents. Other tools still write the fields. */
 export type LegacyField = 'interfaces' | 'nameservers' | 'time';
 
 /**
@@ -24,7 +24,7 @@ export function legacyFieldsIn(documents: readonly unknown[]): readonly LegacyFi
   ];
 }
 
-/** Documents that take the place of `machine.network.interfaces`. */
+/** True for the document kinds that replace `machine.network.interfaces`. */
 export function isLinkKind(kind: string): boolean {
   return disablesDefaultDhcp(kind) || /^LinkAlias|VIPConfig$/.test(kind);
 }

@@ -20,7 +20,7 @@ async function problems(patches: string): Promise<readonly string[]> {
     .map(({ message, hint, where }) => `${where?.file}:${where?.line}: ${message}. ${hint}`);
 }
 
-test('every unknown key of a patch is named at its place with the nearest one, however the patch is written', async () => {
+test('each unknown key is reported with its position and a suggestion, in inline, text and file patches', async () => {
   expect(await problems('  - machine:\n      kubelet: { extraArg: {} }\n      sysctl: {}\n')).toEqual([
     'cluster.yaml:10: Talos v1.13.9 has no key `machine.kubelet.extraArg`. Did you mean extraArgs?',
     'cluster.yaml:11: Talos v1.13.9 has no key `machine.sysctl`. Did you mean sysctls?',
@@ -33,6 +33,6 @@ test('every unknown key of a patch is named at its place with the nearest one, h
   ]);
 });
 
-test('what patches may say and documents may not is no unknown key', async () => {
+test('the `$patch` directive is not reported as an unknown key', async () => {
   expect(await problems('  - { apiVersion: v1alpha1, kind: KubeSpanConfig, $patch: delete }\n')).toEqual([]);
 });

@@ -43,7 +43,7 @@ describe('explainPath', () => {
   });
 
   // @proves S0-22
-  test('names the line of the value in a patch of several, whose keys may be written as findings print them', async () => {
+  test('finds the value’s line in a multi-line patch, and accepts the bracket syntax that findings print', async () => {
     const text = TEXT.replace(
       'patches:\n',
       'patches:\n  - |\n    machine:\n      sysctls:\n        # why\n        vm.swappiness: "5"\n',
@@ -55,13 +55,13 @@ describe('explainPath', () => {
     expect(steps.map(({ layer }) => layerText(layer))).toEqual([`patch of cluster (cluster.yaml:${line})`]);
   });
 
-  test('Talos’ own default is a layer like the others, and a key of the spec is one', async () => {
+  test('reports Talos defaults and cluster file keys as layers too', async () => {
     expect(await trace('machine.type')).toEqual(['Talos v1.13.9 = "worker"']);
     expect((await trace('machine.install.image')).at(-1)).toBe('nodes.w-1.install (cluster.yaml:14) = "i/x:v1.13.9"');
     expect((await trace('machine.nodeLabels.size')).at(-1)).toContain('cluster.yaml:1');
   });
 
-  test('reaches into lists and into documents whose names hold dots', async () => {
+  test('resolves list indices, and document names that contain dots', async () => {
     expect(await trace('machine.certSANs[1]')).toEqual(['patch of cluster (cluster.yaml:18) = "b.example"']);
     expect(await trace('RegistryMirrorConfig/docker.io.endpoints[0].url')).toEqual([
       'patch of cluster (cluster.yaml:19) = "https://m.example"',
@@ -69,14 +69,14 @@ describe('explainPath', () => {
     expect(await trace('HostnameConfig.hostname')).toEqual(['nodes.w-1 (cluster.yaml:14) = "w-1"']);
   });
 
-  test('a path that no layer sets is an error that lists what is there', async () => {
+  test('throws for a path that no layer sets', async () => {
     const one = await input();
 
     expect(() => explainPath(one, 'machine.sysctl')).toThrow('no layer of the config sets machine.sysctl');
     expect(() => explainPath(one, 'UserVolumeConfig.name')).toThrow('the config has no UserVolumeConfig');
   });
 
-  test('what a layer removed is said to be removed by it', async () => {
+  test('includes the layer that removed a value in the trace', async () => {
     const text = `${SOUND}patches: [{ machine: { sysctls: { a: "1" } } }, { machine: { sysctls: { a: { $patch: delete } } } }]\n`;
     const steps = explainPath(await input(text), 'machine.sysctls.a').trace;
 
@@ -85,7 +85,7 @@ describe('explainPath', () => {
 });
 
 describe('annotate', () => {
-  test('says beside each value of the spec where it comes from, and changes nothing', async () => {
+  test('adds a source comment to each value from the spec, and changes no value', async () => {
     const one = await input();
     const { config } = renderNode(one);
     const annotated = annotate(config, replay(one));

@@ -1,6 +1,6 @@
 /**
  * Finds the source of a value in a machine config, by replay (docs/design/02): the layers are applied one after another, and the last one
- * that changed the value has set it. Nothing is remembered during a merge.
+ * that changed the value is its source. The merge itself does not track origins.
  */
 import { isRecord } from '../base/record.ts';
 import { IchorError, type SourcePosition } from '../base/errors.ts';
@@ -16,9 +16,9 @@ import { createPatchLocator } from './patch-place.ts';
 import { withPatchErrors } from './renderer.ts';
 
 export type ConfigLayer =
-  /** The config that Talos' own generator makes for that version. */
+  /** The config that Talos generates for this version. */
   | { readonly kind: 'talos'; readonly talos: string }
-  /** The setting of a key of the spec. */
+  /** The setting rendered from a cluster file key. */
   | { readonly kind: 'spec'; readonly key: string; readonly origin?: Origin }
   | { readonly kind: 'patch'; readonly origin: Origin };
 
@@ -33,7 +33,7 @@ export interface PathExplanation {
   /** Keys and list positions in the document. */
   readonly path: readonly (string | number)[];
   readonly value: PlainValue | undefined;
-  /** Each layer that set, changed or removed the value, first to last: the last one has set it, the others were overridden. */
+  /** Each layer that set, changed or removed the value, in order. The last layer overrides the others. */
   readonly trace: readonly TraceStep[];
 }
 

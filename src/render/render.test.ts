@@ -113,7 +113,7 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
   });
 
   // @proves S0-22
-  it('applies patches in the order cluster, node: the node wins, what it does not name stays', () => {
+  it('applies node patches after cluster patches, and keeps the values that they do not override', () => {
     const machine = find(render(cluster, 'cp-1'), undefined);
 
     expect(machine).toMatchObject({
@@ -156,7 +156,7 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
   });
 
   // @proves S1-26 S1-27
-  it('declares user volumes with a fixed size on the disk that the selector means', () => {
+  it('declares fixed-size user volumes on the selected disk', () => {
     expect(find(render(cluster, 'w-1'), 'UserVolumeConfig', 'scratch')).toMatchObject({
       provisioning: {
         diskSelector: { match: expect.stringContaining('disk.transport == "nvme"') },
@@ -168,7 +168,7 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
 });
 
 describe('taints of a worker', () => {
-  it('are what the kubelet registers with up to 1.13, where Kubernetes refuses a later change by the node itself', async () => {
+  it('use `registerWithTaints` up to 1.13, because Kubernetes does not let a node change its taints later', async () => {
     const config = render(await load(spec('v1.13.9', 'v1.36.3')), 'w-1');
 
     expect(find(config, undefined)).toMatchObject({
@@ -185,13 +185,13 @@ describe('taints of a worker', () => {
 });
 
 describe('rendering', () => {
-  it('is the same text every time', async () => {
+  it('gives the same text every time', async () => {
     const cluster = await load(spec('v1.13.9', 'v1.36.3'));
 
     expect(render(cluster, 'cp-1').config).toBe(render(cluster, 'cp-1').config);
   });
 
-  it('says which patch does not fit, at its place, on which node', async () => {
+  it('names the node and the invalid key if a patch cannot be applied', async () => {
     const cluster = await load(
       spec('v1.13.9', 'v1.36.3').replace(
         '- machine: { sysctls: { vm.max_map_count: "262144" } }',
@@ -202,7 +202,7 @@ describe('rendering', () => {
     expect(() => render(cluster, 'cp-1')).toThrow(/does not fit the config of cp-1.*sysctl/s);
   });
 
-  it('carries through documents of a newer Talos that it has never met', async () => {
+  it('passes through unknown documents of a newer Talos', async () => {
     const text = spec('v1.15.0', 'v1.37.0').replace(
       '- machine: { sysctls: { vm.max_map_count: "262144" } }',
       '- { apiVersion: v1alpha1, kind: QuantumLinkConfig, name: q0, spin: up }',

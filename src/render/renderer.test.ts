@@ -20,7 +20,7 @@ const IMAGE = { installer: 'factory.example/x:1', modules: [{ name: 'nbd' }], sy
 
 describe('one renderer for all nodes', () => {
   test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.0'])(
-    'gives each what it gets alone, in any order, on Talos %s',
+    'gives each node the same config as rendering it alone, in any order, on Talos %s',
     async (talos) => {
       const text = SOUND.replace('v1.13.9', talos).replace('v1.36.3', 'v1.34.1');
       const cluster = await loadSound(`${text}${PATCHES}`);
@@ -40,7 +40,7 @@ describe('one renderer for all nodes', () => {
     },
   );
 
-  test('says of each node what a patch repeats there, and names place and node of a patch that does not fit', async () => {
+  test('warns on each node about duplicates from a patch, and reports an invalid patch with its position and node', async () => {
     const cluster = await loadSound(`${SOUND}${PATCHES}`);
     const [first, second] = cluster.nodes;
     if (first === undefined || second === undefined) throw new Error('two nodes are needed');
@@ -85,7 +85,7 @@ describe('one renderer for all nodes', () => {
     );
   });
 
-  test('a kind that is newer than this Ichor is in the config, and noticed', async () => {
+  test('renders a document kind that is newer than this Ichor, and reports a notice', async () => {
     const cluster = await loadSound(SOUND.replace('v1.13.9', 'v1.15.0'));
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('a node is needed');

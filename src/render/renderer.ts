@@ -1,6 +1,6 @@
 /**
- * Renders the nodes of one cluster one after another: what several of them have in common (Talos' generated config, patches, written
- * parts) is made once and kept for the life of the renderer. Each node's config is the same as if it were rendered alone.
+ * Renders the nodes of one cluster. Work that nodes share (Talos' generated config, patches, serialised YAML) is done once and cached
+ * for the life of the renderer. Each node's config is the same as if it were rendered alone.
  */
 import { IchorError, messageOf } from '../base/errors.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';

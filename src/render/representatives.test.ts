@@ -14,7 +14,7 @@ function ownPatch(text: string): Patch {
   };
 }
 
-test('one control plane and one worker represent the others, which differ only in names, addresses and numbers', () => {
+test('one control plane and one worker represent all nodes that differ only in names, addresses and numbers', () => {
   const patches = Object.fromEntries(
     ['w-1', 'w-2', 'w-3'].map((name, index) => [
       name,
@@ -35,7 +35,7 @@ test('a node with a patch, a volume, a class or a platform of its own represents
   ).toEqual(['cp-1', 'cp-3', 'w-1', 'w-2', 'w-3']);
 });
 
-test('virtual machines whose sizes alone differ are of one kind', () => {
+test('VMs that differ only in size share one representative', () => {
   const sized = (gib: bigint): Partial<NodeSpec> => ({
     proxmox: { memoryBytes: gib * 2n ** 30n, hasMoreDisks: false, tags: [] },
   });

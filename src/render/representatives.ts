@@ -1,5 +1,5 @@
 /**
- * Chooses one node of every kind, to check configs by Talos' rules when there is no time for all nodes. Nodes are of one kind when they
+ * Picks one node from each group of similar nodes, for when validating every config would take too long. Nodes are similar if they
  * differ only in names, identities and numbers.
  */
 import type { NodeSpec } from '../spec/model.ts';
@@ -22,8 +22,8 @@ function kindOf(node: NodeSpec): string {
 }
 
 /**
- * Sizes are bigints, which JSON does not accept. They are converted apart, because a replacer function would make everything else ten times
- * as slow.
+ * Serialises values that contain bigint sizes, which JSON rejects. Kept separate, because the replacer would make all other values ten times
+ * as slow to serialise.
  */
 function textWithSizes(values: readonly unknown[]): string {
   return JSON.stringify(values, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value));

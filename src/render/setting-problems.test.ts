@@ -20,7 +20,7 @@ async function render(talos: string, link: string): Promise<string> {
 }
 
 test.each(['v1.11.6', 'v1.13.9'])(
-  'a key of a link that Talos %s does not have is named at its place',
+  'a link key that Talos %s does not know is reported at its position',
   async (talos) => {
     const line = SOUND.split('\n').findIndex((text) => text.includes(MAC)) + 1;
 

@@ -3,7 +3,7 @@
  * generated config like patches, before the user's patches.
  */
 
-/** A plain Talos document (`apiVersion`, `kind`, …) or a fragment of the legacy one (`machine`, `cluster`). Key order is kept. */
+/** A plain Talos document (`apiVersion`, `kind`, …) or a fragment of the v1alpha1 document (`machine`, `cluster`). Key order is kept. */
 export type Fragment = Readonly<Record<string, unknown>>;
 
 export interface Setting {

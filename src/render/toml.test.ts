@@ -7,7 +7,7 @@ test('tables get a header only where they have values', () => {
   );
 });
 
-test('tables merge, equal values are one, and others are a conflict with its path', () => {
+test('merging tables accepts equal values, and reports the path of conflicting values', () => {
   const conflicts: string[] = [];
   const note = (path: string): void => {
     conflicts.push(path);

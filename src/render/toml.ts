@@ -1,10 +1,10 @@
-/** As much of TOML as containerd's configuration needs: nested tables of texts, numbers, booleans and lists of texts. */
+/** The subset of TOML that containerd's config needs: nested tables of strings, numbers, booleans and string lists. */
 import { isRecord } from '../base/record.ts';
 import { IchorError } from '../base/errors.ts';
 
 export type Tables = Readonly<Record<string, unknown>>;
 
-/** Tables merge; two different values for one key are a conflict. */
+/** Merges tables recursively. Two different values for one key are a conflict. */
 export function mergeTables(left: Tables, right: Tables, onConflict: (path: string) => void, path = ''): Tables {
   const merged: Record<string, unknown> = { ...left };
   for (const [key, value] of Object.entries(right)) {
@@ -17,7 +17,7 @@ export function mergeTables(left: Tables, right: Tables, onConflict: (path: stri
   return merged;
 }
 
-/** A table header for every table that has values of its own, in order. */
+/** Writes the tables in order. A table gets a header only if it has values of its own. */
 export function renderToml(tables: Tables): string {
   return blocks(tables, []).join('\n');
 }

@@ -13,7 +13,7 @@ const BUNDLE: SecretsBundle = parse(
 );
 const IMAGE = { installer: 'factory.talos.dev/metal-installer/abc:v1.13.9', modules: [], sysctls: {} };
 
-/** Of all nodes: `severity rule node line`. */
+/** Returns the findings for all nodes. */
 async function findings(
   more: string,
   features: { readonly name: string; readonly options: object }[] = [],
@@ -33,11 +33,11 @@ function brief({ severity, rule, node, where }: Finding): string {
 
 const LINES = SOUND.split('\n').length;
 
-test('a sound cluster has nothing that Talos would refuse', async () => {
+test('a valid cluster has no findings', async () => {
   expect(await findings('')).toEqual([]);
 });
 
-test('what Talos refuses on workers is found on the workers alone, with the line that asked for it', async () => {
+test('a setting that Talos rejects on workers is reported only for workers, at the line that sets it', async () => {
   const found = await findings(
     'patches:\n  - machine:\n      features:\n        kubernetesTalosAPIAccess: { enabled: true, allowedRoles: [os:reader], allowedKubernetesNamespaces: [a] }\n',
   );
@@ -46,7 +46,7 @@ test('what Talos refuses on workers is found on the workers alone, with the line
   expect(found[0]?.message).toContain('machine.features.kubernetesTalosAPIAccess');
 });
 
-test('a value out of its bounds is found with the line of the patch, on each node that it reaches', async () => {
+test('an out-of-range value is reported at its line in the patch, for each affected node', async () => {
   const found = await findings(
     'patches:\n  - machine: { sysctls: { a: "1" } }\n  - { apiVersion: v1alpha1, kind: ZswapConfig, maxPoolPercent: 300 }\n',
   );
@@ -57,7 +57,7 @@ test('a value out of its bounds is found with the line of the patch, on each nod
   expect(found.length).toBeGreaterThan(1);
 });
 
-test('a patch from before the documents is found at its place, with the way to them', async () => {
+test('a legacy patch that conflicts with the 1.14 documents is reported at its position, with the migration command', async () => {
   const found = await findings(
     'patches:\n  - machine: { install: { legacyBIOSSupport: true } }\n  - machine: { kubelet: { extraMounts: [{ destination: /a, source: /a, type: bind }] } }\n',
     [],
@@ -68,7 +68,7 @@ test('a patch from before the documents is found at its place, with the way to t
   expect(found.map(({ hint }) => hint).join()).toContain('ichor config migrate - --to v1.14.1');
 });
 
-test('a patch from before the documents fits Talos 1.14 where they can say the same, on workers, too', async () => {
+test('a legacy patch works on Talos 1.14 if documents can express it, even on workers', async () => {
   const patches =
     'patches:\n  - machine: { kubelet: { extraArgs: { v: "2" } } }\n  - cluster: { apiServer: { extraArgs: { v: "2" } } }\n';
 
@@ -76,7 +76,7 @@ test('a patch from before the documents fits Talos 1.14 where they can say the s
 });
 
 // @proves S1-13
-test('a placeholder that a feature brings into the config is an error with its place', async () => {
+test('an unfilled placeholder from a feature is an error with a source position', async () => {
   const tailscale = { authKey: '${TAILSCALE_AUTHKEY}' };
   const found = await findings('features: { tailscale: { authKey: { env: KEY }, nodes: [w-1] } }\n', [
     { name: 'tailscale', options: tailscale },

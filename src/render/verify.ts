@@ -64,7 +64,7 @@ function findUnfilledPlaceholders(
   );
 }
 
-/** The mode in which a machine of that platform validates its config; only bare metal requires an install disk. */
+/** The validation mode that Talos uses on this platform. Only bare metal requires an install disk. */
 function modeOf(platform: string): ValidationMode {
   return platform === 'metal' || platform === 'container' ? platform : 'cloud';
 }

@@ -1,4 +1,4 @@
-/** Links as entries of `machine.network.interfaces`: the only form in Talos 1.11, and later the only one for "any physical link". */
+/** Renders links as `machine.network.interfaces`. Talos 1.11 has no other format, and later versions still need it for "any physical link". */
 import { IchorError } from '../../base/errors.ts';
 import type { Addressing, LinkChoice, DesiredRoute } from '../../spec/network/link-forms.ts';
 import type { DesiredLink, DesiredPort, DesiredVlan } from '../../spec/network/wanted-links.ts';

@@ -61,7 +61,7 @@ describe('links of a node', () => {
   });
 
   // @proves S4-11
-  it('says DHCP off in the legacy form, where it would otherwise stay on beside the address', () => {
+  it('sets `dhcp: false` in the legacy format, or DHCP would stay on alongside the static address', () => {
     expect(interfacesOf(node({}))[0]).toEqual({
       deviceSelector: { hardwareAddr: '00:23:24:aa:bb:01' },
       addresses: ['10.0.4.101/24'],
@@ -70,13 +70,13 @@ describe('links of a node', () => {
     });
   });
 
-  it('keeps DHCP, in a document of its own, for a node whose address a DHCP server hands out', () => {
+  it('writes a DHCP document for a node that gets its address by DHCP', () => {
     const documents = documentsOf(node({ address: { kind: 'reserved', ip: '10.0.4.9' } }));
 
     expect(documents.map((document) => document['kind'])).toEqual(['LinkAliasConfig', 'LinkConfig', 'DHCPv4Config']);
   });
 
-  it('puts the address on the link that the spec names, a bond, in the words of the documents', () => {
+  it('puts the address on the bond named by `link`, and uses the keys of BondConfig', () => {
     const bond: Link = {
       ...plainLink,
       name: 'bond0',
@@ -99,7 +99,7 @@ describe('links of a node', () => {
     ]);
   });
 
-  it('makes VLANs documents with their parent', () => {
+  it('renders each VLAN as a document that names its parent', () => {
     const trunk: Link = {
       ...plainLink,
       name: 'enp1s0',
@@ -125,7 +125,7 @@ describe('links of a node', () => {
     });
   });
 
-  it('takes the link that carries the address for the primary one, and gives the address to no second', () => {
+  it('treats the link that lists the node’s address as primary, and gives that address to no other link', () => {
     const bond: Link = {
       ...plainLink,
       name: 'bond0',
@@ -142,7 +142,7 @@ describe('links of a node', () => {
     ).toEqual(['bond0']);
   });
 
-  it('never guesses a name: without MAC and link any physical one is meant, and nothing is written beyond Talos’ default', () => {
+  it('selects any physical link instead of guessing a name if the node has neither `mac` nor `link`', () => {
     const [found] = desiredLinks(node({ identity: { macs: [], vmid: 301 } }), undefined);
 
     expect(found).toMatchObject({ isAnyPhysical: true, choice: { selector: { physical: true } } });
@@ -163,7 +163,7 @@ describe('ports of bonds and bridges', () => {
   };
 
   // @proves S4-8
-  it('are found by MAC, each by an alias of its own; the bond over the node’s MAC carries the address', () => {
+  it('each get an alias by MAC, and the bond that includes the node’s MAC gets the address', () => {
     expect(documentsOf(node({ links: [bond] }))).toMatchObject([
       {
         kind: 'LinkAliasConfig',
@@ -187,7 +187,7 @@ describe('ports of bonds and bridges', () => {
     ]);
   });
 
-  it('are chosen by their permanent address before 1.12: as ports they all have the bond’s', () => {
+  it('are selected by permanent address before 1.12, because all ports take on the bond’s MAC', () => {
     expect(interfacesOf(node({ links: [bond] }))).toMatchObject([
       {
         interface: 'bond0',
@@ -197,7 +197,7 @@ describe('ports of bonds and bridges', () => {
     ]);
   });
 
-  it('of a bridge say themselves whose they are before 1.12, which lists them by name alone', () => {
+  it('name their bridge in `bridgePort` before 1.12, because a bridge can list ports only by name', () => {
     const bridge: Link = { ...plainLink, name: 'br0', bridge: { interfaces: ['lan'], stp: { enabled: true } } };
     const port: Link = { ...plainLink, name: 'lan', mac: '00:23:24:aa:bb:01' };
     const spec = node({ links: [bridge, port] });
@@ -213,7 +213,7 @@ describe('ports of bonds and bridges', () => {
     ]);
   });
 
-  it('may not be mixed by name and MAC where Talos takes only one of the two', () => {
+  it('cannot mix names and MACs in the legacy format', () => {
     const mixed: Link = { ...bond, bond: { interfaces: ['enp1s0', '00:23:24:aa:bb:02'], mode: '802.3ad' } };
 
     expect(() => interfacesOf(node({ links: [mixed], link: 'bond0' }))).toThrow('by name and by MAC');
@@ -223,9 +223,9 @@ describe('ports of bonds and bridges', () => {
   });
 });
 
-describe('what the node needs, on the link that carries it', () => {
+describe('placement of the node’s address, gateway and VIP', () => {
   // @proves S4-8
-  it('puts address, gateway and VIP on a VLAN that the spec names, and leaves its parent without', () => {
+  it('puts address, gateway and VIP on the VLAN named by `link`, and not on its parent', () => {
     const trunk: Link = { ...plainLink, name: 'lan', mac: '00:23:24:aa:bb:01', vlans: [{ vlanId: 20 }] };
     const spec = node({ link: 'lan.20', links: [trunk] });
 
@@ -244,14 +244,14 @@ describe('what the node needs, on the link that carries it', () => {
     expect(documentsOf(spec)[1]).not.toHaveProperty('addresses');
     expect(interfacesOf(spec, '10.0.4.100')).toMatchObject([
       {
-        // VLANs have their parent's hardware address: chosen by that, they would get their parent's addresses too.
+        // VLANs share their parent's MAC, so a `hardwareAddr` selector would also give them the parent's IP addresses.
         deviceSelector: { permanentAddr: '00:23:24:aa:bb:01' },
         vlans: [{ vlanId: 20, addresses: ['10.0.4.101/24'], dhcp: false, vip: { ip: '10.0.4.100' } }],
       },
     ]);
   });
 
-  it('writes an IPv6 default route as one, and gives no gateway of a family that the link has no address of', () => {
+  it('writes the IPv6 default route as ::/0, and omits a gateway if the link has no address in that IP family', () => {
     const v6 = node({ address: { kind: 'static', ip: 'fd00::5', prefix: 64 }, gateway: 'fd00::1' });
 
     expect(interfacesOf(v6)[0]).toMatchObject({ routes: [{ network: '::/0', gateway: 'fd00::1' }] });
@@ -272,7 +272,7 @@ describe('what the node needs, on the link that carries it', () => {
     });
   });
 
-  it('gives the link of a machine without MAC its settings, and to no other one the address', () => {
+  it('gives the address to exactly one link if the node has no MAC, and keeps that link’s settings', () => {
     const links: Link[] = [
       { ...plainLink, mac: '00:23:24:aa:bb:09', addresses: ['10.9.0.2/24'] },
       { ...plainLink, selector: { driver: 'virtio_net' }, mtu: 9000 },
@@ -290,8 +290,8 @@ describe('what the node needs, on the link that carries it', () => {
   });
 });
 
-describe('words', () => {
-  it('of DHCP, dummies, WireGuard and a bare address become documents', () => {
+describe('link settings', () => {
+  it('DHCP options, dummy links, WireGuard and an address without a prefix become documents', () => {
     const links: Link[] = [
       {
         ...plainLink,
@@ -321,13 +321,13 @@ describe('words', () => {
     ]);
   });
 
-  it('take no alias that is a link’s own name', () => {
+  it('a generated alias never collides with the name of a link', () => {
     const taken: Link = { ...plainLink, name: 'primary', addresses: ['10.7.0.2/24'] };
 
     expect(documentsOf(node({ links: [taken] }))[0]).toMatchObject({ kind: 'LinkAliasConfig', name: 'primary-1' });
   });
 
-  it('say which ones the Talos version does not have', () => {
+  it('an unsupported setting is an error that names the problem', () => {
     const bond: Link = { ...plainLink, name: 'bond0', bond: { interfaces: ['enp1s0'], primary: 'enp1s0' } };
     const match: Link = { ...plainLink, selector: { match: 'link.mtu > 1500u' } };
 
@@ -341,7 +341,7 @@ describe('words', () => {
     );
   });
 
-  it('shorten the name of a VLAN as Talos does', () => {
+  it('a long VLAN name is shortened in the same way as in Talos', () => {
     const long: Link = { ...plainLink, name: 'enp94s0f0np0', vlans: [{ vlanId: 4094 }] };
     const vlan = documentsOf(node({ links: [long] })).find(({ kind }) => kind === 'VLANConfig');
 

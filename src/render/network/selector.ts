@@ -1,4 +1,4 @@
-/** Link selectors in Talos' two languages: `deviceSelector` of v1alpha1, and CEL over `link` for `LinkAliasConfig`. */
+/** Renders link selectors in both Talos formats: the v1alpha1 `deviceSelector`, and the CEL expression of `LinkAliasConfig`. */
 import { IchorError } from '../../base/errors.ts';
 import type { LinkChoice } from '../../spec/network/link-forms.ts';
 import type { Fragment } from '../setting.ts';
@@ -12,7 +12,7 @@ export function linkExpression(choice: LinkChoice): string | undefined {
 }
 
 /**
- * The v1alpha1 selector for a link. `isShared` means that a VLAN or bond shares the link's hardware address, so Talos could mistake it for the
+ * The v1alpha1 selector for a link. `isShared` means that a VLAN or bond has the same hardware address, so Talos could select the wrong
  * link (`DeviceConfigController.selectDevices`).
  */
 export function deviceSelector(choice: LinkChoice, isShared: boolean): Fragment | undefined {

@@ -76,7 +76,7 @@ describe.each(TALOS)('on Talos %s', (talos) => {
 
 describe('tailscale', () => {
   // @proves S1-9 S1-11
-  test('routes are the pods and services of the spec, for any ranges', async () => {
+  test('`routes: cluster` advertises the pod and service ranges', async () => {
     const own = await render('  tailscale: { authKey: { env: A }, routes: cluster }\n');
     expect(environment(own)).toEqual([
       'TS_AUTHKEY=secret-authKey',
@@ -87,7 +87,7 @@ describe('tailscale', () => {
   });
 
   // @proves S1-10
-  test('every variable of the program can be set, also by a reference', async () => {
+  test('any environment variable can be set, as text or as a secret reference', async () => {
     const options =
       '{ authKey: { env: A }, hostname: ts, loginServer: "https://hs.example", tags: [tag:a, tag:b], acceptRoutes: true, acceptDNS: false, port: 41641, environment: { TS_SOCKS5_SERVER: ":1055", TS_AUTH_ONCE: false, TS_ID_TOKEN: { env: B } }, nodes: [cp-1] }';
 
@@ -103,7 +103,7 @@ describe('tailscale', () => {
     ]);
   });
 
-  test('kubelet and etcd stay in the LAN, unless a patch says where they are', async () => {
+  test('the kubelet and etcd are bound to the LAN, unless a patch sets their subnets', async () => {
     const feature = '  tailscale: { authKey: { env: A } }\n';
     const { config } = await render(feature);
     expect(config).toMatch(/validSubnets:\n\s+- 10\.0\.4\.0\/24/);
@@ -134,7 +134,7 @@ describe('tailscale', () => {
 });
 
 // @proves S3-14
-test('the default runtime is one part of containerd’s configuration, in the form of that Talos', async () => {
+test('the default runtime is set in a containerd config fragment, in the format of the Talos version', async () => {
   const toml = '[plugins."io.containerd.cri.v1.runtime".containerd]\ndefault_runtime_name = "nvidia"\n';
   const older = await render('  nvidia: { default: true }\n');
   expect(older.documents[0]?.value['machine']).toMatchObject({
@@ -146,7 +146,7 @@ test('the default runtime is one part of containerd’s configuration, in the fo
 });
 
 // @proves S3-17
-test('Longhorn’s folder is shown to the kubelet, unless the node has a volume for it', async () => {
+test('Longhorn’s folder is mounted into the kubelet, unless the node has a Longhorn volume', async () => {
   const mounts = ({ documents }: RenderedNode): string => JSON.stringify(documents[0]?.value['machine']);
 
   expect(mounts(await render('  longhorn: true\n'))).toContain('"destination":"/var/lib/longhorn"');
@@ -155,7 +155,7 @@ test('Longhorn’s folder is shown to the kubelet, unless the node has a volume 
 });
 
 // @proves F3-20
-test('Longhorn’s disk is the volume of the node, in the one annotation that it takes whole or not at all', async () => {
+test('the node’s volume becomes Longhorn’s disk through a single annotation, which Longhorn applies in full or not at all', async () => {
   const volumes = 'volumes: { EPHEMERAL: { maxSize: 50GB }, longhorn: { size: 100GB, disk: nvme } }\n';
   const list = '[{"path":"/var/mnt/longhorn","allowScheduling":true}]';
   const older = await render('  longhorn: true\n', { extra: volumes });
@@ -170,7 +170,7 @@ test('Longhorn’s disk is the volume of the node, in the one annotation that it
   });
 });
 
-test('Longhorn’s second engine gets the raw volume as a block disk', async () => {
+test('Longhorn’s v2 engine gets the raw volume as a block disk', async () => {
   const extra = 'volumes: { EPHEMERAL: { maxSize: 50GB }, longhorn: { kind: raw, size: 100GB, disk: nvme } }\n';
   const { documents } = await render('  longhorn: { engine: v2 }\n', { extra });
   const disk = {
@@ -186,11 +186,11 @@ test('Longhorn’s second engine gets the raw volume as a block disk', async () 
   });
 });
 
-describe.each(TALOS)('what a feature has in the cluster, on Talos %s', (talos) => {
+describe.each(TALOS)('a feature’s Kubernetes objects on Talos %s', (talos) => {
   const feature = '  kata: { nodes: [w-1] }\n';
 
   // @proves S1-1
-  test('the control planes put it there, and pods find the nodes that have the rest', async () => {
+  test('control planes get the RuntimeClass, which schedules pods on the nodes that have the runtime', async () => {
     const plane = await render(feature, { talos });
     const worker = await render(feature, { talos, node: 'w-1' });
 
@@ -206,14 +206,14 @@ describe.each(TALOS)('what a feature has in the cluster, on Talos %s', (talos) =
     expect(worker.config).toContain('features.ichor/kata: "true"');
   });
 
-  test('without the feature nothing of it is left', async () => {
+  test('the config has no trace of a feature that is not enabled', async () => {
     const { config } = await render('  iscsi: true\n', { talos });
     expect(config).not.toMatch(/kata|features\.ichor/);
   });
 });
 
 // @proves S1-38
-test('Firecracker’s part of containerd’s configuration is held back from nodes that come up, and is one with those of others later', async () => {
+test('Firecracker’s containerd settings are held back during bring-up, and later merged with those of other features', async () => {
   const features = '  kata-firecracker: { snapshotter: blockfile }\n  spegel: true\n';
   const { config: first } = await render(features);
   const { config: later } = await render(features, { hasHeldBack: true });

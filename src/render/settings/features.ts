@@ -1,5 +1,5 @@
 /**
- * Renders the documents that features need. Their containerd settings are merged into one part: up to Talos 1.13 there is a single file for
+ * Renders the documents that features need. Their containerd settings are merged into one fragment: up to Talos 1.13 there is a single file for
  * them, and a second entry would stop the node from booting.
  */
 import { stringify } from 'yaml';

@@ -1,13 +1,13 @@
-/** Kernel modules and sysctls that come with the node's image: what its hardware and storage profiles ask for. */
+/** Renders the kernel modules and sysctls that the hardware and storage profiles of the node's image require. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { compact, talosDocument, type Setting } from '../setting.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 
-/** Facts about a node's image that render needs; `images/` plans it. */
+/** The facts about a node's image that rendering needs. The image is planned in `images/`. */
 export interface NodeImage {
-  /** The reference that the node installs from. */
+  /** The installer image reference. */
   readonly installer: string;
   readonly modules: readonly { readonly name: string; readonly parameters?: readonly string[] }[];
   readonly sysctls: Readonly<Record<string, string>>;

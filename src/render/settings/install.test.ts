@@ -13,12 +13,12 @@ const installOf = (disk: DiskSelector) =>
   installSetting(nodeOn(disk), { installer: 'img' }, '1.13').fragments[0]?.['machine'];
 
 describe('the install disk before 1.14', () => {
-  it('is named, or selected', () => {
+  it('is set by name or by selector', () => {
     expect(installOf({ name: '/dev/sda' })).toMatchObject({ install: { disk: '/dev/sda' } });
     expect(installOf({ serial: 'S1' })).toMatchObject({ install: { diskSelector: { serial: 'S1' } } });
   });
 
-  it('of type virtio is found by its bus path, with all that is asked besides', () => {
+  it('is matched by bus path if its type is virtio, and keeps its other conditions', () => {
     expect(installOf({ type: 'virtio', size: '> 5GB' })).toMatchObject({
       install: { diskSelector: { size: '> 5GB', busPath: '/pci*/virtio*' } },
     });
@@ -27,7 +27,7 @@ describe('the install disk before 1.14', () => {
     });
   });
 
-  it('never loses a condition silently', () => {
+  it('is rejected if it has both a name and a selector, so that no condition is silently dropped', () => {
     expect(() => installOf({ name: '/dev/sda', serial: 'S1' })).toThrow('a name and serial');
   });
 });
@@ -36,7 +36,7 @@ describe('kernel arguments of the image', () => {
   const argumentsFor = (minor: '1.11' | '1.12') =>
     installSetting(nodeOn({ name: '/dev/sda' }), { installer: 'img', kernelArgs: ['iommu=pt'] }, minor).fragments[0];
 
-  it('are in the config too up to 1.11, where GRUB takes them from it, and not later, where Talos refuses them', () => {
+  it('are copied to the config up to 1.11 for GRUB, but not later, when Talos rejects them', () => {
     expect(argumentsFor('1.11')).toMatchObject({ machine: { install: { extraKernelArgs: ['iommu=pt'] } } });
     expect(argumentsFor('1.12')).not.toHaveProperty('machine.install.extraKernelArgs');
   });

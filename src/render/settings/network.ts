@@ -38,7 +38,7 @@ export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor)
   return setting(legacy.length > 0 ? [interfacesFragment(legacy), ...documents] : documents);
 }
 
-/** The VIP alone, on a link that something else configures. */
+/** Renders just the VIP, for a link that is configured elsewhere. */
 function vipSetting({ link }: NodeSpec, ip: string | undefined, minor: TalosMinor): Setting {
   const from = ['network', 'vip'];
   if (ip === undefined || link === undefined) return { from, fragments: [] };

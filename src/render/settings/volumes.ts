@@ -51,7 +51,7 @@ const UNITS = [
   ['MB', 10n ** 6n],
 ] as const;
 
-/** Exactly the same number of bytes, in the largest unit that divides it. */
+/** Formats a size without rounding, in the largest unit that divides it. */
 function sizeText(bytes: bigint | undefined): string | undefined {
   if (bytes === undefined) return undefined;
   const unit = UNITS.find(([, size]) => bytes > 0n && bytes % size === 0n);
