@@ -1,4 +1,4 @@
-/** Import notes about manual follow-up work for future nodes, future installs or special hardware. */
+/** Builds the import notes on manual steps that future nodes, future installs or special hardware will need. */
 import { valueAt } from '../patch-facts.ts';
 import { jsonText, type SpecDraft } from './draft.ts';
 import type { FactoredSpec } from './factored.ts';

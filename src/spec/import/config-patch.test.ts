@@ -32,7 +32,7 @@ const config = fc
       : [documentOf({ apiVersion: 'v1alpha1', kind: 'LinkConfig', name: 'eno1', mtu: link })]),
   ]);
 
-it('makes a patch that turns any config into any other', () => {
+it('computes a patch that turns any config into any other', () => {
   fc.assert(
     fc.property(config, config, (from, to) => {
       const patches = patchesOf(configChanges(from, to)).map((patch) => JSON.stringify(patch));

@@ -1,6 +1,6 @@
 /**
- * The patch that turns one machine config into another: added and changed values become parts of it, removed ones `$patch: delete`. Lists
- * that only grew are appended to, as Talos merges them; others are removed and set again.
+ * Computes the patch that turns one machine config into another. It sets added and changed values, and removes values with `$patch: delete`.
+ * If a list only grew, the patch has just the new items, which Talos appends. Any other changed list is deleted and set again.
  */
 import { VERBATIM } from '../../talos/config-values.ts';
 import type { Document } from '../../talos/documents-text.ts';

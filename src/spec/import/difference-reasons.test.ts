@@ -16,7 +16,7 @@ const taints = [{ key: 'gpu', value: 'a', effect: 'NoSchedule' }];
 const link = { kind: 'LinkConfig', name: 'eth0', value: { name: 'eth0', up: true } };
 const dhcp = { kind: 'DHCPv4Config', name: 'eth1', value: { name: 'eth1' } };
 
-describe('means the same', () => {
+describe('differences that keep the meaning', () => {
   it.each([
     ['a number where Talos reads a text', worker({ sysctls: { a: 1 } }), worker({ sysctls: { a: '1' } })],
     [
@@ -37,16 +37,16 @@ describe('means the same', () => {
   });
 });
 
-describe('means something else', () => {
+describe('differences that change the meaning', () => {
   it.each([
     [
-      'another text of the endpoint, which is the issuer of tokens',
+      'a different spelling of the endpoint, which is the token issuer',
       legacy(endpoint('https://a.lan')),
       legacy(endpoint('https://a.lan:443')),
     ],
     ['an endpoint without a port, and 6443', legacy(endpoint('https://a.lan')), legacy(endpoint('https://a.lan:6443'))],
     [
-      'a number in what the kubelet reads itself',
+      'a number in config that the kubelet parses itself',
       worker({ kubelet: { extraConfig: { maxPods: 110 } } }),
       worker({ kubelet: { extraConfig: { maxPods: '110' } } }),
     ],

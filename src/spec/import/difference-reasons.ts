@@ -357,7 +357,7 @@ export function sameSet(left: unknown, right: unknown): boolean {
   return isWithin(left, right) && isWithin(right, left);
 }
 
-/** Selectors that differ only in which of the card's two addresses they name. */
+/** True if the selectors are equal, except that `was` gives the MAC as `hardwareAddr` and `is` as `permanentAddr`. */
 export function sameCard(was: unknown, is: unknown): boolean {
   if (!isRecord(was) || !isRecord(is)) return false;
   const { hardwareAddr, ...others } = was;
@@ -367,7 +367,7 @@ export function sameCard(was: unknown, is: unknown): boolean {
   );
 }
 
-/** Lists whose order matters: servers are asked, and rules and kernel arguments read, from first to last. */
+/** Lists whose order matters. Servers, rules and kernel arguments are all used from first to last. */
 const IN_ORDER =
   /(?:^|\.)(?:nameservers|servers|domains|podSubnets|serviceSubnets|authorizationConfig|extraKernelArgs|endpoints|command|args|providers|keys|rules|clusterDNS|searchDomains|initContainers)$/;
 
@@ -380,7 +380,7 @@ function isWorker(documents: Documents): boolean {
   return type === 'worker' || type === 'join';
 }
 
-/** Documents of links and DHCP, any of which switches off the default DHCP on all cards. */
+/** True if there is a link or DHCP document, which turns off default DHCP on all cards. */
 function hasNetwork(documents: Documents): boolean {
   return [...documents.keys()].some((name) =>
     /^(?:Link|Bond|Bridge|VLAN|Wireguard|DummyLink|DHCPv[46]|VRF)Config/.test(name),

@@ -1,6 +1,6 @@
 /**
- * Compares the configs that an imported cluster file renders to with those of the old tool, value by value and without regard to the order
- * of keys and documents. Each difference has its reason. An empty value counts as none: Talos drops it.
+ * Compares the configs rendered from an imported cluster file with the old tool's configs, value by value. Key and document order is
+ * ignored. Each difference comes with a reason. An empty value counts as unset, because Talos drops it.
  */
 import { isRecord } from '../../base/record.ts';
 import { documentName, withoutEmpty } from '../../talos/config-values.ts';
@@ -12,7 +12,7 @@ export interface ConfigDifference {
   readonly node: string;
   /** `v1alpha1`, `LinkConfig/eth0`. */
   readonly document: string;
-  /** `machine.certSANs`; empty when the whole document is meant. */
+  /** A path such as `machine.certSANs`. Empty if the difference is about the whole document. */
   readonly path: string;
   /** As JSON; absent when that side does not have the value. */
   readonly was?: string;

@@ -9,7 +9,7 @@ export interface DraftPatch {
   readonly reference?: string;
   /** The original file, if it contains variables. It can be referenced once those variables are declared as references. */
   readonly asWritten?: { readonly reference: string; readonly text: string };
-  /** True if the text already uses `${NAME}`, so a literal that equals a variable's value is a coincidence. False rules out such a coincidence. */
+  /** True: the text already uses `${NAME}`, so known values are not replaced. False: all are replaced. Unset: all except `isOwn` variables. */
   readonly hasOwnVariables?: boolean;
   /**
    * How widely the patch may be shared. `any-role`: all nodes, even of a role that the cluster lacks so far. `these`: only the nodes that have
@@ -41,7 +41,7 @@ export interface SpecDraft {
   readonly values: PlainMap;
   readonly nodes: readonly DraftNode[];
   readonly patches: readonly DraftPatch[];
-  /** One line beside a top-level key. */
+  /** Inline comments, by top-level key. */
   readonly comments: Readonly<Record<string, string>>;
   /** Imported comments on cluster values. A path may also be `nodes`, `classes` or a class name. */
   readonly remarks?: readonly Remark[];

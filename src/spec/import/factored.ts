@@ -171,7 +171,7 @@ function inNetwork(remark: Remark): Remark {
   return NETWORK_KEYS.includes(remark.path[0] ?? '') ? { ...remark, path: ['network', ...remark.path] } : remark;
 }
 
-/** Values that are the same on all of at least two nodes. */
+/** The values that all nodes share. Empty if there are fewer than two nodes. */
 function commonValues(nodes: readonly RankedNode[], keys: readonly string[]): PlainMap {
   const [first, ...others] = nodes;
   if (first === undefined || others.length === 0) return {};

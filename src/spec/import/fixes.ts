@@ -1,4 +1,4 @@
-/** Errors in an imported cluster file, as comments `# Fix: …` above their lines. */
+/** Marks each error in an imported cluster file with a `# Fix: …` comment above its line. */
 import { isScalar, LineCounter, parseDocument, Scalar, visit } from 'yaml';
 import type { Finding } from '../finding.ts';
 

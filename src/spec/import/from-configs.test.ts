@@ -13,7 +13,7 @@ cluster: { clusterName: lab, controlPlane: { endpoint: "https://10.0.4.101:6443"
   return draftFromConfigs(configs, { secrets: 'secrets.yaml', source: 'a test' }).notes.map(({ what }) => what);
 }
 
-test('versions that a config does not name are said to be guessed: another one would be an upgrade', () => {
+test('a version missing from the config is reported as a guess, because a wrong guess would cause an upgrade', () => {
   const installer = 'install: { image: "ghcr.io/siderolabs/installer:v1.12.1" }';
   const kubelet = 'kubelet: { image: "ghcr.io/siderolabs/kubelet:v1.34.1" }';
 
@@ -39,14 +39,14 @@ const config = (type: string, talos: string, network: string, endpoint = '10.0.4
 cluster: { clusterName: lab, controlPlane: { endpoint: "https://${endpoint}:6443" } }
 `;
 
-test('a machine with another Talos than the first control plane keeps it', () => {
+test('a machine keeps its Talos version if it differs from the first control plane’s', () => {
   const [cluster, plane, worker] = valuesOf(config('controlplane', 'v1.12.1', '{}'), config('worker', 'v1.11.6', '{}'));
 
   expect([cluster?.['talos'], plane?.['talos'], worker?.['talos']]).toEqual(['v1.12.1', undefined, 'v1.11.6']);
   expect(worker?.['kubernetes']).toBeUndefined();
 });
 
-test('the VIP of the control planes is the endpoint’s, and no load balancer', () => {
+test('an endpoint at the control planes’ VIP is not imported as an external load balancer', () => {
   const eth0 = (ip: string, vip: string): string =>
     `{ interfaces: [{ interface: eth0, addresses: [${ip}/24]${vip} }] }`;
   const vip = ', vip: { ip: 10.0.4.100 }';
@@ -57,7 +57,7 @@ test('the VIP of the control planes is the endpoint’s, and no load balancer', 
   expect(without?.['endpoint']).toMatchObject({ outside: expect.any(String) });
 });
 
-test('an endpoint that is only the beginning of a node’s address is none of the node’s', () => {
+test('an endpoint that is only a string prefix of a node’s address is imported as external', () => {
   const network = '{ interfaces: [{ interface: eth0, addresses: [10.0.4.101/24] }] }';
 
   expect(valuesOf(config('controlplane', 'v1.12.1', network, '10.0.4.10'))[0]?.['endpoint']).toMatchObject({
@@ -66,7 +66,7 @@ test('an endpoint that is only the beginning of a node’s address is none of th
   });
 });
 
-test('the address of a storage network is not taken for the node’s', () => {
+test('an address on a storage network is not mistaken for the node’s address', () => {
   const storage = '{ interface: eth1, addresses: [10.9.0.5/24] }';
   const own = '{ interface: eth0, addresses: [10.0.4.101/24], routes: [{ network: 0.0.0.0/0, gateway: 10.0.4.1 }] }';
   const resource = (network: string): string =>

@@ -42,7 +42,7 @@ export interface ConfigsDraft {
 }
 
 export interface DraftOptions {
-  /** Path of the bundle, as the file names it. */
+  /** The path of the secrets bundle, as written in the cluster file. */
   readonly secrets: string;
   /** Ends the sentence "Imported from …". */
   readonly source: string;

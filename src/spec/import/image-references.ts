@@ -1,4 +1,4 @@
-/** Image references that follow from the keys of a cluster file. */
+/** Recognises image references that can be derived from cluster file keys. */
 import { VANILLA_SCHEMATIC_ID } from '../../talos/schematic/schematic.ts';
 
 export const STOCK_IMAGE = /^(?:registry\.k8s\.io\/kube-[a-z-]+|ghcr\.io\/siderolabs\/kubelet):v[\d.]+$/;

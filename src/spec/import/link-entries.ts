@@ -1,4 +1,4 @@
-/** The links of a machine config as entries of `links` in the cluster file, whether the config has them as fields or as documents. */
+/** Converts a machine config's links, whether fields or documents, to `links` entries of the cluster file. */
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { exactMac } from '../network/link-forms.ts';
 import { documentsOf, legacyOf } from './config-keys.ts';
@@ -6,7 +6,7 @@ import type { MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList, type PlainMap } from './plain-yaml.ts';
 import { withPrefix, without } from './talhelper/devices.ts';
 
-/** Undefined when the entries would hold a secret, which only a patch can refer to, or when the config mixes both forms. */
+/** Returns undefined if the config mixes fields and documents, or if a link contains a secret, because `links` cannot reference secrets. */
 export function linkEntries(config: MachineConfig): readonly PlainMap[] | undefined {
   const devices = recordList(valueAt(legacyOf(config), 'machine', 'network', 'interfaces'));
   const documented = documentedLinks(config);

@@ -53,7 +53,7 @@ export interface MachineFacts {
   readonly installDisk?: string | PlainMap;
   /** The image that the machine booted. */
   readonly booted?: BootedFacts;
-  /** Arguments that the installed system has, though neither config nor schematic name them. */
+  /** Kernel arguments of the installed system that are in neither the config nor the schematic. */
   readonly kernelArgs?: readonly string[];
   /** Extra cluster file keys for the node, such as `boot` and `proxmox`. */
   readonly values?: PlainMap;
@@ -75,7 +75,7 @@ export interface KeptPatches {
 
 export interface SortedFiles {
   readonly configs: readonly MachineConfig[];
-  /** Files that hold parts of configs. */
+  /** Files that contain partial configs. */
   readonly patches: readonly ConfigFile[];
   readonly others: readonly string[];
   /** Files that are not valid YAML, such as templates. */
@@ -137,7 +137,7 @@ export function configOf(
   address: string | undefined,
 ): readonly MachineConfig[] {
   const type = documents.map((document) => valueAt(document, 'machine', 'type')).find((value) => value !== undefined);
-  // A patch may name the type too; only a whole config also has the endpoint.
+  // A patch may also set the machine type, but only a complete config has the endpoint as well.
   const hasEndpoint = documents.some(
     (document) =>
       document['kind'] === 'KubeClusterConfig' ||

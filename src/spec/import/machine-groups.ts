@@ -1,4 +1,4 @@
-/** Machines of one role that have more in common with each other than with the rest (the three with a GPU): each group gets a class. */
+/** Finds groups of similar machines within a role, such as three workers with a GPU. Each group gets a class. */
 import { jsonText, type DraftPatch } from './draft.ts';
 import { patchKey } from './patch-order.ts';
 import type { PlainMap } from './plain-yaml.ts';

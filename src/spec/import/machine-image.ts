@@ -51,7 +51,7 @@ export function kernelArgumentNotes(node: string, config: MachineConfig, carried
     : [{ kind: 'lost', place: node, what: `extraKernelArgs ${droppedArguments.join(' ')}`, reason }];
 }
 
-/** The config's `extraKernelArgs`, which GRUB uses and systemd-boot ignores. Importing one that the running kernel lacks would cause a reboot. */
+/** The config's `extraKernelArgs`, which GRUB uses and systemd-boot ignores. Importing an argument that is not in effect would cause a reboot. */
 function configuredArguments(config: MachineConfig): readonly string[] {
   return textList(valueAt(legacyOf(config), 'machine', 'install', 'extraKernelArgs')).filter(
     (one) => !holdsSecret(one),

@@ -31,7 +31,7 @@ function folder(group: string, profile: object = PROFILE): Parameters<typeof rea
 const GROUP = JSON.stringify({ id: 'cp-1', profile: 'cp-1', selector: { mac: '00-23-24-00-00-01' } });
 
 // @proves S4-15 S4-20
-test('a group is a machine with the version of its kernel and the arguments that are its own', () => {
+test('a group becomes a machine with its kernel’s Talos version and its non-default kernel arguments', () => {
   const { machines, notes } = readMatchbox(folder(GROUP));
 
   expect(machines).toEqual([
@@ -39,7 +39,7 @@ test('a group is a machine with the version of its kernel and the arguments that
       id: 'cp-1',
       macs: ['00:23:24:00:00:01'],
       talos: 'v1.11.5',
-      // Arguments that Talos 1.11 has by itself are left out; consoles replace each other, so that both are needed.
+      // The defaults of Talos 1.11 are omitted. Both consoles are kept, because setting a console replaces the default consoles.
       kernelArgs: ['init_on_free=1', 'console=tty0', 'console=ttyS0'],
       arch: 'amd64',
       server: 'http://10.0.4.2',
@@ -53,7 +53,7 @@ test('a group is a machine with the version of its kernel and the arguments that
 });
 
 // @proves S4-16
-test('comments, which are not JSON, are taken out and said, with what matchbox does about them', () => {
+test('comments in JSON are stripped, with a note on how matchbox treats them', () => {
   const commented = `{
   # the first control plane
   "id": "cp-1",
@@ -73,7 +73,7 @@ test('comments, which are not JSON, are taken out and said, with what matchbox d
 });
 
 // @proves S4-17
-test('an id that is not the file’s name is said: the name counts', () => {
+test('the file name overrides a different id, and the mismatch is reported', () => {
   const { machines, notes } = readMatchbox(folder(GROUP.replace('"id":"cp-1"', '"id":"cp-1.1"')));
 
   expect(machines[0]?.id).toBe('cp-1');
@@ -91,17 +91,17 @@ test.each([
     '"1"',
   ],
   ['{', 'groups/x.json', 'the file'],
-])('of %s it lists what is not carried over: %s', (text, place, what) => {
+])('the group %s gets a note about data that is not imported, at %s', (text, place, what) => {
   const { notes } = readMatchbox([...folder(GROUP), { file: 'groups/x.json', text }]);
 
   expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', place, what }));
 });
 
-test('a folder without a machine is refused with what to name', () => {
+test('a folder without machines is rejected, and the error lists the supported selectors', () => {
   expect(() => readMatchbox([])).toThrow(/selects a machine by MAC, UUID or serial/);
 });
 
-test('without configs the machines alone make a file, with what is guessed said', () => {
+test('without configs, the file is drafted from the machines and the guesses are reported', () => {
   const { text, notes } = draftMachines(readMatchbox(folder(GROUP)));
 
   expect(text).toContain('cp-1:');
@@ -111,7 +111,7 @@ test('without configs the machines alone make a file, with what is guessed said'
   expect(notes.at(-1)).toMatchObject({ kind: 'check' });
 });
 
-test('a file that is not JSON is named without a word of it: arguments may hold secrets', () => {
+test('invalid JSON is reported without quoting the file, because arguments may contain secrets', () => {
   const broken = { file: 'groups/w-1.json', text: '{"metadata": {"token": abc123}}' };
 
   const { notes } = readMatchbox([...folder(GROUP), broken]);

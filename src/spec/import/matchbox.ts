@@ -41,7 +41,7 @@ export interface MatchboxRead {
   readonly secrets: readonly string[];
 }
 
-/** `files` are those of `groups/` and `profiles/`, by their path in the folder. */
+/** `files` has the files under `groups/` and `profiles/`, with paths relative to the data folder. */
 export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
   const notes: ImportNote[] = [];
   const read = files.flatMap(({ file, text }) => {

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { importNodes } from './nodes.ts';
 
-test('an error about a list quotes nothing of it', () => {
+test('a parse error does not quote the machine list', () => {
   const broken = '{"nodes": [{"name": "cp-1", "token": hunter2}]}';
 
   expect(() => importNodes(broken, 'nodes.json')).toThrow('nodes.json is not JSON');
   expect(() => importNodes(broken, 'nodes.json')).not.toThrow(/hunter2|token/);
 });
 
-test('no machine is lost to another one of its name', () => {
+test('machines with colliding names are renamed, not dropped', () => {
   const machines = [
     { name: 'CP_1', ip: '10.0.4.101/24' },
     { name: 'cp-1', ip: '10.0.4.102/24' },

@@ -8,24 +8,24 @@ const SAME_SYSCTL = 'machine: { sysctls: { vm.swappiness: "60" } }';
 
 test.each([
   [
-    'what touches other values may go first',
+    'a patch that sets unrelated values may move to the front',
     [
       [SYSCTL, TIME],
       [OTHER_SYSCTL, TIME],
     ],
     [TIME],
   ],
-  ['what sets the same value must stay behind', [[SAME_SYSCTL, SYSCTL], [SYSCTL]], []],
+  ['patches that set one value keep their order', [[SAME_SYSCTL, SYSCTL], [SYSCTL]], []],
   ['a list that both add to keeps its order', [[TIME.replace('4.1', '4.2'), TIME], [TIME]], []],
-  ['a JSON patch goes by what is there', [['- { op: remove, path: /machine/time }', TIME], [TIME]], []],
-  ['a deletion of a part touches all of it', [['machine: { time: { $patch: delete } }', TIME], [TIME]], []],
+  ['a JSON patch depends on the config', [['- { op: remove, path: /machine/time }', TIME], [TIME]], []],
+  ['a deletion affects the whole subtree', [['machine: { time: { $patch: delete } }', TIME], [TIME]], []],
   [
-    'documents of another name are apart',
+    'documents with different names are independent',
     [['kind: LinkConfig\nname: a', 'kind: LinkConfig\nname: b'], ['kind: LinkConfig\nname: b']],
     ['kind: LinkConfig\nname: b'],
   ],
   [
-    'where machines have them in another order, none goes first',
+    'no patch moves if the machines order them differently',
     [
       [SYSCTL, SAME_SYSCTL],
       [SAME_SYSCTL, SYSCTL],

@@ -1,4 +1,4 @@
-/** YAML as plain values by the rules of the YAML library that Talos and talhelper are built with (octal `0644`, `yes` is text …). */
+/** Parses YAML by the rules of the Go library that Talos and talhelper use. For example, `0644` is octal and `yes` is a string. */
 import { NEWEST } from '../../catalog/versions.ts';
 import { parseDocuments } from '../../talos/yaml/parse.ts';
 import { resolveAlias } from '../../talos/yaml/node.ts';
@@ -8,7 +8,7 @@ import { IchorError } from '../../base/errors.ts';
 
 export type PlainMap = Readonly<Record<string, unknown>>;
 
-/** Every document of the text that is not empty. */
+/** Parses all non-empty documents in the text. */
 export function plainDocuments(text: string): readonly unknown[] {
   return parseDocuments(text, NEWEST.minor).flatMap((node) => {
     const value = plainOf(node);
@@ -16,7 +16,7 @@ export function plainDocuments(text: string): readonly unknown[] {
   });
 }
 
-/** As `plainDocuments`; an error names the file. */
+/** Like `plainDocuments`, but errors name the file. */
 export function documentsOfFile(text: string, file: string): readonly unknown[] {
   try {
     return plainDocuments(text);
@@ -68,7 +68,7 @@ function mapOf(entries: readonly { readonly key: YamlNode; readonly value: YamlN
   return { ...merged, ...own };
 }
 
-/** Text of a scalar as Go's YAML library puts it into a string field. */
+/** Converts a scalar to a string, as Go's YAML library does for a string field. */
 export function asText(value: unknown): string | undefined {
   if (typeof value === 'string') return value;
   return typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint'

@@ -23,7 +23,7 @@ export interface Compared {
   readonly hasBundle: boolean;
 }
 
-/** The changes that turn the rendered config into the original, without those that mean the same or would pin a version. */
+/** The changes that turn the rendered config into the original. Omits changes that have no effect or would pin a version. */
 export function remainderOf({ rendered, original: written, card, hasBundle }: Compared): readonly Change[] {
   const original = withSwitchesOff(card === undefined ? written : withCard(written, rendered), rendered);
   const differences = configDifferences('', original, rendered);
@@ -86,7 +86,7 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
       const nodesWithChange = holders.get(jsonText(change)) ?? [];
       const reach = reachOf(change, { role: node.role, isAlone });
       const isEverywhere = nodesWithChange.length === draft.nodes.length && reach !== 'these';
-      // A change that an existing worker has is known to be valid for workers.
+      // If an existing worker has the change, it is known to be valid for workers.
       const own =
         isEverywhere && nodesWithChange.some(({ role }) => role === 'worker')
           ? 'any-role'

@@ -34,7 +34,7 @@ export function distinctRemarks(remarks: readonly Remark[]): readonly Remark[] {
   return [...seen.values()];
 }
 
-/** Lines of the file with their comments around them. */
+/** Returns the lines with their comments added. */
 export function withRemarks(lines: readonly string[], written: readonly Remark[], margin: string): readonly string[] {
   const [first = '', ...others] = lines;
   const remarks = written.map(asWhole);

@@ -9,7 +9,7 @@ test.each([
   'valueFrom:\n  secretKeyRef:\n    name: db\n    key: password\n',
   'auth:\n  existingSecret: db-auth\n',
   '- name: DB_PASSWORD\n  valueFrom: {}\n',
-])('what only names something stays in a manifest: %s', (contents) => {
+])('a manifest value that is only a name is not treated as a secret: %s', (contents) => {
   expect(secretTextsIn(manifest(contents))).toEqual([]);
 });
 
@@ -20,11 +20,11 @@ test.each([
   ['env:\n  - name: DB_PASSWORD\n    value: hunter2\n', 'DB_PASSWORD'],
   ['env: [{ name: DB_PASSWORD, value: "hunter2" }]\n', 'DB_PASSWORD'],
   ['repo: https://me:hunter2@git.example\n', 'PASSWORD'],
-])('a secret in a manifest gets a name: %s', (contents, name) => {
+])('a secret in a manifest gets a variable name: %s', (contents, name) => {
   expect(secretTextsIn(manifest(contents)).flatMap(({ parts }) => parts)).toEqual([{ text: 'hunter2', name }]);
 });
 
-test('a secret of digits without quotes is one, and so is one under a name of its owner’s', () => {
+test('unquoted all-digit secrets and secrets under custom keys are detected', () => {
   expect(secretsOfDocuments([{ bmc_password: 87654321, ipmiPassword: 'hunter2', vmid: 300 }])).toEqual([
     '87654321',
     'hunter2',

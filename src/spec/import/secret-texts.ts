@@ -1,6 +1,6 @@
 /**
- * The secrets in a part of a machine config: at the fields that Talos calls secret, and those that people put elsewhere (variables of
- * services, files, manifests, addresses with a login). An import writes none of them into the cluster file.
+ * Finds secrets in a machine config fragment, so that an import never writes them to the cluster file. Searches the fields that Talos
+ * marks as secret, and also service variables, files, manifests and URLs with credentials.
  */
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
 import { isRecord } from '../patch-facts.ts';
@@ -21,7 +21,7 @@ export interface SecretPart {
   readonly name: string;
 }
 
-/** Every secret of several documents, for a redactor. */
+/** Lists all secrets in the documents, for redaction. */
 export function secretsOfDocuments(documents: readonly unknown[]): readonly string[] {
   return documents.flatMap(secretTextsIn).flatMap(({ parts }) => parts.map(({ text }) => text));
 }
@@ -73,7 +73,7 @@ function otherSecrets(value: unknown, path: Path, document: Readonly<Record<stri
   return parts.length === 0 ? [] : [{ written: text, parts }];
 }
 
-/** Secrets within a longer text: `NAME=value`, `password = "…"`, a key, a login in an address, a Secret of Kubernetes. */
+/** Finds secrets within a longer text: `NAME=value`, `password = "…"`, keys, credentials in URLs, and Kubernetes Secrets. */
 function partsOf(text: string): readonly SecretPart[] {
   const patternMatches = findSecretsByPattern(text).flatMap(({ text: part, name }) =>
     isValue(part) ? [{ text: part, name }] : [],
@@ -95,7 +95,7 @@ function assignedSecrets(text: string): readonly SecretPart[] {
   });
 }
 
-/** Every value of a Secret: all of them may be secret. */
+/** Returns every value of a Kubernetes Secret, because any of them may be sensitive. */
 function manifestSecrets(text: string): readonly SecretPart[] {
   if (!/^kind:\s*["']?Secret["']?\s*$/m.test(text)) return [];
   try {
@@ -117,7 +117,7 @@ function manifestSecrets(text: string): readonly SecretPart[] {
   }
 }
 
-/** Text that can be a secret: not a reference, a path, or a word such as `true`. */
+/** True if the text could be a secret. References, paths and keywords such as `true` are not secrets. */
 function isValue(text: string): boolean {
   return text.length > 2 && !isReferenceText(text) && !/^(?:true|false|null|none|\/[\w./-]*)$/i.test(text);
 }

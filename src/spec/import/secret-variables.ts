@@ -166,7 +166,7 @@ class VariableNames {
   readonly #taken: ReadonlySet<string>;
 
   constructor({ secret, nonSecret, targetFile }: KnownVariables, written: ReadonlySet<string>) {
-    // The longest first: one value may be a part of another.
+    // Longest first, because one value may contain another.
     this.#known = secret.toSorted((left, right) => (right.value?.length ?? 0) - (left.value?.length ?? 0));
     this.#nonSecret = nonSecret;
     this.#targetFile = targetFile;

@@ -14,7 +14,7 @@ export interface SettingPath {
   readonly path: readonly string[];
 }
 
-/** Patterns over `machine.a.b` and `Kind.a.b`; each also matches what is below it. */
+/** Patterns for paths such as `machine.a.b` and `Kind.a.b`. Each also matches the path's children. */
 const KEY_PATH_PATTERNS = {
   links:
     /^(machine\.network\.interfaces|(Link|LinkAlias|Bond|Bridge|VLAN|VRF|Veth|DummyLink|Wireguard|DHCPv[46]|\w+VIP)Config)\b/,
@@ -48,7 +48,7 @@ export function settingPathText({ document, path }: SettingPath): string {
   return (kind === 'v1alpha1' ? path : [kind, ...path]).join('.');
 }
 
-/** Whether a patch has a setting of that key: an edit of the key would then have no effect, or the setting would be there twice. */
+/** True if a patch sets something that `key` controls. Editing the key would then have no effect, or would duplicate the setting. */
 export function setsKey(patches: readonly DraftPatch[], key: string): boolean {
   const pattern = Object.entries(KEY_PATH_PATTERNS).find(([name]) => name === key)?.[1];
   return pattern !== undefined && patches.flatMap(patchedPaths).some((place) => pattern.test(settingPathText(place)));

@@ -1,4 +1,4 @@
-/** The subnet of the nodes, when their addresses agree on one. */
+/** Derives the common subnet from the nodes' addresses. */
 import { isInside, networkOf, parseCidr, parseIp, isLinkLocal } from '../ip.ts';
 import { isRecord } from '../patch-facts.ts';
 import type { DraftNode } from './draft.ts';

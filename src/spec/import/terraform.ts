@@ -21,7 +21,7 @@ export interface TerraformMachine {
   /** The address of the machine's Talos API. */
   readonly address: string;
   readonly config: string;
-  /** The installer that `talos_machine` keeps the node at. */
+  /** The installer image to which `talos_machine` pins the node. */
   readonly image: string | undefined;
 }
 
@@ -33,7 +33,7 @@ export interface TerraformState {
   /** Resources that would act on nodes or secrets at the next `terraform apply`. */
   readonly owned: readonly string[];
   readonly images: readonly StateImage[];
-  /** The version of `talos_cluster`, whose upgrades do not rewrite the configs in the state. */
+  /** The Kubernetes version from `talos_cluster`. Upgrades through that resource do not rewrite the configs in the state. */
   readonly kubernetes: string | undefined;
   readonly notes: readonly ImportNote[];
 }
@@ -44,7 +44,7 @@ interface VirtualMachine {
   /** IP addresses from the guest agent or cloud-init. */
   readonly addresses: readonly string[];
   readonly proxmox: PlainMap;
-  /** The volumes that its disks and its CD drive were made from. */
+  /** The source volumes of the VM's disks and CD drive. */
   readonly media: readonly string[];
 }
 
@@ -135,7 +135,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
     virtualMachines.find(({ name }) => name.toLowerCase() === config.hostname) ??
     virtualMachines.find(({ addresses }) => addresses.some((one) => one.split('/')[0] === ip));
   const prefix = Number(virtual?.addresses.find((one) => one.startsWith(`${ip}/`))?.split('/')[1]);
-  // A machine that is not one of the state's VMs did not start from their disk image.
+  // If the machine is not a VM in this state, it did not boot from the VMs' disk image.
   const candidates = virtual === undefined && virtualMachines.length > 0 ? [] : images;
   const facts = {
     ...installerFor(effectiveOf(config).installer, candidates, virtual?.media ?? []),
@@ -148,7 +148,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
   return { ...config, facts };
 }
 
-/** Steps in Terraform so that its next run leaves the nodes alone. */
+/** The manual steps that stop the next Terraform run from changing the nodes. */
 export function terraformHandoverSteps({ owned }: TerraformState): readonly string[] {
   return [
     'Terraform still manages these nodes: its next `terraform apply` could send them old configs, or reset them. Before that, run',

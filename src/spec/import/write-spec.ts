@@ -1,4 +1,4 @@
-/** The text of an imported cluster file: short values on one line, patches as the person wrote them. */
+/** Serialises an imported cluster file. Short values go on one line, and patches keep their original text. */
 import { stringify } from 'yaml';
 import { isRecord } from '../patch-facts.ts';
 import { SCHEMA_LINE } from '../schema-url.ts';
@@ -19,7 +19,7 @@ const ORDER = [
 
 export function specText(spec: FactoredSpec): string {
   const { remarks = [] } = spec;
-  // Comments about a value that the file does not have stay with the file as a whole.
+  // A comment on a value that the cluster file lacks becomes a file-level comment.
   const { own: general } = placedRemarks(remarks, {
     ...spec.values,
     classes: {},
@@ -160,7 +160,7 @@ function scalar(text: string): string {
   return stringify(text, { compat: 'yaml-1.1', lineWidth: 0 }).trimEnd();
 }
 
-/** `{ a: b }` and `[a, b]`, as the cluster files of the documentation are written. */
+/** Writes flow style (`{ a: b }`, `[a, b]`), with the same spacing as the cluster files in the docs. */
 function flow(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(flow).join(', ')}]`;
   if (isRecord(value)) {
@@ -170,7 +170,7 @@ function flow(value: unknown): string {
   return inFlow(value);
 }
 
-/** Inside brackets a text with a comma or bracket needs quotes. */
+/** In flow style, a string that contains a comma or bracket needs quotes. */
 function inFlow(value: unknown): string {
   const [text = ''] =
     stringify([value], { compat: 'yaml-1.1', collectionStyle: 'flow', lineWidth: 0, flowCollectionPadding: false })

@@ -1,4 +1,4 @@
-/** The functions that people use in the templates of talhelper and topf: Go's own, and a part of Sprig's. Each takes the piped value last. */
+/** The functions used in talhelper and topf templates: Go's built-ins and a subset of Sprig. The piped value is always the last argument. */
 import { IchorError } from '../../../base/errors.ts';
 import { isRecord } from '../../../base/record.ts';
 import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';

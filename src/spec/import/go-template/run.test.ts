@@ -24,7 +24,7 @@ it.each([
   ['{{ (split "-" .name)._1 | add1 | mul 3 }} {{ div 7 2 }} {{ mod 7 2 }} {{ trunc -1 .name }}', '6 3 1 1'],
   ['{{ append .list "a" | uniq }} {{ without .list "a" }} {{ print "a" 1 2 }}', '[a b] [b] a1 2'],
   ['{{ "}}" }}', '}}'],
-])('%s gives what Go gives', (template, text) => {
+])('%s renders the same as in Go', (template, text) => {
   expect(run(template).text).toBe(text);
 });
 
@@ -42,6 +42,6 @@ it.each([
   ['{{ until 9999999999 }}', 'invalid-input', /200,000 steps/],
   ['{{ $x := "a" }}{{ range until 99 }}{{ $x = cat $x $x }}{{ end }}', 'invalid-input', /16 MiB/],
   ['{{ $x := "aa" }}{{ range until 9 }}{{ $x = replace "a" $x $x }}{{ end }}', 'invalid-input', /16 MiB/],
-])('%j is refused with its place', (template, code, message) => {
+])('%j is rejected with its position', (template, code, message) => {
   expect(() => run(template)).toThrow(expect.objectContaining({ code, message: expect.stringMatching(message) }));
 });

@@ -1,4 +1,4 @@
-/** Runs a Go template over plain values. A function that is not known here is refused by its name, never guessed. */
+/** Runs a Go template over plain values. An unknown function is an error that names the function; its result is never guessed. */
 import { IchorError } from '../../../base/errors.ts';
 import { isRecord } from '../../../base/record.ts';
 import { FUNCTIONS, goText, isTrue, type TemplateFunction } from './functions.ts';
@@ -15,7 +15,7 @@ import { Budget } from './budget.ts';
 
 export interface TemplateUse {
   readonly data: unknown;
-  /** The file or key that has the template, and what to do when Ichor cannot run it. */
+  /** The file or key that contains the template. `hint` is the advice to print if Ichor cannot run the template. */
   readonly place: string;
   readonly hint: string;
   /** Looks up a field. The default reads a map key, and throws if the key is missing. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { commentsOf } from './comments.ts';
 
-test('a comment describes the value below it, beside it, or above it when the comment is indented deeper than the next line', () => {
+test('a comment attaches to the next or same-line value, or to the previous value if indented deeper than the next line', () => {
   const text = `# the cluster
 clusterName: home # as in DNS
 nodes:

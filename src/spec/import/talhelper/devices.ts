@@ -1,6 +1,6 @@
 /**
- * `networkInterfaces` of a talhelper node as the link documents that talhelper makes of them for Talos 1.12 and later
- * (`pkg/talos/networkconfig.go`): names for links chosen by selector, one document a purpose.
+ * Converts a node's `networkInterfaces` to the link documents that talhelper generates for Talos 1.12 and later
+ * (`pkg/talos/networkconfig.go`). A link chosen by selector gets an alias, and each kind of setting gets its own document.
  */
 import { isRecord, listAt, mapAt, valueAt } from '../../patch-facts.ts';
 import { asText, recordList, textList } from '../plain-yaml.ts';

@@ -7,14 +7,14 @@ const PATCH = `machine:
   kubelet: { extraConfig: { maxPods: 200 } }
 `;
 
-/** As SOPS leaves it: values are ciphertext, keys stay. */
+/** Imitates SOPS: values become ciphertext, and keys stay readable. */
 function encrypted(text: string): string {
   return text.replaceAll(/(?<=: )("?)([\w-]+)\1(?=[ ,\n])/g, '"ENC[AES256_GCM,data:AA==]"');
 }
 
 const free = (): boolean => false;
 
-test('each encrypted text becomes a reference to its place in the file; keys and numbers stay', () => {
+test('each encrypted string becomes a reference into the file, while keys and numbers are kept', () => {
   const patch = referringPatch({ file: 'a.sops.yaml', text: PATCH, encrypted: encrypted(PATCH) }, free);
 
   expect(patch?.text).toContain('password: "${PASSWORD}"');
@@ -28,7 +28,7 @@ test('each encrypted text becomes a reference to its place in the file; keys and
   ]);
 });
 
-test('a name that is taken gets more of the path', () => {
+test('a variable name that is already in use is prefixed with its parent key', () => {
   const file = { file: 'a.sops.yaml', text: PATCH, encrypted: encrypted(PATCH) };
 
   const patch = referringPatch(file, (name) => name === 'PASSWORD');
@@ -41,7 +41,7 @@ test.each([
   ['a file of several documents', 'machine:\n  type: worker\n---\nkind: KubeSpanConfig\n'],
   ['a template', 'machine:\n  env: { A: "{{ .X }}", B: word }\n'],
   ['operations', '- op: add\n  path: word\n'],
-])('%s has no place that a reference can name', (_, text) => {
+])('a value in %s cannot be referenced', (_, text) => {
   const cipher = encrypted(text).replaceAll(/(?<=- )[\w.]+$/gm, 'ENC[AES256_GCM,data:AA==]');
 
   expect(referringPatch({ file: 'a.sops.yaml', text, encrypted: cipher }, free)).toBeUndefined();

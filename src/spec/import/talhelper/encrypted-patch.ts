@@ -41,7 +41,7 @@ export function referringPatch(
       // Numbers and document names are not secrets, and references to them would obscure the patch.
       if (role === 'key' || typeof scalar.value !== 'string') return;
       const place = placeOf(ancestors, scalar);
-      // SOPS may leave some values as they are.
+      // SOPS may leave some values unencrypted.
       if (cipher.getIn(place.path) === scalar.value) return;
       if (place.path.length === 1 && HEADER.includes(String(place.path[0]))) return;
       if (!place.isAlone) {
@@ -70,7 +70,7 @@ const HEADER = ['apiVersion', 'kind', 'name'];
 
 interface ValuePosition {
   readonly path: readonly (string | number)[];
-  /** SOPS finds a value by the keys above it. */
+  /** The value's key path, by which SOPS looks it up. */
   readonly keys: readonly string[];
   readonly isAlone: boolean;
 }

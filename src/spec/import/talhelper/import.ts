@@ -1,4 +1,4 @@
-/** From a talhelper project to a cluster file: each of talhelper's keys becomes a key of the file where one means the same, else a patch. */
+/** Converts a talhelper project to a cluster file. Each talhelper key becomes the equivalent key, or a patch if there is no equivalent. */
 import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { minorOf } from '../../../catalog/version.ts';
@@ -157,7 +157,7 @@ function expandedNodes(project: Project): readonly NamedNode[] {
   });
 }
 
-/** The one VIP that all control planes carry on the link of their address. */
+/** The VIP, if all control planes have the same VIP on their primary link. */
 function sharedVip(project: Project, nodes: readonly NamedNode[]): string | undefined {
   const vips = nodes
     .filter(({ source }) => source.isControlPlane)
@@ -421,7 +421,7 @@ function clusterPatches(project: Project): readonly DraftPatch[] {
   ];
 }
 
-/** The project's notes, without those on secrets that have become references. */
+/** The project's notes, except notes about secrets that have become references. */
 function remainingNotes(project: Project, secrets: readonly SecretVariable[], text: string): readonly ImportNote[] {
   const inTheClear = new Set(
     secrets

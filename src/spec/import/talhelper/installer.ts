@@ -1,4 +1,4 @@
-/** The installer image that talhelper writes: `talosImageURL` with the version's tag, or the factory's for the node's schematic. */
+/** Computes talhelper's installer image: `talosImageURL` plus the version tag, or the Image Factory installer for the node's schematic. */
 import { schematicId } from '../../../talos/schematic/schematic.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import { asText } from '../plain-yaml.ts';

@@ -1,5 +1,5 @@
 /**
- * The network of a talhelper node in the keys of the cluster file: address, identity, links. Where the cluster file has no key for a part,
+ * Converts a talhelper node's network to cluster file keys: address, identity and links. For settings that have no key,
  * the documents that talhelper would write become patches.
  */
 import { stringify } from 'yaml';
@@ -88,7 +88,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
   };
 }
 
-/** Before 1.12 a link that a selector finds needs no name. */
+/** Before 1.12, a link chosen by selector needs no name. */
 function legacyDevices(interfaces: unknown): readonly Device[] {
   return namedDevices(interfaces).map((device) => ({ ...device, name: asText(device.value['interface']) ?? '' }));
 }
@@ -101,7 +101,7 @@ interface LinkContext {
   readonly isAlone: boolean;
 }
 
-/** The device with the node's address, else the one whose VLAN has it, else the first that asks DHCP, else the first. */
+/** Picks, in order of preference: the device with the node's address, the parent of a VLAN with it, the first DHCP device, the first device. */
 function primaryOf(devices: readonly Device[], address: string): Device | undefined {
   const real = devices.filter(({ value }) => value['wireguard'] === undefined);
   const carries = (value: PlainMap): boolean =>
@@ -114,7 +114,7 @@ function primaryOf(devices: readonly Device[], address: string): Device | undefi
   );
 }
 
-/** The device, or its VLAN that has the address. */
+/** Returns the device's VLAN if that has the address, and otherwise the device. */
 function holderOf({ value }: Device, address: string): PlainMap {
   const carries = (vlan: PlainMap): boolean =>
     textList(vlan['addresses']).some((text) => text.split('/')[0] === address);
@@ -202,7 +202,7 @@ function linkBody(device: Device, form: LinkContext): PlainMap {
   };
 }
 
-/** Written only where Ichor's default differs: DHCP on a primary link without a static address, none elsewhere. */
+/** Sets `dhcp` only if it differs from Ichor's default, which is on for a primary link without a static address and otherwise off. */
 function dhcpOverride(
   value: PlainMap,
   link: { readonly isPrimary: boolean; readonly isStatic: boolean },
@@ -260,7 +260,7 @@ function nonDefaultDhcpDocuments(name: string, options: unknown): readonly Plain
   );
 }
 
-/** A document or fragment as a person would write it. */
+/** Serialises a document or fragment as readable YAML. */
 export function patchYaml(document: PlainMap): string {
   return stringify(document, { compat: 'yaml-1.1', lineWidth: 0 });
 }

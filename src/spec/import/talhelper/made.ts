@@ -169,7 +169,7 @@ function clusterFragment(project: Project, node: ProjectNode, bundle: SecretsBun
   const isDocumented = hasKubernetesDocuments(contract);
   const aescbc = bundle.secrets.aescbcencryptionsecret ?? '';
   return without({
-    // talhelper's issue 81: data that an older key encrypted must stay readable.
+    // Data encrypted with an older key must stay readable (talhelper issue 81).
     aescbcEncryptionSecret: !isDocumented && aescbc !== '' ? aescbc : undefined,
     apiServer: node.isControlPlane && !isDocumented && names.length > 0 ? { certSANs: names } : undefined,
     network: isRecord(cniConfig) && !isDocumented ? { cni: cniConfig } : undefined,
@@ -233,7 +233,7 @@ export function templateData(project: Project, node: ProjectNode, bundle: Secret
   );
 }
 
-/** Labels and annotations as they are once their templates are evaluated. */
+/** Returns labels or annotations with their templates evaluated. */
 export function evaluatedMap(
   node: ProjectNode,
   key: 'nodeLabels' | 'nodeAnnotations',
@@ -271,7 +271,7 @@ function withoutCni(project: Project, documents: readonly Document[]): readonly 
   return patched(kept, [document('KubeFlannelCNIConfig', without(body))]);
 }
 
-/** The documents beside the v1alpha1 one. */
+/** The node's documents other than v1alpha1. */
 function nodeDocuments(project: Project, node: ProjectNode): readonly PlainMap[] {
   const { values } = node;
   const isDocumented = hasNetworkDocuments(parseContract(project.talos));

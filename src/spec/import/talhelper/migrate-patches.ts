@@ -29,7 +29,7 @@ export function migrateProjectPatches(project: Project): Project {
     const patches = migrator.ofNode(node, node.patches);
     const groupPatches = migrator.ofNode(node, node.groupPatches);
     if (!node.isControlPlane) return { ...node, groupPatches, patches };
-    // Patches of the cluster come after those of group and node.
+    // Cluster patches are applied after group and node patches.
     return hasOwn
       ? { ...node, groupPatches, patches: [...patches, ...forControlPlanes] }
       : { ...node, groupPatches: [...groupPatches, ...forControlPlanes], patches };

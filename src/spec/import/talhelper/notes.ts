@@ -1,4 +1,4 @@
-/** Parts of a talhelper project that the cluster file does not have, or has in another form. */
+/** Reports talhelper settings that the import drops or changes. */
 import { parseIp } from '../../ip.ts';
 import { isRecord } from '../../patch-facts.ts';
 import type { ImportNote } from '../note.ts';

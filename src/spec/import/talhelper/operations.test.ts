@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { mergeOfOperations } from './operations.ts';
 
-test('operations that a merge can say become one', () => {
+test('JSON patch operations become a strategic merge if a merge can express them', () => {
   const merge = mergeOfOperations(`
 - { op: remove, path: /cluster/apiServer/admissionControl }
 - { op: add, path: /machine/sysctls/net.ipv4.conf.all~1x, value: "1" }
@@ -25,16 +25,13 @@ test('operations that a merge can say become one', () => {
 });
 
 test.each([
-  ['a place in a list', '[{ op: remove, path: /machine/certSANs/0 }]'],
+  ['a list index', '[{ op: remove, path: /machine/certSANs/0 }]'],
   ['an empty value, which a merge ignores', '[{ op: add, path: /machine/env/A, value: "" }]'],
   ['a list, to which a merge would append', '[{ op: replace, path: /machine/certSANs, value: [a] }]'],
   ['a test', '[{ op: test, path: /machine/type, value: worker }]'],
-  [
-    'something within what is removed',
-    '[{ op: remove, path: /machine/env }, { op: add, path: /machine/env/A, value: a }]',
-  ],
-  ['a merge already', 'machine: {}'],
+  ['a path below a removed path', '[{ op: remove, path: /machine/env }, { op: add, path: /machine/env/A, value: a }]'],
+  ['already a merge', 'machine: {}'],
   ['a template', '[{ op: add, path: /machine/env/A, value: "{{ .A }}" }]'],
-])('%s stays as it is', (_, text) => {
+])('a patch is not converted: %s', (_, text) => {
   expect(mergeOfOperations(text)).toBeUndefined();
 });

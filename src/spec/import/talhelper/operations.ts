@@ -1,6 +1,6 @@
 /**
- * JSON patches (RFC 6902) written as strategic merges. Talos takes JSON patches only for configs of one document; most configs have several
- * since 1.12, and talhelper refuses such a project.
+ * Converts JSON patches (RFC 6902) to strategic merges. Talos accepts JSON patches only for single-document configs. Since 1.12 most
+ * configs have several documents, and talhelper then rejects a project with JSON patches.
  */
 import { stringify } from 'yaml';
 import { isRecord } from '../../patch-facts.ts';

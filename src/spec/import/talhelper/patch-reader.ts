@@ -17,7 +17,7 @@ export interface PatchSource {
   readonly text: string;
   /** The text with secret variables left as `${NAME}`. Undefined if that form cannot be derived. */
   readonly referring?: string;
-  /** `@path` as it was written, when the file can be used as it is. */
+  /** The original `@path`. Set if the file can be used unchanged. */
   readonly reference?: string;
   readonly place: string;
   /** The source file. Set if it could be referenced directly, except that it contains variables. */

@@ -4,8 +4,8 @@ import { isRecord } from '../../patch-facts.ts';
 import { plainDocuments } from '../plain-yaml.ts';
 
 /**
- * A block scalar at the end of a text without a final newline has no trailing newline (YAML 1.2 §8.1.1.2). Adds `-` to keep that true when
- * more text follows.
+ * If a file ends in a block scalar without a final newline, the value has no trailing newline (YAML 1.2 §8.1.1.2). Adds the `-` chomping
+ * indicator, so that the value stays the same when more text follows.
  */
 export function closedBlock(text: string): string {
   if (text === '' || text.endsWith('\n')) return text;

@@ -1,4 +1,4 @@
-/** The variables of a talhelper project: from `talenv` files and the environment, and which of them are secret, or have no value. */
+/** Reads a talhelper project's variables from `talenv` files and the environment, and tracks which are secret or unset. */
 import { IchorError } from '../../../base/errors.ts';
 import type { ImportNote } from '../note.ts';
 import type { SecretVariable } from '../secret-variables.ts';
@@ -56,7 +56,7 @@ export class ProjectVariables {
     return result.text;
   }
 
-  /** Substitutes only non-secret variables, leaving the others as `${NAME}`. Returns undefined if the text has no others. */
+  /** Substitutes variables from plaintext files, and leaves the rest as `${NAME}`. Returns undefined if no variable would remain. */
   referring(text: string): string | undefined {
     const isOpen = (name: string): boolean =>
       this.#values.has(name) && !this.#secret.has(name) && !this.#ofEnvironment.has(name);
@@ -75,7 +75,7 @@ export class ProjectVariables {
     );
   }
 
-  /** Variables of encrypted files, and those of the environment that the project uses. */
+  /** The variables from encrypted files, plus the environment variables that the project uses. */
   secrets(): readonly SecretVariable[] {
     const ofFiles = [...this.#secret].map(([name, file]) => {
       const value = this.#values.get(name);

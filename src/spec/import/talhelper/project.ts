@@ -37,7 +37,7 @@ export interface ProjectSource {
    * encrypted.
    */
   readonly read: (path: string, mayBeLocked?: boolean) => Promise<ProjectFile | undefined>;
-  /** Whether there is such a file, without opening it. */
+  /** Checks that a file exists, without opening it. */
   readonly has: (path: string) => Promise<boolean>;
   /** The process' environment, which talhelper reads too; `talenv` files win. */
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -65,7 +65,7 @@ export interface Project {
   readonly kubernetes: string;
   readonly nodes: readonly ProjectNode[];
   readonly patches: readonly PatchSource[];
-  /** The secrets file that talhelper would take. */
+  /** The secrets file that talhelper would use. */
   readonly secrets: string | undefined;
   readonly hasEncryptedSecrets: boolean;
   readonly notes: readonly ImportNote[];
@@ -179,7 +179,7 @@ class ProjectReader {
   async node({ node: written, index, group, groupName }: NodeInGroup): Promise<ProjectNode> {
     const place = `nodes[${index}]`;
     const node = this.withKnownKeys(written, place, KEYS.node);
-    // A node whose override is empty still takes the group's value (`mergeNodeConfigs`).
+    // A node with an empty override still inherits the group's value (`mergeNodeConfigs`).
     const inherits = (flag: string, key: string): boolean =>
       node[flag] !== true || node[key] === undefined || node[key] === null;
     const own = Object.fromEntries(Object.entries(node).filter(([, value]) => !isZero(value)));
@@ -210,7 +210,7 @@ class ProjectReader {
     };
   }
 
-  /** talhelper looks through the whole list and keeps the last that exists. */
+  /** Like talhelper, picks the last candidate file that exists. */
   async secretsFile(): Promise<string | undefined> {
     let last: string | undefined;
     for (const file of this.#source.secretFiles ?? SECRET_FILES) if (await this.#source.has(file)) last = file;

@@ -1,6 +1,6 @@
 /**
- * Variables in a talhelper project: what `talenv.yaml` files define and how `${NAME}` is replaced (talhelper `pkg/substitute`; the syntax
- * is that of a8m/envsubst, unset and empty variables being errors).
+ * Parses `talenv.yaml` files and substitutes `${NAME}` as talhelper does (`pkg/substitute`). The syntax comes from a8m/envsubst.
+ * Unset and empty variables are errors.
  */
 import { parseAllDocuments, visit } from 'yaml';
 import { IchorError } from '../../../base/errors.ts';
@@ -57,7 +57,7 @@ export function withoutComments(text: string, file: string): string {
         const { line, column, message, hint } = describeYamlError(text, problem);
         throw new IchorError('invalid-input', message, { hint, where: { file, line, column } });
       }
-      // talhelper writes the documents again, and Go's encoder puts no `---` before the first.
+      // talhelper re-serialises the documents, and Go's encoder writes no `---` before the first.
       if (index === 0) document.directives.docStart = null;
       document.commentBefore = null;
       document.comment = null;
@@ -74,7 +74,7 @@ export function withoutComments(text: string, file: string): string {
 
 const VARIABLE = /\$\$|\$([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)(?:(:?[-=+])((?:[^{}]|\{[^{}]*\})*))?\}/g;
 
-/** Variables of `kept` that have a value stay in the text as `${NAME}`. */
+/** A variable listed in `kept` stays in the text as `${NAME}`, provided that it has a value. */
 export function substitute(
   text: string,
   variables: Variables,

@@ -1,4 +1,4 @@
-/** Keys of a project whose types are Talos' own (v3.1.16, `pkg/config/config.go`): talhelper ignores keys that those types do not have. */
+/** Some talhelper keys use Talos' Go types (v3.1.16, `pkg/config/config.go`). talhelper ignores any nested key that those types lack. */
 import { NEWEST } from '../../../catalog/versions.ts';
 import { documentTable } from '../../../talos/documents/tables.ts';
 import { unknownKeys } from '../../../talos/documents/unknown-keys.ts';

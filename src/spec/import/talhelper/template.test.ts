@@ -24,7 +24,7 @@ describe('Go templates in talhelper files', () => {
   });
 
   // @proves S3-3
-  it('refuses by name what it does not evaluate', () => {
+  it('a template that cannot be evaluated is an error that names the cause', () => {
     expect(() => renderGoTemplate('{{ now | date "2006" }}', config, 'nodeLabels')).toThrow('{{ now | date "2006" }}');
     expect(() => renderGoTemplate('{{ if true }}x', config, 'nodeLabels')).toThrow('without end');
   });

@@ -1,9 +1,9 @@
-/** Go templates in talhelper files: they see the machine config by the names of Talos' Go structs (`.MachineConfig.MachineNetwork`). */
+/** Evaluates Go templates in talhelper files. They access the machine config by Talos' Go field names (`.MachineConfig.MachineNetwork`). */
 import { isRecord } from '../../patch-facts.ts';
 import { runTemplate } from '../go-template/run.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 
-/** Go field names whose YAML key is not the name without its struct's prefix (`machinery/config/types/v1alpha1/v1alpha1_types.go`). */
+/** A YAML key is usually the Go field name minus its struct prefix. The exceptions follow (`machinery/config/types/v1alpha1/v1alpha1_types.go`). */
 const FIELDS: Readonly<Record<string, string>> = {
   MachineConfig: 'machine',
   ClusterConfig: 'cluster',

@@ -1,4 +1,4 @@
-/** The machine configs that topf makes of a project, each with the patches that the cluster file keeps for its node. */
+/** Reproduces the machine configs that topf generates. Each config comes with the patches to keep in the cluster file for that node. */
 import { IchorError } from '../../../base/errors.ts';
 import { tagOf } from '../../../catalog/version.ts';
 import { hasKubernetesDocuments, parseContract } from '../../../talos/contract.ts';

@@ -1,4 +1,4 @@
-/** The patches of a topf project for one node: as topf applies them, and as the cluster file keeps them. */
+/** Builds a node's topf patches in two forms: as topf applies them, and as they are written to the cluster file. */
 import { isMap, parseAllDocuments, type Document } from 'yaml';
 import { IchorError } from '../../../base/errors.ts';
 import { scalarsAsWritten } from '../../../base/yaml-text.ts';

@@ -6,7 +6,7 @@ import { isRecord } from '../../patch-facts.ts';
 import type { ImportNote } from '../note.ts';
 import { documentsOfFile } from '../plain-yaml.ts';
 
-/** Go's YAML library puts any scalar into a text field. */
+/** Go's YAML library accepts any scalar for a string field. */
 const text = z.union([z.string(), z.number(), z.boolean()], 'expected text').transform(String);
 const version = text.refine((value) => tryParseVersion(value) !== undefined, 'expected a version such as v1.13.9');
 const data = z.record(z.string(), z.unknown(), 'expected a map').default({});
@@ -97,7 +97,7 @@ export function projectNotes(read: TopfProject, file: string): readonly ImportNo
   ];
 }
 
-/** Folders of patches for a node, in the order of application, below `patchesDir`. */
+/** A node's patch folders, relative to `patchesDir`, in the order they are applied. */
 export function foldersOf({ role, classes, host }: TopfNode): readonly string[] {
   return ['all', role, ...classes.map((name) => `class/${name}`), `node/${host}`];
 }

@@ -87,7 +87,7 @@ export function templateParts(
   };
 }
 
-/** Values that no project has. Each keeps its form and its minor version, so that the template takes the same branches. */
+/** Sentinel values that no real project uses. They keep the format and minor version of the inputs, so the template takes the same branches. */
 function probesFor({ address, talos, kubernetes }: Inputs): Readonly<Record<Placeholder, string>> {
   return {
     node: 'ichorprobe-973x',
@@ -127,7 +127,7 @@ function replaced(text: string, pairs: readonly (readonly [string, string])[]): 
         if (typeof scalar.value === 'string') scalar.value = put(scalar.value);
       },
     });
-  // The second pass reaches comments.
+  // The second pass also replaces inside comments.
   return put(documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n'));
 }
 
@@ -156,7 +156,7 @@ function byScope(
   const parts = (['cluster', 'role', 'node'] as const)
     .map((scope) => ({ scope, text: withoutSettings(text, (name, path) => (scopeAt(name, path) ?? scope) !== scope) }))
     .filter((part) => plainDocuments(part.text).length > 0);
-  // A document that is deleted and set again depends on the order, which separate parts would not keep.
+  // Order matters if a patch deletes a document and sets it again, and splitting the patch would lose that order.
   const isOrdered = text.includes('$patch') && new Set(own.map(documentName)).size < own.length;
   const isUndivided = parts.every((part) => part.text === text);
   return isOrdered || isUndivided ? parts.slice(-1).map(({ scope }) => ({ scope, text })) : parts;
