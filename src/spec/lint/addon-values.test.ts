@@ -127,15 +127,15 @@ test.each([
   cilium(BPF) + patch('machine: { features: { hostDNS: { forwardKubeDNSToHost: false } } }'),
   cilium(MONITOR) + patch('cluster: { extraManifests: ["https://a.lan/monitoring.coreos.com_servicemonitors.yaml"] }'),
   cni('cilium', 'kubeProxyReplacement: true') + patch('cluster: { proxy: { disabled: true } }'),
-])('a patch can make values right (%#)', async (text) => {
+])('values get no warning if a patch provides the setting they need (%#)', async (text) => {
   expect(await messagesOf(text)).toEqual([]);
 });
 
-test('Flux is compared with the domain that a patch sets', async () => {
+test('the Flux check uses the cluster domain that a patch sets', async () => {
   expect(await messagesOf(`${spoiled()}gitops: { flux: {} }\n${DOMAIN}`)).toEqual([expect.stringContaining('k8s.lan')]);
 });
 
-test('Flux follows only a branch', async () => {
+test('a Flux revision must be a branch', async () => {
   const text = (revision: string) =>
     `${spoiled()}gitops: { flux: { repo: "https://a.lan/b", revision: ${revision} } }\n`;
 

@@ -21,7 +21,7 @@ interface Addon {
   /** The path of the cluster file key that contains `values`. */
   readonly key: readonly string[];
   readonly values: Fields | undefined;
-  /** Top-level keys that the add-on lacks, and that indicate values written for an umbrella chart or a whole object. */
+  /** Top-level keys that suggest the values were written for an umbrella chart or as a whole object. The add-on itself has no such keys. */
   readonly wrappers: readonly string[];
   readonly problems?: (context: ValuesContext) => readonly ValuesProblem[];
 }

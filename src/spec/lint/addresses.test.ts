@@ -21,7 +21,7 @@ describe('addresses', () => {
       ['gateway: 10.0.4.1', 'gateway: 10.0.9.1'],
       'error gateway-outside-subnet 8:12',
     ],
-  ])('an address %s is found at its place', async (_, edit, expected) => {
+  ])('an address %s is reported at its position', async (_, edit, expected) => {
     expect(places(await lint(edit))).toContain(expected);
   });
 
@@ -37,7 +37,7 @@ describe('addresses', () => {
     expect(findings.find(({ rule }) => rule.startsWith('duplicate'))?.message).toContain('`w-1`');
   });
 
-  test('the VIP may be the address of the only control plane, where it never moves', async () => {
+  test('a sole control plane may use the VIP as its address, because the VIP never moves', async () => {
     const alone = ['cp-2', 'cp-3'].map((node): Edit => [`${node}: { role: controlplane`, `${node}: { role: worker`]);
     const onVip: Edit = ['address: 10.0.4.101', 'address: 10.0.4.100'];
 
@@ -45,7 +45,7 @@ describe('addresses', () => {
     expect(rules(await lint(onVip))).toContain('error address-is-vip');
   });
 
-  test('a machine that nothing identifies is a warning: it may run, and is reached by --at', async () => {
+  test('a machine without an identity is only a warning, because it may be running and --at can reach it', async () => {
     expect(rules(await lint(['address: 10.0.4.111, mac: "00:23:24:00:00:11"', 'address: dhcp']))).toEqual([
       'warning no-identity',
     ]);
@@ -55,16 +55,16 @@ describe('addresses', () => {
   const known = 'mac: "00:23:24:00:00:11"';
 
   test.each<[string, string]>([
-    ['a serial number that firmware writes', 'serial: Default string'],
-    ['a UUID that firmware writes', 'uuid: 03000200-0400-0500-0006-000700080009'],
+    ['a default firmware serial number', 'serial: Default string'],
+    ['a default firmware UUID', 'uuid: 03000200-0400-0500-0006-000700080009'],
     ['a MAC that many cards have', 'mac: "00:e0:4c:36:00:01"'],
-  ])('%s alone is an error, and none beside what the machine has for itself', async (_, shared) => {
+  ])('%s is an error, unless the machine also has a unique identifier', async (_, shared) => {
     expect(rules(await lint([known, shared]))).toEqual(['error shared-identity']);
     const beside = shared.startsWith('mac') ? `${shared}, serial: PF3X0A1B` : `${shared}, ${known}`;
     expect(rules(await lint([known, beside]))).toEqual([]);
   });
 
-  test('a dock or USB adapter alone is a warning: it may be the only card that the machine has', async () => {
+  test('a dock or USB adapter as the sole identity is only a warning, because the machine may have no other card', async () => {
     const dock = 'mac: "00:50:b6:01:02:03"';
     expect(rules(await lint([known, dock]))).toEqual(['warning shared-identity']);
     expect(rules(await lint([known, `${dock}, serial: Default string`]))).toEqual(['warning shared-identity']);
@@ -73,7 +73,7 @@ describe('addresses', () => {
 });
 
 describe('ranges', () => {
-  test('a pod range without room for all nodes is an error, unless the slices are narrower', async () => {
+  test('a pod range too small for all nodes is an error, unless a patch makes the per-node CIDRs smaller', async () => {
     const small: Edit = ['  vip:', '  pods: 10.244.0.0/23\n  vip:'];
 
     expect(places(await lint(small))).toEqual(['error pod-range-too-small 9:9']);
@@ -86,7 +86,7 @@ describe('ranges', () => {
     ).toEqual([]);
   });
 
-  test('two families of pods and one of services run until Talos 1.14, which refuses them', async () => {
+  test('dual-stack pods with single-stack services work before Talos 1.14, which rejects them', async () => {
     const dualPods: Edit = ['  vip:', '  pods: [10.244.0.0/16, fd00:10:244::/56]\n  vip:'];
 
     expect(rules(await lint(dualPods))).toEqual(['warning ranges-unequal']);
@@ -110,7 +110,7 @@ describe('ranges', () => {
     ).toMatchObject([{ severity: 'notice', rule: 'dual-stack' }]);
   });
 
-  test('nodes of IPv6 alone need services of IPv6: Talos picks their addresses by the family of the services', async () => {
+  test('IPv6-only nodes need an IPv6 service range, because Talos picks node addresses from that range’s family', async () => {
     const ipv6 = renderTemplate({ name: 'six', controlPlanes: 3, workers: 0, subnet: 'fd00:4::/64' });
 
     const sound = (await load(ipv6)).findings;
@@ -125,14 +125,14 @@ describe('ranges', () => {
     });
   });
 
-  test('a lease beside a static address of IPv6 brings the family of the services', async () => {
+  test('a node with a static IPv6 address may rely on DHCP to match the IPv4 service range', async () => {
     const links = 'links: [{ mac: "00:23:24:00:00:11", dhcp: true, addresses: ["fd00:4::11/64"] }]';
     const findings = await lint(['address: 10.0.4.111', `address: dhcp, ${links}`]);
 
     expect(rules(findings)).toEqual([]);
   });
 
-  test('hosts of Proxmox VE that are no cluster may number their machines alike', async () => {
+  test('a duplicate VM id on different Proxmox hosts is only a warning, because the hosts may not be clustered', async () => {
     const vm = (name: string, host: string): Edit => [
       `${name}: { role`,
       `${name}: { platform: nocloud, proxmox: { node: ${host}, vmid: 300 }, role`,
@@ -142,7 +142,7 @@ describe('ranges', () => {
     expect(rules(await lint(vm('cp-3', 'atlas'), vm('w-1', 'zeus')))).toContain('warning duplicate-vmid');
   });
 
-  test('an address outside of any subnet must not lie in the service range', async () => {
+  test('a node address in the service range is an error even if the file sets no subnet', async () => {
     const text = spoiled(
       ['  subnet: 10.0.4.0/24\n  gateway: 10.0.4.1\n', ''],
       ['address: 10.0.4.111', 'address: { reserved: 10.97.0.5 }'],
@@ -169,7 +169,7 @@ describe('ranges', () => {
     expect(inPatch.find(({ rule }) => rule === 'service-range-size')?.where?.line).toBe(16);
   });
 
-  test('the first range of services has the family of the addresses of the control planes', async () => {
+  test('the first service range should be in the same IP family as the control plane addresses', async () => {
     const ranges = (pods: string, services: string): Edit => [
       '  vip:',
       `  pods: [${pods}]\n  services: [${services}]\n  vip:`,
@@ -184,7 +184,7 @@ describe('ranges', () => {
     ]);
   });
 
-  test('a network that holds the ranges of pods and services runs, as long as no node has an address of theirs', async () => {
+  test('a subnet may contain the pod and service ranges, as long as no node address is inside them', async () => {
     const wide: readonly Edit[] = [
       ['subnet: 10.0.4.0/24', 'subnet: 10.0.0.0/16'],
       ['  vip:', '  pods: 10.0.128.0/18\n  services: 10.0.192.0/20\n  vip:'],
@@ -197,7 +197,7 @@ describe('ranges', () => {
     expect(rules(await lint(['  vip:', '  pods: 10.0.0.0/16\n  vip:']))).toContain('error ranges-overlap');
   });
 
-  test('a static address without a gateway is noticed, wherever the route comes from', async () => {
+  test('a static address without a gateway is reported, unless a patch provides the route', async () => {
     const without: Edit = ['  gateway: 10.0.4.1\n', ''];
     const route = (text: string): string => `${spoiled(without)}patches:\n  - ${text}\n`;
 

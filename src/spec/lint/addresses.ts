@@ -1,4 +1,4 @@
-/** Addresses and identities of machines: each is inside its subnet, used once, and not taken by anything else. */
+/** Checks machine addresses and identities. Both must be unique, and an address must be in its subnet and not used by anything else. */
 import ipaddr from 'ipaddr.js';
 import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { load, places, spoiled } from '../../../test/support/cluster-file.ts';
 import type { Finding } from '../finding.ts';
 
-/** Findings of the last node, with these keys in front of its own. */
+/** Adds these keys to the last node, and returns the findings. */
 async function lintAll(keys: string): Promise<readonly Finding[]> {
   return (await load(spoiled(['w-1: { role: worker', `w-1: { ${keys}, role: worker`]))).findings;
 }
 
-/** Without the notice that every USB drive gets. */
+/** Like `lintAll`, but omits the notice that every USB drive gets. */
 async function lintNode(keys: string): Promise<readonly Finding[]> {
   return (await lintAll(keys)).filter(({ rule }) => rule !== 'usb-behind-disk');
 }
@@ -17,7 +17,7 @@ function rules(findings: readonly Finding[]): readonly string[] {
 }
 
 // @proves S0-48
-test('a stick first in the boot order that does not stop an installed machine is warned of, with the skew it causes', async () => {
+test('a USB drive that boots first and does not halt an installed machine gets a warning that names the version skew', async () => {
   const removed = 'image: { kernelArgs: [-talos.halt_if_installed] }';
 
   const findings = await lintNode(`boot: { primary: usb }, ${removed}`);
@@ -33,7 +33,7 @@ test('a stick first in the boot order that does not stop an installed machine is
 });
 
 // @proves S0-46
-test('a stick may stay at another patch release; one of an older minor is warned of', async () => {
+test('a USB drive may have a different patch release, but an older minor is a warning', async () => {
   expect(await lintNode('boot: { primary: usb, media: { talos: v1.13.4 } }')).toEqual([]);
   expect(rules(await lintNode('boot: { primary: usb, media: { talos: v1.12.4 } }'))).toEqual([
     'warning boot-media-older',
@@ -48,12 +48,12 @@ test.each([
   ['primary: pxe, backup: usb', 'notice boot-without-server'],
   ['primary: usb, backup: usb', 'warning boot-backup-same'],
   ['primary: redfish', 'warning boot-without-bmc'],
-])('of the policy {%s} is said: %s', async (policy, expected) => {
+])('the boot policy {%s} gives %s', async (policy, expected) => {
   expect(rules(await lintNode(`boot: { ${policy} }`))).toEqual([expected]);
 });
 
 // @proves S4-59
-test('only the network gives a machine at every start what its disk has', async () => {
+test('`persistent` requires network boot', async () => {
   const server = 'server: "http://10.0.4.2:8080"';
 
   expect(rules(await lintNode(`boot: { primary: pxe, persistent: true, ${server} }`))).toEqual([]);
@@ -62,7 +62,7 @@ test('only the network gives a machine at every start what its disk has', async 
 });
 
 // @proves S0-47
-test('primary, backup and image host are of the spec, and a wrong word is an error', async () => {
+test('`primary`, `backup` and `server` are loaded into the model, and invalid values are errors', async () => {
   const { cluster } = await load(
     spoiled([
       'w-1: { role: worker',
@@ -75,6 +75,6 @@ test('primary, backup and image host are of the spec, and a wrong word is an err
   expect(rules(await lintNode('boot: { server: 10.0.4.2 }'))).toEqual(['error invalid-value']);
 });
 
-test('no stick is put into a virtual machine', async () => {
+test('USB boot on a VM is a warning', async () => {
   expect(rules(await lintNode('boot: { primary: usb }, proxmox: { vmid: 300 }'))).toContain('warning boot-usb-on-vm');
 });

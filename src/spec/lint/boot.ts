@@ -1,4 +1,4 @@
-/** How machines boot: media that would run instead of the installed system, and boot policies that cannot work. */
+/** Detects boot media that would run instead of the installed system, and boot policies that cannot work. */
 import { HALT_ARGUMENT, isHaltRemoved, mediaOf, USB_BEHIND_DISK, type BootMedium } from '../../catalog/boot.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';

@@ -6,7 +6,7 @@ test.each([
   ['10.0.4.9:6443', 'warning', 'Write `10.0.4.9`.'],
   ['10.0.4.0/24', 'warning', 'Write the addresses one by one: a certificate cannot name a network.'],
   ['küche.lan', 'error', 'Write `xn--kche-0ra.lan`.'],
-])('%s is no name for a certificate, wherever it is written', async (name, severity, hint) => {
+])('%s is reported as an invalid SAN, in the cluster file and in a patch', async (name, severity, hint) => {
   const found = { severity, rule: 'cert-name', hint };
   const patch = `patches:\n  - cluster: { apiServer: { certSANs: [k8s.lan, "${name}"] } }\n`;
 
@@ -14,6 +14,6 @@ test.each([
   expect(await lintWith(patch)).toMatchObject([{ ...found, where: { line: 16 } }]);
 });
 
-test('hosts, addresses and wildcards are', async () => {
+test('hostnames, IP addresses and wildcards are valid SANs', async () => {
   expect(await lintWith('certSANs: [k8s.lan, "*.example.com", 10.0.4.9, "fd00::1", my_host]\n')).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** Names in the certificates of the Talos API and the Kubernetes API (SANs): clients compare them with the host that they asked for. */
+/** Checks the SANs of the Talos and Kubernetes API certificates. Clients compare the SANs with the host that they connect to. */
 import type { SourcePosition } from '../../base/errors.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, parseIp } from '../ip.ts';

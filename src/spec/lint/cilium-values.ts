@@ -1,4 +1,4 @@
-/** Values of Cilium's chart that contradict the cluster, Talos or each other. Names and defaults are those of the charts 1.17 to 1.20. */
+/** Detects Cilium chart values that contradict the cluster, Talos or each other. Names and defaults follow charts 1.17 to 1.20. */
 import type { Fields } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { valueAt } from '../../talos/effective/accessors.ts';
@@ -22,7 +22,7 @@ const MONITORED = [
   'hubble.metrics',
 ];
 
-/** Lists the values that need CRDs which a new cluster lacks and Talos' `manifests` do not define. */
+/** Lists the values that depend on missing CRDs. A CRD is missing if neither a new cluster nor Talos' `manifests` provide it. */
 export function valuesNeedingCrds(values: Fields, manifests: readonly string[]): readonly string[] {
   const lacks = (project: RegExp): boolean => !manifests.some((text) => project.test(text));
   const monitors = MONITORED.filter((part) => at(values, `${part}.enabled`) ?? /^(operator|envoy)/.test(part))

@@ -1,4 +1,4 @@
-/** Common mistakes with boards, IPv6, KubeSpan, etcd's arguments and clusters without workers, each beside a file that is right. */
+/** Common mistakes with boards, IPv6, KubeSpan, etcd arguments and clusters without workers. Each is paired with a valid file. */
 import { expect, test } from 'vitest';
 import { checked, document, verdict } from '../../../test/support/checked.ts';
 import { IPV6_ONLY } from '../../../test/support/error-rules/network.ts';
@@ -113,6 +113,6 @@ test.each([
 test.each([
   ['', 0],
   [`patches: [${document('RegistryMirrorConfig', 'name: ghcr.io, endpoints: [{ url: "https://m.example" }]')}]`, 1],
-])('a defect of mirrors is reported only for a file that has one: %s', async (variation, count) => {
+])('a known Talos bug with mirrors is reported only if the file configures a mirror: %s', async (variation, count) => {
   expect(await checked('talos: v1.12.6', variation)).toHaveLength(count);
 });

@@ -1,4 +1,4 @@
-/** The ports that a CNI needs between nodes, by the projects' own lists of requirements. */
+/** The ports that each CNI needs between nodes, according to its published requirements. */
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
 import { listAt, mapAt, textAt, valueAt, type ConfigRecord } from '../../talos/effective/accessors.ts';
 import type { Cni } from '../model.ts';
@@ -9,7 +9,7 @@ export interface CniPort {
   readonly effectIfClosed: string;
 }
 
-/** Returns no ports if the CNI is unknown. `ofPlane` is a control plane's config, because only that shows which CNI Talos installs. */
+/** Returns no ports if the CNI is unknown. `ofPlane` must come from a control plane, because worker configs do not name the CNI. */
 export function cniPorts(cni: Cni, ofPlane: EffectiveKubernetes | undefined): readonly CniPort[] {
   if (ofPlane?.cni.kind === 'flannel') return ofPlane.flannelPort === undefined ? [] : [tunnel(ofPlane.flannelPort)];
   const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};

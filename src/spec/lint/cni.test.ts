@@ -21,7 +21,7 @@ test.each([
   expect(rules(await lint(withNetwork(text)))).toEqual(expected);
 });
 
-test('a chart of one’s own is found beside the cluster file, and released under its own name', async () => {
+test('a custom chart is resolved against the cluster file’s folder, and the release is named after the chart', async () => {
   const { network } = await loadSound(
     spoiled(withNetwork('  cni: { chart: { name: ./charts/ovn/, values: { a: 1 } } }')),
   );

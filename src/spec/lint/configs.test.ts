@@ -4,7 +4,7 @@ import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.t
 
 const W1 = 'w-1: { role: worker';
 
-describe('arguments of Kubernetes', () => {
+describe('Kubernetes component arguments', () => {
   test.each([
     ['machine: { kubelet: { extraArgs: { config: /x } } }', 'Talos manages it'],
     ['machine: { kubelet: { extraArgs: { pod-infra-container-image: x } } }', 'Kubernetes 1.35'],
@@ -27,14 +27,14 @@ describe('arguments of Kubernetes', () => {
       'cluster: { apiServer: { extraArgs: { runtime-config: "api/beta=true,networking.k8s.io/v1alpha1=false" } } }',
       'networking.k8s.io/v1alpha1 in `runtime-config`: Kubernetes 1.34',
     ],
-  ])('%s keeps a part from starting', async (patch, why) => {
+  ])('%s is an error, because the component would not start', async (patch, why) => {
     const findings = await lintWith(`patches:\n  - ${patch}\n`);
 
     expect(rules(findings)).toEqual(['error argument-refused']);
     expect(findings[0]).toMatchObject({ message: expect.stringContaining(why), where: { line: 16 } });
   });
 
-  test('an argument that no part has is an error, and a warning where Kubernetes is newer than what is known', async () => {
+  test('an unknown argument is an error, or a warning if the Kubernetes version is newer than Ichor knows', async () => {
     const misspelt = 'patches:\n  - cluster: { apiServer: { extraArgs: { oidc-isuer-url: x } } }\n';
     const older = [
       ['v1.36.3', 'v1.34.1'],
@@ -47,7 +47,7 @@ describe('arguments of Kubernetes', () => {
     expect(rules((await load(spoiled(...older) + misspelt)).findings)).toEqual(['error argument-refused']);
   });
 
-  test('what parts start with is left alone', async () => {
+  test('valid arguments give no findings', async () => {
     const fine =
       'patches:\n  - machine: { kubelet: { extraArgs: { rotate-server-certificates: true, feature-gates: UserNamespacesSupport=true, node-labels: "a=b,node.kubernetes.io/x=,topology.kubernetes.io/zone=a" } } }\n    cluster: { apiServer: { extraArgs: { oidc-issuer-url: "https://a.example" } }, scheduler: { extraArgs: { bind-address: 0.0.0.0 } } }\n';
 
@@ -56,7 +56,7 @@ describe('arguments of Kubernetes', () => {
 });
 
 describe('registries', () => {
-  test('IMG-2 TLS settings for a mirror over plain HTTP keep Talos from pulling anything there', async () => {
+  test('IMG-2 TLS settings for a plain HTTP mirror are an error, because Talos could not pull from it', async () => {
     const registries = (url: string): string =>
       `patches:\n  - machine: { registries: { mirrors: { docker.io: { endpoints: ["${url}"] } }, config: { "m.lan:5000": { tls: { insecureSkipVerify: true } } } } }\n`;
 
@@ -79,7 +79,7 @@ describe('registries', () => {
     expect(found).toMatchObject([{ severity: 'warning', hint: expect.stringContaining(right), where: { line: 16 } }]);
   });
 
-  test('names by which Talos looks are left alone, in documents as well', async () => {
+  test('registry names that Talos looks up give no findings, in fields or in documents', async () => {
     const fine = `patches:
   - machine: { registries: { mirrors: { docker.io: { endpoints: ["https://m.lan:5000"] }, "*": { endpoints: ["https://m.lan:5000"] } } } }
   - { apiVersion: v1alpha1, kind: RegistryTLSConfig, name: "m.lan:5000", insecureSkipVerify: true }
@@ -88,7 +88,7 @@ describe('registries', () => {
   });
 });
 
-test('the same patch at two levels doubles its lists', async () => {
+test('the same patch at two levels is a warning, because its list items are duplicated', async () => {
   const patch = 'machine: { network: { interfaces: [{ interface: enp9s0, dhcp: true }] } }';
   const twice: Edit = [W1, `w-1: { patches: [{ ${patch} }], role: worker`];
   const findings = (await load(`${SOUND.replace(...twice)}patches:\n  - ${patch}\n`)).findings;
@@ -96,14 +96,14 @@ test('the same patch at two levels doubles its lists', async () => {
   expect(rules(findings)).toContain('warning patch-repeated');
 });
 
-test('a machine config over plain HTTP is warned of, over TLS it is not', async () => {
+test('fetching the machine config over plain HTTP is a warning, but HTTPS is fine', async () => {
   const from = (url: string): Edit => [W1, `w-1: { image: { kernelArgs: ["talos.config=${url}"] }, role: worker`];
 
   expect(rules(await lint(from('http://10.0.4.9/w-1.yaml')))).toContain('warning config-over-http');
   expect(rules(await lint(from('https://10.0.4.9/w-1.yaml')))).not.toContain('warning config-over-http');
 });
 
-test('a class or node that drops kernel arguments or extensions of the cluster is told of the +', async () => {
+test('a class or node that drops inherited kernel arguments or extensions gets a hint to use `key+`', async () => {
   const cluster = 'image: { kernelArgs: [a=1, b=2], extensions: [iscsi-tools] }\n';
   const node = (image: string): string => `${SOUND.replace(W1, `w-1: { image: { ${image} }, role: worker`)}${cluster}`;
 

@@ -1,4 +1,4 @@
-/** Settings that are each valid, and cannot work together. */
+/** Settings that are valid separately, but cannot work together. */
 import { expect, test } from 'vitest';
 import { lint, rules, type Edit } from '../../../test/support/linted.ts';
 

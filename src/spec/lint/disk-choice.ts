@@ -24,8 +24,8 @@ export function contentLinkIn({ path, expression }: DiskChoice): string | undefi
 }
 
 /**
- * Why no disk ever matches. Talos' transports are nvme, virtio, mmc, ata, sata, sas, usb, iscsi, fc and the like, and virtio for a disk on
- * virtio-scsi (go-blockdevice block/device_linux.go); `dev_path` is the device itself, never one of its links.
+ * Explains why no disk can match, if so. Talos' transports include nvme, virtio, mmc, ata, sata, sas, usb, iscsi and fc. A virtio-scsi disk
+ * reports virtio (go-blockdevice block/device_linux.go). `dev_path` is always the device itself, never a symlink.
  */
 export function neverMatches({ expression }: DiskChoice): { readonly why: string; readonly hint: string } | undefined {
   // Skip expressions with alternatives or negation, since another branch may match.

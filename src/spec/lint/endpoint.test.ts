@@ -4,7 +4,7 @@ import type { Finding } from '../finding.ts';
 import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.ts';
 
 describe('endpoint and VIP', () => {
-  test('a port on which no API server listens is an error, unless a patch moves them or the endpoint is outside of the cluster', async () => {
+  test('an endpoint port other than the API server’s is an error, unless a patch sets that port or the endpoint is external', async () => {
     const wrong: Edit = ['https://10.0.4.100:6443', 'https://10.0.4.100:443'];
     const moved = '\npatches: [{ cluster: { controlPlane: { localAPIServerPort: 443 } } }]\n';
     const outside: Edit = ['https://10.0.4.100:6443', '{ url: "https://10.0.4.9:443", outside: haproxy }'];
@@ -14,7 +14,7 @@ describe('endpoint and VIP', () => {
     expect(await lint(outside)).toEqual([]);
   });
 
-  test('a machine that a patch gives another endpoint than the file is told', async () => {
+  test('a patch that overrides the cluster file’s endpoint is a warning', async () => {
     const patch = (url: string): string => `patches:\n  - cluster: { controlPlane: { endpoint: "${url}" } }\n`;
 
     expect(await lintWith(patch('https://10.0.4.101:6443'))).toMatchObject([
@@ -23,14 +23,14 @@ describe('endpoint and VIP', () => {
     expect(await lintWith(patch('https://10.0.4.100:6443/'))).toEqual([]);
   });
 
-  test('another scheme is one mistake, and what to write is said', async () => {
+  test('a wrong scheme gives a single finding that suggests the correct URL', async () => {
     expect(await lint(['https://10.0.4.100:6443', 'http://10.0.4.100:6443'])).toMatchObject([
       { rule: 'endpoint-form', hint: 'Write https://10.0.4.100:6443' },
     ]);
   });
 
   // @proves S4-7
-  test('an endpoint that nothing in the file serves is a warning, and may be declared as outside of the cluster', async () => {
+  test('an endpoint that no node or VIP serves is a warning, unless it is marked `outside`', async () => {
     const nobody = await lint(['https://10.0.4.100:6443', 'https://10.0.4.99:6443']);
     expect(places(nobody)).toEqual(['warning endpoint-host-unknown 3:11']);
     expect(nobody[0]?.hint).toContain('network.vip: 10.0.4.99');
@@ -78,7 +78,7 @@ describe('endpoint and VIP', () => {
   });
 
   // @proves F1-5
-  test('an endpoint that only a tailnet knows is warned of', async () => {
+  test('an endpoint that is reachable only on a tailnet is a warning', async () => {
     expect(
       rules(
         await lint(['https://10.0.4.100:6443', '{ url: "https://nuc.example.ts.net:6443", outside: haproxy on nuc }']),

@@ -32,10 +32,10 @@ export const endpointRules: readonly LintRule[] = [
   { name: 'the endpoint does not depend on a tailnet', check: checkTailnet },
 ];
 
-/** Tailscale's range, and that of carrier-grade NAT: RFC 6598. */
+/** The carrier-grade NAT range (RFC 6598), which Tailscale also uses. */
 export const CGNAT = '100.64.0.0/10';
 
-/** Whether the endpoint is a VIP or a control plane: there is no load balancer before the API servers. */
+/** True if the endpoint is a VIP or a control plane, so no load balancer is in front of the API servers. */
 function isOwnHost(cluster: ConfiguredCluster): boolean {
   const { endpoint } = cluster;
   return endpoint.outside === undefined && ownHosts(cluster).includes(canonicalIp(endpoint.host));
@@ -78,7 +78,7 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
 
 function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
   const { host, outside } = cluster.endpoint;
-  // When a config could not be made, its addresses are unknown.
+  // If a config could not be rendered, its addresses are unknown.
   const isKnown = controlPlanes(cluster).every((node) => cluster.configOf(node) !== undefined);
   if (outside !== undefined || !isKnown || isOwnHost(cluster)) return [];
   const worker = cluster.nodes.find(
@@ -125,7 +125,7 @@ function checkEndpointMatches(cluster: ConfiguredCluster, node: NodeSpec): reado
   return [findingIn(cluster, problem, { node, config, spec: [['endpoint']] })];
 }
 
-/** Tunnels: they do not carry ARP or NDP, so an address that is announced there reaches no client. */
+/** Matches tunnel links. They do not carry ARP or NDP, so no client can reach a VIP announced on them. */
 const TUNNELS = /^(?:tailscale\d+|kubespan|wg.*|wt\d+|siderolink)$/;
 
 export function isTunnel(link: string): boolean {

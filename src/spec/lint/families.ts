@@ -19,7 +19,7 @@ export const familyRules: readonly ConfigRule[] = [
 
 type Family = 'ipv4' | 'ipv6';
 
-/** The address families of a node: those it surely has, and those that its network may give it. */
+/** The IP families that a node certainly has, and those that it may get from the network. */
 interface Families {
   readonly known: readonly Family[];
   /** Families that DHCP or IPv6 router advertisements may add. */

@@ -11,14 +11,14 @@ function feature(options: string): string {
 }
 
 describe('names and options', () => {
-  test('an unknown feature is an error with the nearest word', async () => {
+  test('an unknown feature is an error that suggests the closest name', async () => {
     const findings = await lintWith('features: { tailscal: { authKey: { env: TS } } }\n');
 
     expect(places(findings)).toEqual(['error unknown-feature 15:13']);
     expect(findings[0]?.hint).toBe('Did you mean `tailscale`?');
   });
 
-  test('an unknown option, a value of the wrong form and one outside of the list are errors at their places', async () => {
+  test('an unknown option, a wrong type and an unsupported value are each an error at their position', async () => {
     const findings = await lintWith(
       'features:\n  tailscale: { authkey: { env: TS } }\n  nvidia: { branch: beta, default: yes-please }\n',
     );
@@ -43,22 +43,22 @@ describe('names and options', () => {
 });
 
 // @proves S1-9
-describe('an extension service and its configuration come together', () => {
-  test('the extension without a document is an error, and the feature is both', async () => {
+describe('an extension service and its config document need each other', () => {
+  test('the extension without a document is an error, and the feature provides both', async () => {
     expect((await lintWith('image: { extensions: [tailscale] }\n')).map(({ rule }) => rule)).toContain(
       'extension-not-configured',
     );
     expect(await lintWith(feature(''))).toEqual([]);
   });
 
-  test('a document without the extension is a warning at its place, once', async () => {
+  test('a document without the extension gives one warning, at its position', async () => {
     const document =
       'patches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: lldpd, environment: [A=b] }\n';
 
     expect(places(await lintWith(document))).toEqual(['warning service-config-without-extension 16:59']);
   });
 
-  test('one document for all nodes is right when one of them has the extension', async () => {
+  test('a cluster-wide document is fine if any node has the extension', async () => {
     const document =
       'patches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: lldpd, environment: [A=b] }\n';
     const text = SOUND.replace('w-1: { role: worker,', 'w-1: { role: worker, image: { extensions: [lldpd] },');
@@ -68,7 +68,7 @@ describe('an extension service and its configuration come together', () => {
 });
 
 describe('order', () => {
-  test('`after` names a volume of each node, or a feature', async () => {
+  test('`after` must name a feature, or a volume that all of the feature’s nodes have', async () => {
     expect(places(await lintWith('features: { kata: { nodes: [w-1], after: scratch } }\n'))).toEqual([
       'error feature-order 15:42',
     ]);
@@ -81,22 +81,22 @@ describe('order', () => {
     expect(findings.filter(({ rule }) => rule === 'feature-order')).toEqual([]);
   });
 
-  test('a circle is an error', async () => {
+  test('a dependency cycle is an error', async () => {
     const findings = await lintWith('features: { kata: { after: gvisor }, gvisor: { after: kata } }\n');
 
     expect(findings.map(({ rule }) => rule)).toEqual(['feature-order', 'feature-order']);
   });
 });
 
-describe('what each feature minds', () => {
+describe('feature-specific checks', () => {
   // @proves S1-11
-  test('routes that are only a part of the cluster’s networks are a warning', async () => {
+  test('routes that cover only some of the cluster’s ranges are a warning', async () => {
     expect(places(await lintWith(feature(', routes: [10.244.0.0/16]')))).toEqual(['warning ts-routes-part 15:56']);
     expect(await lintWith(feature(', routes: [10.244.0.0/16, 10.96.0.0/12]'))).toEqual([]);
     expect(await lintWith(feature(', routes: cluster'))).toEqual([]);
   });
 
-  test('nodes that accept the routes which they advertise themselves are an error', async () => {
+  test('it is an error for nodes to accept the routes that they advertise', async () => {
     expect((await lintWith(feature(', routes: cluster, acceptRoutes: true'))).map(({ rule }) => rule)).toEqual([
       'ts-accept-own',
     ]);
@@ -104,11 +104,11 @@ describe('what each feature minds', () => {
   });
 
   // @proves S1-16
-  test('a key that is used at every start is a warning', async () => {
+  test('`authOnce: false` is a warning, because the key is then used at every start', async () => {
     expect((await lintWith(feature(', authOnce: false'))).map(({ rule }) => rule)).toEqual(['ts-auth-once']);
   });
 
-  test('two writers of containerd’s part are an error', async () => {
+  test('it is an error if a feature and a patch write the same containerd file', async () => {
     const patch =
       'patches:\n  - machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: "[metrics]" }] }\n';
     const gpu = 'features: { nvidia: { nodes: [w-1], default: true } }\n';
@@ -117,14 +117,14 @@ describe('what each feature minds', () => {
     expect((await lintWith(patch)).map(({ rule }) => rule)).not.toContain('cri-reserved');
   });
 
-  test('Longhorn’s second engine needs a raw volume', async () => {
+  test('Longhorn’s v2 engine needs a raw volume', async () => {
     const text = 'features: { longhorn: { nodes: [w-1], engine: v2 } }\n';
 
     expect((await lintWith(text)).map(({ rule }) => rule)).toEqual(['longhorn-raw-volume']);
   });
 });
 
-test('parts in the cluster are said to be not installed, what is only on the node is not', async () => {
+test('a feature is reported if it needs in-cluster components that are not installed, but a node-only feature is not', async () => {
   const warned = async (text: string): Promise<readonly string[]> =>
     (await load(SOUND + text)).findings.filter(({ rule }) => rule === 'not-acted-on').map(({ message }) => message);
 
@@ -135,7 +135,7 @@ test('parts in the cluster are said to be not installed, what is only on the nod
   ]);
 });
 
-test('tables of containerd 1 in a part of its configuration are warned of, once', async () => {
+test('containerd 1 tables in a config fragment give one warning', async () => {
   const patch = (plugin: string): string =>
     `patches:\n  - machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, permissions: 0o644, content: '[plugins."${plugin}"]' }] }\n`;
   const rulesOf = async (plugin: string): Promise<readonly string[]> =>

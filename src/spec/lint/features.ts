@@ -201,7 +201,7 @@ function containerdTexts(
 }
 
 function containerdWriters(cluster: LintedCluster, node: NodeSpec): readonly string[] {
-  // Features that configure containerd hold no secrets, so those with service configs can be skipped.
+  // Features with service configs can be skipped, because no feature that configures containerd has secrets.
   return featuresOf(cluster, node)
     .filter(({ definition, use }) => definition.serviceConfigs === undefined && hasContainerd(definition.config?.(use)))
     .map(({ feature }) => feature.name);

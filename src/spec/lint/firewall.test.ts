@@ -47,7 +47,7 @@ test.each<[string, readonly Edit[], readonly string[], readonly string[]]>([
     [],
     ['TCP 179', 'TCP 5473'],
   ],
-  ['a CNI that the file does not tell', [network('cni: none')], [], []],
+  ['a CNI that the file does not name', [network('cni: none')], [], []],
   ['flannel on 1.14', [NEWEST], [], ['UDP 4789']],
   ['flannel on another port', [NEWEST], [flannel('backendPort: 4790')], ['UDP 4790']],
   ['flannel without a tunnel', [NEWEST], [flannel('backendType: host-gw')], []],
@@ -70,6 +70,6 @@ test.each<[string, readonly Edit[], boolean]>([
   ['all sources', [patches(rule('high', '1024-65535', 'subnet: 0.0.0.0/0'))], false],
   ['node ports and the Talos API', [patches(rule('some', '30000-32767, 50000-50001'))], false],
   ['a default of block', [patches(BLOCK, rule('high', '1024-65535'))], false],
-])('a rule that drops answers: %s', async (_, edits, isFound) => {
+])('the check for rules that drop return traffic: %s', async (_, edits, isFound) => {
   expect(rules(await lint(...edits)).includes('warning firewall-drops-answers')).toBe(isFound);
 });

@@ -6,12 +6,12 @@ test('two GitOps tools are refused', async () => {
   expect(await lintWith('gitops: { argocd: {} }\n')).toEqual([]);
 });
 
-test('values for the chart of Argo CD are refused where manifests take its place', async () => {
+test('Argo CD chart values are rejected if `manifests` replaces the chart', async () => {
   const both = 'gitops: { argocd: { manifests: [https://a.lan/argocd.yaml], values: { a: 1 } } }\n';
   expect(rules(await lintWith(both))).toEqual(['error gitops-values']);
 });
 
-test('a CNI of manifests that Flux may take over is warned about, one of a chart is not', async () => {
+test('with Flux, a CNI installed from manifests is a warning, but a CNI installed from a chart is not', async () => {
   const gitops = 'gitops: { flux: { repo: https://git.lan/ops } }\nnetwork:';
   const found = async (cni: string) => rules(await lint(['network:', `${gitops}\n  cni: ${cni}`]));
 
@@ -23,7 +23,7 @@ test.each([
   ['{}', ['error flux-version']],
   ['{ version: "2.6.4" }', []],
   ['{ manifests: [https://a.lan/flux.yaml] }', []],
-])('Flux for an older Kubernetes needs its version: %s', async (flux, expected) => {
+])('on an older Kubernetes, Flux needs an explicit version or manifests: %s', async (flux, expected) => {
   const found = await lint(['v1.36.3', 'v1.32.1'], ['network:', `gitops: { flux: ${flux} }\nnetwork:`]);
   expect(rules(found)).toEqual(expected);
 });
@@ -65,7 +65,7 @@ test.each([
   expect(await lintWith(`gitops: { ${tool}: { repo: "${repo}", credentials: { ${credentials} } } }\n`)).toEqual([]);
 });
 
-test('`knownHosts` beside manifests of Argo CD is a warning, since it does not reach them', async () => {
+test('`knownHosts` with Argo CD `manifests` is a warning, because it has no effect on them', async () => {
   const argocd = `repo: "git@git.lan:ops", manifests: [https://a.lan/a.yaml], credentials: { ${KEY}, ${HOSTS} }`;
   expect(rules(await lintWith(`gitops: { argocd: { ${argocd} } }\n`))).toEqual(['warning argocd-known-hosts']);
 });

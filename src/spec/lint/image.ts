@@ -55,7 +55,7 @@ function checkExtensions(cluster: LintedCluster): readonly Finding[] {
 function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { digests, extensions, installer } = node.image;
   const at = (finding: CatalogFinding): Finding => nodeFinding(cluster, node, finding, [['image', 'extensions']]);
-  // No extension name contains `@`, so one that remains is a malformed pin.
+  // Extension names never contain `@`, so any remaining `@` is a malformed digest pin.
   if (installer === undefined)
     return extensions
       .filter((name) => name.includes('@'))
@@ -153,7 +153,7 @@ function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
   );
 }
 
-/** Extensions of hardware and features first, then those that are listed by hand. */
+/** Lists the extensions from hardware profiles and features first, then the explicitly listed extensions. */
 function extensionsOf(cluster: LintedCluster, node: NodeSpec): readonly string[] {
   const brought = new Set([
     ...profilesOf(node).flatMap(({ extensions }) => extensions),

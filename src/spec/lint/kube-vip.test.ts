@@ -11,7 +11,7 @@ test.each([
   ['v1.13.9', 'v1.36.3'],
   ['v1.14.0', 'v1.36.3'],
 ] as const)(
-  'with kube-vip Talos %s announces no VIP, and takes the address for that of no node',
+  'with kube-vip, Talos %s neither announces the VIP nor uses it as a node address',
   async (talos, kubernetes) => {
     const { cluster, findings } = await load(
       withFeature('{ install: true }', spoiled(['v1.13.9', talos], ['v1.36.3', kubernetes])),
@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test('subnets of a patch have to leave the VIP out, as their last entry', async () => {
+test('subnet filters in a patch must exclude the VIP in their last entry', async () => {
   const of = async (subnets: string): Promise<readonly string[]> => {
     const patch = `patches: [{ machine: { kubelet: { nodeIP: { validSubnets: ${subnets} } } } }, { cluster: { etcd: { advertisedSubnets: ${subnets} } } }]\n`;
     return (await load(withFeature('{ install: true }') + patch)).findings.map(({ rule }) => rule);
@@ -38,7 +38,7 @@ test('subnets of a patch have to leave the VIP out, as their last entry', async 
   expect(await of('["!10.0.4.100", 10.0.0.0/16]')).toEqual(['kube-vip']);
 });
 
-test('a tailnet beside it does not let the VIP in again', async () => {
+test('the VIP stays excluded if the tailscale feature is also enabled', async () => {
   const features = 'features: { kube-vip: true, tailscale: { authKey: { env: KEY }, expires: 2036-12-31 } }\n';
   const { findings } = await load(SOUND + features);
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
@@ -58,7 +58,7 @@ test.each([
 });
 
 // @proves S2-58
-test('the VIP of a patch beside kube-vip is an error at its place', async () => {
+test('with kube-vip, a Talos VIP in a patch is an error at its position', async () => {
   const patch = 'patches: [{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.100, link: primary }]\n';
   const { findings } = await load(withFeature('true') + patch);
   const both = findings.filter(({ rule }) => rule === 'vip-both');

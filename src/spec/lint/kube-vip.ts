@@ -1,4 +1,4 @@
-/** kube-vip in place of Talos' own VIP: it needs an address, a link with layer 2, and every control plane. */
+/** Checks kube-vip, which replaces Talos' own VIP. It needs an address and a layer-2 link, and must run on every control plane. */
 import { plural } from '../../base/plural.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';

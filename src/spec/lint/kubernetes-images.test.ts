@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { places } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules } from '../../../test/support/linted.ts';
 
-describe('pinned images of Kubernetes', () => {
+describe('pinned Kubernetes images', () => {
   test.each([
     ['machine: { kubelet: { image: "ghcr.io/siderolabs/kubelet:latest" } }', 'has no version as its tag'],
     ['cluster: { apiServer: { image: "registry.k8s.io/kube-apiserver@sha256:00" } }', 'has no version as its tag'],
@@ -14,7 +14,7 @@ describe('pinned images of Kubernetes', () => {
     expect(findings[0]).toMatchObject({ message: expect.stringContaining(why), where: { line: 16 } });
   });
 
-  test('another version than that of the file is what runs', async () => {
+  test('a tag that differs from `kubernetes` is a warning, because the tag decides which version runs', async () => {
     const pinned = (tag: string): string =>
       `patches:\n  - machine: { kubelet: { image: "mirror.lan:5000/kubelet:${tag}@sha256:00" } }\n`;
 
@@ -22,7 +22,7 @@ describe('pinned images of Kubernetes', () => {
     expect(await lintWith(pinned('v1.36.3'))).toEqual([]);
   });
 
-  test('a Kubernetes that this Talos does not run is told once, of `kubernetes`', async () => {
+  test('a Kubernetes version that this Talos does not support is reported once, at the `kubernetes` key', async () => {
     expect(places(await lint(['v1.36.3', 'v1.29.0']))).toEqual(['error kubernetes-outside-range 5:13']);
   });
 });
@@ -32,7 +32,7 @@ describe('the installer', () => {
     `  - machine: { install: { image: "factory.talos.dev/${platform}-installer/376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba:${tag}" } }\n`;
 
   // @proves S0-23
-  test('is judged as the config ends up with it: a later patch mends an earlier one', async () => {
+  test('is checked in the final config, so a later patch can correct an earlier one', async () => {
     expect(places(await lintWith(`patches:\n${image('nocloud')}`))).toEqual(['warning platform-mismatch 16:27']);
     expect(await lintWith(`patches:\n${image('nocloud', 'v1.12.0')}${image('metal')}`)).toEqual([]);
   });

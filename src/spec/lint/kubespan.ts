@@ -1,4 +1,4 @@
-/** KubeSpan settings with which the mesh is incomplete, or fragments every full packet. */
+/** Detects KubeSpan settings that leave the mesh incomplete, or that fragment every full-size packet. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';

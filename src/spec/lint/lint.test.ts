@@ -2,30 +2,30 @@ import { describe, expect, test } from 'vitest';
 import { places } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.ts';
 
-test('a platform that Talos does not have is an error, with the nearest one; a newer Talos may have it', async () => {
+test('an unknown platform is an error with a suggestion, but only a warning on a Talos newer than Ichor knows', async () => {
   const typo: Edit = ['w-1: { role: worker', 'w-1: { role: worker, platform: nocluod'];
 
   expect(await lint(typo)).toMatchObject([{ rule: 'unknown-platform', hint: 'Did you mean `nocloud`?' }]);
   expect(rules(await lint(typo, ['v1.13.9', 'v1.19.0']))).toContain('warning unknown-platform');
 });
 
-test('a sound file has no finding', async () => {
+test('a valid file has no findings', async () => {
   expect(await lint()).toEqual([]);
 });
 
 describe('versions', () => {
-  test('Kubernetes must be one that this Talos runs', async () => {
+  test('the Talos version must support the Kubernetes version', async () => {
     const findings = await lint(['v1.36.3', 'v1.29.0']);
 
     expect(places(findings)).toEqual(['error kubernetes-outside-range 5:13']);
   });
 
-  test('Talos below 1.11 is refused politely', async () => {
+  test('Talos below 1.11 is rejected with a single error', async () => {
     expect(rules(await lint(['v1.13.9', 'v1.9.1'], ['v1.36.3', 'v1.32.1']))).toEqual(['error talos-too-old']);
   });
 
   // @proves F1-20
-  test('nodes of different Talos versions are no error', async () => {
+  test('nodes may have different Talos versions', async () => {
     expect(await lint(['w-1: { role: worker', 'w-1: { talos: v1.13.8, role: worker'])).toEqual([]);
   });
 
@@ -72,7 +72,7 @@ describe('versions', () => {
 
 describe('image', () => {
   // @proves S0-9 S0-10
-  test('an extension that is no more is renamed, one that never was gets near matches', async () => {
+  test('an obsolete extension name is mapped to the new name, and an unknown name gets suggestions', async () => {
     const findings = await lint([
       'w-1: { role: worker',
       'w-1: { image: { extensions: [siderolabs/amdgpu-firmware, siderolabs/nvidia] }, role: worker',
@@ -82,7 +82,7 @@ describe('image', () => {
     expect(findings[0]?.where).toMatchObject({ line: 14 });
   });
 
-  test('all that is wrong with the extensions of a node is told at once, and once for all nodes of a class', async () => {
+  test('all extension problems are reported together, and only once for nodes that share them', async () => {
     const image = 'image: { extensions: [bird2, newt, kata-containers-snp, harbor-credential-provider] }\n';
     const found = (await lintWith(image)).filter(({ severity }) => severity === 'error');
 
@@ -109,7 +109,7 @@ describe('image', () => {
     expect(places(await lintWith('image: { kernelArgs: [pti=off] }\n'))).toEqual(['error kernel-arg-enforced 15:10']);
   });
 
-  test('an install disk by expression needs Talos 1.14', async () => {
+  test('selecting the install disk by CEL expression needs Talos 1.14', async () => {
     expect(rules(await lint(['disk: { serial: S11 }', 'disk: { match: "disk.size > 1u * TB" }']))).toEqual([
       'error install-disk-expression',
     ]);

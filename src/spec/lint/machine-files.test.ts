@@ -18,11 +18,11 @@ test.each([
   'path: /etc/kubernetes/manifests/a.yaml, op: create',
   'path: /etc/cri/conf.d/20-customization.part, op: create',
   'path: /etc/nfsmount.conf, op: overwrite',
-])('a file with %s is written', async (file) => {
+])('a file with %s is accepted', async (file) => {
   expect(await lintWith(writes(file))).toEqual([]);
 });
 
-test('a file may be made and then added to; of two that are made, one is lost', async () => {
+test('a file may be created and then appended to, but creating it twice is reported', async () => {
   const files = (op: string): string =>
     `patches:\n  - machine: { files: [{ path: /var/a, op: create, content: x }, { path: /var/a, op: ${op}, content: y }] }\n`;
 

@@ -42,7 +42,7 @@ function filesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly MachineFi
 }
 
 /**
- * A duplicate containerd part fails with `EtcFileSpecs … already exists`, and the node never boots. For other files the last entry wins,
+ * A duplicate containerd fragment fails with `EtcFileSpecs … already exists`, and the node never boots. For other files the last entry wins,
  * unless it uses `append`.
  */
 function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {

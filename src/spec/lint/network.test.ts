@@ -6,7 +6,7 @@ describe('the effective network', () => {
   const W1 = 'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11"';
 
   // @proves S4-11
-  test('a static address and DHCP in one and the same entry were asked for: a warning', async () => {
+  test('a static address and DHCP in the same entry are only a warning, because both were requested', async () => {
     const asked =
       'w-1: { role: worker, address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", addresses: [10.0.4.111/24], dhcp: true }], mac: "00:23:24:00:00:11"';
     expect(rules(await lint([W1, asked]))).toEqual(['warning static-beside-dhcp']);
@@ -17,7 +17,7 @@ describe('the effective network', () => {
   });
 
   // @proves S4-11
-  test('a static address beside a DHCP lease is a warning, wherever each is written', async () => {
+  test('a static address together with DHCP is a warning, wherever each is set', async () => {
     const bySelector =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, dhcp: true }] } }\n';
     expect(rules(await lintWith(bySelector))).toEqual(['warning static-beside-dhcp']);
@@ -39,17 +39,20 @@ describe('the effective network', () => {
       ['`address` 10.0.4.111 has no effect on `w-1`: a patch gives it 10.0.4.112/24 instead'],
     ],
     ['10.0.4.111/24', '10.0.4.9', ['`gateway` 10.0.4.1 has no effect on `w-1`: a patch gives it 10.0.4.9 instead']],
-  ])('a patch in place of the link of the file, with %s and the gateway %s', async (address, gateway, messages) => {
-    const device = `{ interface: eth0, addresses: [${address}], routes: [{ network: 0.0.0.0/0, gateway: ${gateway} }] }`;
-    const patches = `[{ apiVersion: v1alpha1, kind: LinkConfig, name: primary, $patch: delete }, { machine: { network: { interfaces: [${device}] } } }]`;
+  ])(
+    'keys are compared with a patch that replaces the link, with the address %s and the gateway %s',
+    async (address, gateway, messages) => {
+      const device = `{ interface: eth0, addresses: [${address}], routes: [{ network: 0.0.0.0/0, gateway: ${gateway} }] }`;
+      const patches = `[{ apiVersion: v1alpha1, kind: LinkConfig, name: primary, $patch: delete }, { machine: { network: { interfaces: [${device}] } } }]`;
 
-    const findings = await lint([W1, `${W1}, patches: ${patches}`]);
+      const findings = await lint([W1, `${W1}, patches: ${patches}`]);
 
-    expect(findings.filter(({ rule }) => rule === 'overridden-by-patch').map(({ message }) => message)).toEqual(
-      messages,
-    );
-    expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
-  });
+      expect(findings.filter(({ rule }) => rule === 'overridden-by-patch').map(({ message }) => message)).toEqual(
+        messages,
+      );
+      expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+    },
+  );
 
   test.each([
     ['address: dhcp', '`address: dhcp` has no effect on `w-1`: its link does not exist'],
@@ -57,7 +60,7 @@ describe('the effective network', () => {
       'address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", mtu: 9000 }]',
       '`mtu` 9000 has no effect on `w-1`: a patch gives its link 1500 instead',
     ],
-  ])('an imported network is not changed by %s', async (keys, message) => {
+  ])('%s is reported as having no effect on an imported network', async (keys, message) => {
     const device = '{ deviceSelector: { hardwareAddr: "00:23:24:00:00:11" }, addresses: [10.0.4.111/24], mtu: 1500 }';
     const kinds = ['LinkAliasConfig', ...(keys.includes('dhcp') ? [] : ['LinkConfig'])];
     const deleted = kinds.map((kind) => `{ apiVersion: v1alpha1, kind: ${kind}, name: primary, $patch: delete }`);
@@ -69,9 +72,9 @@ describe('the effective network', () => {
   });
 
   // @proves F0-8 F1-40
-  test('a VIP on a link with neither address nor DHCP is an error, an MTU when no other link has one', async () => {
+  test('a link without address or DHCP is an error if it has a VIP, or if it has an MTU and no other link has an address', async () => {
     const vip = 'patches:\n  - machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } }\n';
-    // The nodes have an address on a card that is chosen by its MAC: it may be this one.
+    // The nodes have an address on a card selected by MAC, and that card may be enp9s0.
     expect(rules(await lintWith(vip))).toEqual([
       'warning link-without-address',
       'error vip-on-worker',
@@ -98,7 +101,7 @@ describe('the effective network', () => {
   });
 
   // @proves F0-8
-  test('a VIP document leaves default DHCP on, and other platforms than metal give addresses besides', async () => {
+  test('a VIP document leaves default DHCP on, and platforms other than metal may supply addresses themselves', async () => {
     const CP1 = 'cp-1: { role: controlplane, address: 10.0.4.101';
     const leased = CP1.replace('10.0.4.101', '{ reserved: 10.0.4.101 }');
     const document = `${leased}, patches: [{ apiVersion: v1alpha1, kind: Layer2VIPConfig, name: 10.0.4.99, link: enp9s0 }]`;
@@ -126,7 +129,7 @@ describe('the effective network', () => {
   });
 
   // @proves F1-1
-  test('beside a LAN that comes after 100.64.0.0/10, etcd and the kubelet would take the address of the tailnet', async () => {
+  test('a LAN that sorts after 100.64.0.0/10 is a warning, because etcd and the kubelet would pick the tailnet address', async () => {
     const tailscale =
       'image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_HOSTNAME=a] }\n';
     const moved = SOUND.replaceAll('10.0.4.', '192.168.4.') + tailscale;
@@ -140,7 +143,7 @@ describe('the effective network', () => {
     expect(await toldOf(SOUND + tailscale)).toEqual([]);
   });
 
-  test('a VIP on a worker does nothing as a document, and Talos refuses it among the interfaces', async () => {
+  test('on a worker, a VIP document has no effect, and Talos rejects a VIP under `interfaces`', async () => {
     const link =
       'w-1: { role: worker, address: 10.0.4.111, links: [{ mac: "00:23:24:00:00:11", vip: 10.0.4.99 }], mac: "00:23:24:00:00:11"';
     expect(rules(await lint([W1, link]))).toEqual(['warning vip-on-worker']);
@@ -161,7 +164,7 @@ describe('the effective network', () => {
 
   // @proves S4-8
   // @proves F3-11
-  test('eth0 most likely does not exist unless net.ifnames=0 makes it so; other names may change', async () => {
+  test('eth0 is reported as unlikely to exist without net.ifnames=0, and other link names as unstable', async () => {
     const named = (link: string): Edit => [
       W1,
       `w-1: { role: worker, address: 10.0.4.111, link: ${link}, mac: "00:23:24:00:00:11"`,
@@ -172,23 +175,23 @@ describe('the effective network', () => {
     expect(rules((await load(`${spoiled(named('eth0'))}image: { kernelArgs: [net.ifnames=0] }\n`)).findings)).toEqual([
       'warning link-pinned-by-name',
     ]);
-    // Talos' image for such machines has that argument itself.
+    // The nocloud image already has net.ifnames=0.
     const [from, to] = named('eth0');
     expect(rules(await lint([from, to.replace('{', '{ platform: nocloud,')]))).toEqual(['warning link-pinned-by-name']);
   });
 
   // @proves F4-6
-  test('node, pod and service ranges that overlap are warned of', async () => {
+  test('overlapping node, pod and service ranges are a warning', async () => {
     expect(places(await lint(['subnet: 10.0.4.0/24', 'subnet: 10.0.0.0/9']))).toEqual(['warning ranges-overlap 7:11']);
     expect(rules(await lint(['address: 10.0.4.111', 'address: 10.0.4.111/9']))).toEqual(['warning ranges-overlap']);
     const patched =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, addresses: [10.0.4.111/9] }] } }\n';
     expect(places(await lintWith(patched))).toContain('warning ranges-overlap 16:27');
-    // Kubernetes takes pods beside services, and gives no node what the services have.
+    // Kubernetes accepts a pod range that overlaps the service range, and never assigns the overlap to a node.
     expect(rules(await lint(['  vip:', '  pods: 10.96.0.0/16\n  vip:']))).toEqual(['warning ranges-overlap']);
   });
 
-  test('a link whose alias goes by MAC is not one that is chosen by a name of the kernel', async () => {
+  test('an alias that selects by MAC is not mistaken for a kernel link name', async () => {
     const alias =
       '{ apiVersion: v1alpha1, kind: LinkAliasConfig, name: ens9, selector: { match: \'mac(link.permanent_addr) == "00:23:24:00:00:11"\' } }';
     const linked: Edit = [W1, `${W1}, links: [{ name: ens9, addresses: [10.0.4.111/24] }]`];
@@ -209,7 +212,7 @@ describe('the effective network', () => {
   });
 
   // @proves F1-1
-  test('etcd or the kubelet on the tailnet is warned of', async () => {
+  test('etcd or the kubelet on the tailnet is a warning', async () => {
     const etcd = 'patches:\n  - cluster: { etcd: { advertisedSubnets: [100.64.0.0/10] } }\n';
     expect(places(await lintWith(etcd))).toEqual(['warning depends-on-extension 16:24']);
 
@@ -221,14 +224,14 @@ describe('the effective network', () => {
   });
 
   // @proves F1-7
-  test('a LAN inside 100.64.0.0/10 must be declared to etcd and kubelet when there is Tailscale', async () => {
+  test('with Tailscale, a LAN inside 100.64.0.0/10 must be set as the subnet of etcd and the kubelet', async () => {
     const text = SOUND.replaceAll('10.0.4.', '100.64.4.');
     expect(rules((await load(text)).findings)).toEqual(['warning lan-in-cgnat']);
 
     const tailscale = `${text}features: { tailscale: { authKey: { env: TS } } }\n`;
     expect(rules((await load(tailscale)).findings)).toContain('warning lan-in-cgnat');
 
-    // The feature binds both to the subnet by itself; the extension by hand does not.
+    // The feature binds etcd and the kubelet to the subnet automatically. Adding just the extension does not.
     const byHand = `${text}image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_AUTH_ONCE=true] }\n`;
     expect(rules((await load(byHand)).findings)).toContain('error lan-in-cgnat');
 
@@ -237,7 +240,7 @@ describe('the effective network', () => {
   });
 
   // @proves F1-6
-  test('MagicDNS first on a control plane is warned of, alone it is an error, and last it is right', async () => {
+  test('on a control plane, MagicDNS is a warning as the first resolver, an error as the only one, and fine as the last', async () => {
     const dns = (list: string): string => `patches:\n  - machine: { network: { nameservers: ${list} } }\n`;
 
     expect(places(await lintWith(dns('[100.100.100.100, 1.1.1.1]')))).toEqual(['warning magic-dns-first 16:27']);
@@ -256,7 +259,7 @@ describe('the effective network', () => {
   });
 
   // @proves F2-7
-  test('a CNI instead of kube-proxy needs KubePrism, and flannel needs kube-proxy', async () => {
+  test('a CNI that replaces kube-proxy needs KubePrism, and flannel needs kube-proxy', async () => {
     expect(rules(await lint(['  vip:', '  cni: none\n  kubeProxy: false\n  kubePrism: false\n  vip:']))).toEqual([
       'warning kubeprism-off',
     ]);
@@ -266,7 +269,7 @@ describe('the effective network', () => {
 });
 
 describe('registration', () => {
-  test('a label or taint that Kubernetes would not take is an error', async () => {
+  test('a label or taint that Kubernetes would reject is an error', async () => {
     const findings = await lint([
       'w-1: { role: worker',
       'w-1: { labels: { a: "x y", "-b": c }, taints: { t: "v v:NoSchedule" }, role: worker',
@@ -275,7 +278,7 @@ describe('registration', () => {
     expect(rules(findings)).toEqual(['error label-form', 'error label-form', 'error label-form']);
   });
 
-  test('a label that a kubelet may not set is warned of on a worker, in the spec and in a patch', async () => {
+  test('a worker label that a kubelet may not set is a warning, in the spec and in a patch', async () => {
     expect(
       places(
         await lint(['w-1: { role: worker', 'w-1: { labels: { node-role.kubernetes.io/worker: "" }, role: worker']),
@@ -291,7 +294,7 @@ describe('registration', () => {
     ).toEqual([]);
   });
 
-  test('taints of a worker in a patch are warned of, in the spec they are fine', async () => {
+  test('worker taints are a warning in a patch, but fine in the spec', async () => {
     expect(
       rules(
         await lint([

@@ -28,7 +28,7 @@ describe('patches', () => {
   });
 
   // @proves S4-12
-  test('a host name in a patch contradicts the name of the node', async () => {
+  test('a hostname in a patch is an error if it differs from the node name', async () => {
     expect(rules(await lintWith('patches:\n  - machine: { network: { hostname: other } }\n'))).toContain(
       'error hostname-in-patch',
     );
@@ -40,7 +40,7 @@ describe('patches', () => {
   });
 
   // @proves S1-13
-  test('a placeholder that nobody filled in is an error; a script may hold its own', async () => {
+  test('an unfilled placeholder is an error, but a script may use shell variables', async () => {
     const named =
       'patches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: ["TS_AUTHKEY=${TAILSCALE_AUTHKEY}"] }\nimage: { extensions: [tailscale] }\n';
     expect(rules(await lintWith(named))).toEqual(['error unresolved-placeholder']);
@@ -61,13 +61,13 @@ describe('patches', () => {
     ).toEqual(['warning eviction-incomplete']);
   });
 
-  test('a patch that is no YAML is an error at its line', async () => {
+  test('invalid YAML in a patch is an error at its line', async () => {
     expect(places(await lintWith('patches:\n  - |\n    machine:\n      a: [b\n'))[0]).toMatch(
       /^error patch-unreadable 1[89]:/,
     );
   });
 
-  test('each document of a patch for an extension that is not there is told', async () => {
+  test('each service document in a patch is reported if its extension is missing', async () => {
     const document = (name: string): string =>
       `    apiVersion: v1alpha1\n    kind: ExtensionServiceConfig\n    name: ${name}\n    environment: [A=b]\n`;
     const findings = await lintWith(`patches:\n  - |\n${document('tailscale')}    ---\n${document('netbird')}`);
@@ -83,14 +83,14 @@ describe('patches', () => {
 });
 
 describe('secrets', () => {
-  test('text where a reference belongs is an error that does not show it', async () => {
+  test('a plaintext secret instead of a reference is an error, and the secret is not shown', async () => {
     const findings = await lintWith('features: { tailscale: { authKey: tskey-auth-abc } }\n');
 
     expect(rules(findings)).toContain('error secret-as-text');
     expect(JSON.stringify(findings)).not.toContain('tskey-auth-abc');
   });
 
-  test('a secret in a patch, where no reference is possible, is a warning that does not show it', async () => {
+  test('a plaintext secret in a patch is a warning, and the secret is not shown', async () => {
     const findings = await lintWith(`patches:
   - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_AUTHKEY=tskey-auth-abc] }
   - { apiVersion: v1alpha1, kind: RegistryAuthConfig, name: r.example, username: me, password: hunter2 }
@@ -101,7 +101,7 @@ image: { extensions: [tailscale] }
     expect(JSON.stringify(findings)).not.toMatch(/tskey|hunter2/);
   });
 
-  test('values of charts take neither a secret as text nor a reference, and no finding shows one', async () => {
+  test('plaintext secrets and references in chart values are reported, and no secret is shown', async () => {
     const cni = 'cni: { cilium: { values: { kubeProxyReplacement: true, ui: { password: hunter2 } } } }';
     const argocd = 'gitops: { argocd: { values: { redis: { password: { env: REDIS } }, log: { file: /a } } } }';
     const findings = await lint(['  vip:', `  ${cni}\n  vip:`], ['network:', `${argocd}\nnetwork:`]);
@@ -117,7 +117,7 @@ image: { extensions: [tailscale] }
   test.each([
     ['the cluster', (feature: string) => `features: { ${feature} }\n`],
     ['a class', (feature: string) => `classes: { metal: { features: { ${feature} } } }\n`],
-  ])('so do those of a feature that %s installs', async (_, written) => {
+  ])('secrets and references are reported in the chart values of a feature that %s installs', async (_, written) => {
     const secrets = 'a: { password: hunter2 }, b: { password: { env: B } }';
     const feature = written(`longhorn: { install: { values: { ${secrets} } } }`);
     const { findings } = await load(`${SOUND.replace('role: worker,', 'role: worker, class: metal,')}${feature}`);
@@ -128,7 +128,7 @@ image: { extensions: [tailscale] }
     expect(JSON.stringify(findings)).not.toContain('hunter2');
   });
 
-  test('a mistake beside a secret does not show it either, also when it is a block of text', async () => {
+  test('the code frame of a nearby finding hides a secret, even a multi-line one', async () => {
     const { findings } = await load(`${SOUND}features:
   tailscale:
     authKey: |
@@ -142,7 +142,7 @@ image: { extensions: [tailscale] }
     expect(findings[1]?.frame).toContain('nodes: [w-9]');
   });
 
-  test('an encrypted patch file is an error, for Talos would get the ciphertext', async () => {
+  test('an encrypted patch file is an error, because Talos would get the ciphertext', async () => {
     const { findings } = await load({
       'cluster.yaml': `${SOUND}patches: ["@p.yaml"]\n`,
       'p.yaml': 'machine:\n  token: ENC[AES256_GCM,data:x]\nsops:\n  mac: ENC[x]\n',
@@ -181,7 +181,7 @@ describe('references', () => {
   });
 
   // @proves S2-7
-  test('the guest agent of the image and the device of the virtual machine go together', async () => {
+  test('the image’s guest agent and the VM’s agent device need each other', async () => {
     const vm = async (agent: boolean, hardware: string): Promise<readonly string[]> =>
       rules(
         await lint([
@@ -197,7 +197,7 @@ describe('references', () => {
   });
 
   // @proves S2-23
-  test('a network setting of Proxmox’ own gets the answer which image reads it', async () => {
+  test('the Proxmox key `ipconfig0` gets a hint about which image reads it', async () => {
     const findings = await lint([
       'w-1: { role: worker',
       'w-1: { proxmox: { vmid: 300, ipconfig0: "ip=10.0.4.111/24" }, role: worker',
@@ -208,7 +208,7 @@ describe('references', () => {
   });
 
   // @proves S1-2
-  test('a list of packages is refused, with what takes its place and the extensions that have the same', async () => {
+  test('`packages` is rejected with a hint that lists the equivalent extensions', async () => {
     const findings = await lintWith('packages: [open-iscsi, nfs-common, htop]\n');
 
     expect(rules(findings)).toEqual(['error unknown-key']);
@@ -216,14 +216,14 @@ describe('references', () => {
     expect(findings[0]?.hint).toContain('`image: {extensions: [iscsi-tools, nfs-utils]}`');
   });
 
-  test('features name nodes that exist', async () => {
+  test('a feature’s `nodes` must exist', async () => {
     const findings = await lintWith('features: { gvisor: { nodes: [w-2] } }\n');
 
     expect(rules(findings)).toEqual(['error unknown-node']);
     expect(findings[0]?.hint).toBe('Did you mean `w-1`?');
   });
 
-  test('settings of the control plane on a worker are warned of', async () => {
+  test('control plane settings on a worker are a warning', async () => {
     expect(
       rules(
         await lint([

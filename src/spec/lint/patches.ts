@@ -1,4 +1,4 @@
-/** Contradictions between patches of one node, or between a patch and the spec, before Talos sees them. */
+/** Detects conflicts between a node's patches, or between a patch and the spec, before the config reaches Talos. */
 import type { SourcePosition } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';

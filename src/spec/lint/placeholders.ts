@@ -1,4 +1,4 @@
-/** Values of `ichor init`'s template that are still to be filled in. */
+/** Reports placeholders from the `ichor init` template that have not been filled in. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';

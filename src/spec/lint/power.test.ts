@@ -21,7 +21,7 @@ test.each([
     ['warning power-insecure', 'warning power-insecure'],
   ],
   ['{ pikvm: { address: kvm, credentials: "admin:admin" } }', '{}', ['error secret-as-text']],
-])('the lint of %s beside %s finds %j', async (first, second, expected) => {
+])('two nodes with the power settings %s and %s give %j', async (first, second, expected) => {
   const { findings } = await withPower(first, second);
 
   expect(findings.map(({ severity, rule }) => `${severity} ${rule}`)).toEqual(expected);

@@ -1,4 +1,4 @@
-/** Power control that cannot work, or that would switch another machine. Files with such keys were always accepted, so most are warnings. */
+/** Detects power settings that cannot work or would switch the wrong machine. Most findings are warnings, as such files were always accepted. */
 import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';

@@ -26,7 +26,7 @@ export const rangeRules: readonly ConfigRule[] = [
   { name: 'the pod range has room for every node', check: checkPodRangeCapacity },
 ];
 
-/** The ranges of pods and services, as the first control plane has them. */
+/** The pod and service ranges in the first control plane's config. */
 export interface ClusterRanges {
   readonly plane: NodeSpec;
   readonly pods: readonly string[];
@@ -91,7 +91,7 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-/** A partial overlap works as long as no outside machine has an address in it, since nodes could not reach that machine. */
+/** A partial overlap works, but the nodes cannot reach an external machine whose address is inside the overlap. */
 function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];

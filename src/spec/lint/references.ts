@@ -1,4 +1,4 @@
-/** Names that must exist, and keys that do not fit the platform or role of their machine. */
+/** Checks that referenced names exist, and that keys suit the machine's platform and role. */
 import { findHardware } from '../../catalog/hardware/hardware.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isContainer, PLATFORMS } from '../../catalog/platforms.ts';
@@ -78,7 +78,7 @@ function checkContainer(cluster: LintedCluster, node: NodeSpec): readonly Findin
     );
 }
 
-/** Hardware that a hypervisor does not pass on to its machines. */
+/** Hardware that a hypervisor does not expose to its VMs. */
 const BARE_METAL_ONLY = ['cpu', 'nic'];
 
 function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {

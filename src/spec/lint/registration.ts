@@ -1,6 +1,6 @@
 /**
- * Labels and taints of workers: Talos writes them with the kubelet's own credentials, and Kubernetes' NodeRestriction refuses
- * some. One refused key blocks all of that node's labels, annotations, taints and its cordon.
+ * Checks worker labels and taints. Talos sets them with the kubelet's credentials, so Kubernetes' NodeRestriction rejects
+ * some keys. One rejected key blocks all of that node's labels, annotations and taints, and its cordon.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -34,7 +34,7 @@ export const registrationConfigRules: readonly ConfigRule[] = [
   },
 ];
 
-/** Kubernetes' own limits: an optional domain and a name, and a value that may be empty. */
+/** Kubernetes' label syntax: a key is a name with an optional domain prefix, and a value may be empty. */
 const LABEL_KEY = /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$/;
 

@@ -137,7 +137,7 @@ export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, Effec
   return deduplicateAcrossNodes(markAccepted(cluster, findings));
 }
 
-/** Rules that object to something missing, which a document of an unknown kind may supply. */
+/** Rules that report a missing setting, which a document of an unknown kind may supply. */
 const MISSING_SETTING_RULES: ReadonlySet<string> = new Set([
   'address-outside-subnet',
   'gateway-out-of-reach',
@@ -163,7 +163,7 @@ function downgradeIfUnknownDocuments(finding: Finding, configs: ReadonlyMap<stri
 function deduplicateAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
   const reported = new Map<string, { readonly node: string; readonly severity: Finding['severity'] }>();
   return findings.filter(({ rule, severity, where, node, accepted }) => {
-    // A warning that is accepted for one node must not hide that of the next.
+    // Accepting a warning for one node must not hide the same warning for another node.
     if (where === undefined || node === undefined || accepted !== undefined) return true;
     const key = [rule, where.file, where.line, where.column].join('\0');
     const known = reported.get(key);

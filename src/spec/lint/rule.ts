@@ -14,7 +14,7 @@ export interface LintedCluster extends Cluster {
 
 /** The same cluster with its machine configs. */
 export interface ConfiguredCluster extends LintedCluster {
-  /** The settings of the node's whole config; undefined for a node whose config could not be made. */
+  /** The node's effective config, or undefined if it could not be rendered. */
   configOf(node: NodeSpec): EffectiveConfig | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface LintRule {
   readonly check: (cluster: LintedCluster) => readonly Finding[];
 }
 
-/** A rule about the configs that machines really get, from any key, class, patch or document. */
+/** A rule that checks the rendered configs, whichever key, class, patch or document set a value. */
 export interface ConfigRule {
   readonly name: string;
   readonly check: (cluster: ConfiguredCluster) => readonly Finding[];
@@ -39,7 +39,7 @@ export interface Problem {
   readonly node?: string;
 }
 
-/** A finding at the first of the paths that the file sets. */
+/** Creates a finding, positioned at the first of the given paths that is set in the file. */
 export function findingAt(cluster: Cluster, problem: Problem, ...paths: readonly Path[]): Finding {
   const where = firstSourcePosition(cluster, ...paths);
   return { ...problem, ...(where && { where }) };

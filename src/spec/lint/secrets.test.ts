@@ -17,7 +17,7 @@ test.each([
     'power: { ipmi: { address: 10.0.9.1, credentials: { username: a, password: 87654321 } } }',
     'error invalid-value',
   ],
-])('a secret of digits without quotes is one in %s, and is not shown', async (_, line, expected) => {
+])('an unquoted all-digit secret in %s is reported, and is not shown', async (_, line, expected) => {
   const findings = await lintWith(`${line}\n`);
 
   expect(rules(findings)).toContain(expected);
@@ -29,14 +29,14 @@ test.each([
   ['gitops: { argocd: { repo: "https://ghp_abcdefgh@github.com/me/ops" } }', '15:27'],
   ['gates: { kafka: { http: "https://ops:hunter2@kafka.example/health" } }', '15:25'],
   ['image: { kernelArgs: ["talos.config=http://me:hunter2@boot.example/cp-1"] }', '15:23'],
-])('a login in an address is a warning that does not show it: %s', async (line, place) => {
+])('credentials in a URL are a warning, and are not shown: %s', async (line, place) => {
   const findings = await lintWith(`${line}\n`);
 
   expect(places(findings)).toContain(`warning secret-as-text ${place}`);
   expect(JSON.stringify(findings)).not.toMatch(SHOWN);
 });
 
-test('an address that is refused is not shown with its login', async () => {
+test('the error for an invalid URL does not show its credentials', async () => {
   const findings = await lintWith('proxmox: { url: "https://root:hunter2@pve.example:8006", vmid: 300 }\n');
 
   expect(rules(findings)).toContain('error invalid-value');
@@ -48,7 +48,7 @@ test.each([
   'machine: { ca: { crt: a, key: hunter2 } }',
   'cluster: { aescbcEncryptionSecret: hunter2 }',
   'machine: { files: [{ path: /var/a, op: create, content: "-----BEGIN PRIVATE KEY-----\\nhunter2\\n-----END PRIVATE KEY-----" }] }',
-])('a secret in a patch is found by its field or its form: %s', async (patch) => {
+])('a secret in a patch is detected by its field or its format: %s', async (patch) => {
   const findings = await lintWith(`patches:\n  - ${patch}\n`);
 
   expect(rules(findings)).toContain('warning secret-in-patch');
@@ -56,7 +56,7 @@ test.each([
   expect(JSON.stringify(findings)).not.toMatch(SHOWN);
 });
 
-test('names of secrets, and references to them, are no secrets', async () => {
+test('secret names and secret references are not reported as secrets', async () => {
   const values = 'redis: { existingSecret: redis, secretKey: password }, topologyKey: kubernetes.io/hostname, key: a';
   const findings = await lintWith(`gitops: { argocd: { repo: "https://git@git.example/ops", values: { ${values} } } }
 variables: { PROXY: { env: PROXY } }

@@ -1,4 +1,4 @@
-/** Secrets must be references in the file; a secret as text is an error, and is never shown. */
+/** Checks that the file uses references for secrets. A plaintext secret is an error, and is never shown. */
 import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';

@@ -1,4 +1,4 @@
-/** Versions that must fit each other: Kubernetes to Talos, nodes to control planes. */
+/** Checks version compatibility: Kubernetes with Talos, and nodes with control planes. */
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import {
   lintKubernetes,

@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts';
 
 const WHOLE = 'url: "https://atlas:8006", token: { env: T }, vmid: 300, node: atlas, memory: 8GiB, disk: 64GiB';
 
-/** A worker beside the sound cluster's machines. */
+/** Lints the valid test cluster with an extra worker VM. */
 async function lintVm(vm: string, more = 'platform: nocloud'): Promise<readonly Finding[]> {
   const text = SOUND.replace(
     /^nodes:\n/m,
@@ -17,12 +17,12 @@ async function lintVm(vm: string, more = 'platform: nocloud'): Promise<readonly 
 const rules = (findings: readonly Finding[]): readonly string[] =>
   findings.map(({ severity, rule }) => `${severity} ${rule}`);
 
-describe('machines that Ichor makes', () => {
-  test('need no MAC address and no install disk: both are known', async () => {
+describe('VMs that Ichor creates', () => {
+  test('a VM needs no MAC address or install disk, because Ichor knows both', async () => {
     expect(await lintVm(WHOLE)).toEqual([]);
   });
 
-  test('what is missing is said at once, in the words of the file', async () => {
+  test('one finding lists all missing keys', async () => {
     const [finding] = await lintVm('url: "https://atlas:8006", vmid: 300');
 
     expect(finding).toMatchObject({ severity: 'error', rule: 'vm-incomplete' });
@@ -30,7 +30,7 @@ describe('machines that Ichor makes', () => {
   });
 
   // @proves S2-18
-  test('a token as text is an error that does not show it, and http is no way to send one', async () => {
+  test('a plaintext token is an error that hides the token, and an http:// URL is rejected', async () => {
     const asText = await lintVm(WHOLE.replace('{ env: T }', '"root@pam!x=0123-secret"'));
     const inClear = await lintVm(WHOLE.replace('https:', 'http:'));
 
@@ -40,12 +40,12 @@ describe('machines that Ichor makes', () => {
   });
 
   // @proves S2-23
-  test('the way to the address is that of the platform: a metal image takes none from Proxmox', async () => {
+  test('the platform is checked, because a metal image does not get its address from Proxmox', async () => {
     expect(rules(await lintVm(WHOLE, 'platform: metal'))).toEqual(['warning vm-platform']);
     expect(rules(await lintVm(WHOLE, 'platform: aws'))).toContain('error vm-platform');
   });
 
-  test('what is not made with the machine yet is said', async () => {
+  test('a setting that Ichor cannot apply to the VM yet is reported', async () => {
     expect(rules(await lintVm(`${WHOLE}, hostpci: ["0000:01:00"]`))).toEqual(['warning not-acted-on']);
   });
 });
@@ -74,7 +74,7 @@ proxmox: { node: ${node} }\nnodes:\n${[...planes, worker].join('\n')}\n`;
   expect(findings.flatMap(({ rule }) => (rule === 'vm-one-host' ? rule : []))).toEqual(found);
 });
 
-test('without the address of an API no machine is made, and only `check` says so: Terraform may make them', async () => {
+test('without an API URL, Ichor creates no VM and `check` gives only a notice, because Terraform may create it', async () => {
   const findings = await lintVm('vmid: 300, memory: 8GiB');
 
   expect(rules(findings)).toEqual(['notice vm-not-made']);
@@ -99,7 +99,7 @@ test('Secure Boot needs UEFI', async () => {
   expect(rules(await lintVm(WHOLE, secure))).not.toContain('error vm-secureboot');
 });
 
-test('an NVMe disk is there only when it is passed through', async () => {
+test('selecting an NVMe disk on a VM is a warning, unless the VM has PCI passthrough', async () => {
   const found = async (vm: string, more: string): Promise<readonly string[]> =>
     rules(await lintVm(vm, `platform: nocloud, ${more}`)).filter((rule) => rule.includes('disk'));
 

@@ -1,4 +1,4 @@
-/** Virtual machines on Proxmox VE: settings that are missing to make one, and hardware that Talos does not run well on. */
+/** Checks Proxmox VMs for missing settings that are needed to create them, and for hardware on which Talos runs poorly. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { metaNetworkText } from '../first-boot-network.ts';

@@ -15,7 +15,7 @@ describe('volumes', () => {
     ['by an expression over its path', `{ match: "disk.dev_path == '/dev/sdb'" }`, 'warning volume-disk-by-name'],
     // @proves F3-18
     ['by a transport that no disk has', `{ match: "disk.transport == 'scsi'" }`, 'warning volume-disk-never'],
-  ])('that choose their disk %s', async (_name, disk, rule) => {
+  ])('are reported if they select their disk %s', async (_name, disk, rule) => {
     expect(rules(await lint(volumes(disk)))).toEqual([rule]);
   });
 
@@ -24,7 +24,7 @@ describe('volumes', () => {
     '{ serial: S6Z9 }',
     '{ match: "!system_disk" }',
     `{ match: "'/dev/disk/by-id/x' in disk.symlinks && !system_disk" }`,
-  ])('that choose it by %s are sound', async (disk) => {
+  ])('are valid if they select their disk by %s', async (disk) => {
     expect(await lint(volumes(disk))).toEqual([]);
   });
 
@@ -32,7 +32,7 @@ describe('volumes', () => {
     ['system', 'disk: { serial: S11 }'],
     ['{ serial: S11 }', 'disk: { serial: S11 }'],
     ['/dev/disk/by-id/x', 'disk: /dev/disk/by-id/x'],
-  ])('on the disk of Talos (%s) need a maxSize of EPHEMERAL', async (disk, install) => {
+  ])('on the system disk (%s) need a maxSize on EPHEMERAL', async (disk, install) => {
     const on = (more: string): Promise<readonly string[]> =>
       lint(
         ['disk: { serial: S11 }', install],
@@ -44,7 +44,7 @@ describe('volumes', () => {
     expect(await on(', EPHEMERAL: { disk: { match: "!system_disk" } }')).toEqual([]);
   });
 
-  test('that name no disk are all told, each at its place', async () => {
+  test('without a disk are each reported at their position', async () => {
     const two = 'address: 10.0.4.111, volumes: { data: { size: 10GB }, more: { size: 5GB } }';
 
     expect(places(await lint(['address: 10.0.4.111', two]))).toEqual([
@@ -54,7 +54,7 @@ describe('volumes', () => {
   });
 
   // @proves F1-26
-  test('that a patch brings along are judged as well, at their place', async () => {
+  test('declared in a patch are checked too', async () => {
     const findings = await lintWith(
       [
         'patches:',
@@ -77,12 +77,12 @@ function unattended(match: string): string {
 }
 
 describe('install', () => {
-  test('metal without an install disk has no disk to install to', async () => {
+  test('a bare-metal node without an install disk is an error', async () => {
     expect(places(await lint([', install: { disk: { serial: S11 } }', '']))).toEqual(['error nowhere-to-install 14:3']);
     expect(rules(await lint([', install: { disk: { serial: S11 } }', ', platform: nocloud']))).toEqual([]);
   });
 
-  test('a disk by its /dev name or by label is a warning', async () => {
+  test('selecting a disk by /dev name or by label is a warning', async () => {
     expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/sda']))).toEqual(['warning install-disk-by-name']);
     expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/disk/by-label/TALOS_INSTALL']))).toEqual([
       'warning install-disk-by-label',
@@ -100,7 +100,7 @@ describe('install', () => {
     [unattended(`disk.dev_path == '/dev/disk/by-id/T'`), 'v1.14.1', 'error install-disk-never'],
     [unattended(`disk.dev_path == '/dev/sda'`), 'v1.14.1', 'warning install-disk-by-name'],
     [unattended(`'/dev/disk/by-id/T' in disk.symlinks`), 'v1.14.1', undefined],
-  ])('a disk that %s chooses is judged alike', async (patch, talos, rule) => {
+  ])('the same checks apply to a disk selected by the patch %s', async (patch, talos, rule) => {
     const { findings } = await load(
       `${spoiled(['v1.13.9', talos], [', install: { disk: { serial: S11 } }', `, patches: [{ ${patch} }]`])}`,
     );
@@ -115,14 +115,14 @@ describe('install', () => {
     const patch = 'patches:\n  - machine: { install: { extraKernelArgs: [quiet] } }\n';
 
     expect(places(await lintWith(patch))).toEqual(['error kernel-args-ignored 16:27']);
-    // Said so, GRUB takes them: a warning for machines with UEFI, which have no GRUB.
+    // With this setting GRUB uses the arguments. The warning remains for UEFI machines, which do not use GRUB.
     const forGrub = patch.replace('[quiet]', '[quiet], grubUseUKICmdline: false');
     expect(rules(await lintWith(forGrub))).toEqual(['warning kernel-args-ignored']);
     expect((await load(spoiled(['v1.13.9', 'v1.11.6'], ['v1.36.3', 'v1.34.1']) + patch)).findings).toEqual([]);
   });
 
   // @proves S1-8 F3-4
-  test('extensions by machine.install or by a file are told where they belong', async () => {
+  test('extensions set in machine.install or through a file are reported as having no effect', async () => {
     const findings = await lintWith(
       'patches:\n  - machine:\n      install: { extensions: [{ image: ghcr.io/siderolabs/tailscale:1.94.1 }] }\n      files: [{ path: /var/lib/extensions/enabled_extensions, op: create, content: x }]\n',
     );
