@@ -23,7 +23,7 @@ export function isAccepted({ accepted }: Finding): boolean {
   return accepted !== undefined;
 }
 
-/** Warnings about entries that can never accept anything. */
+/** Warns about `accept` entries that can never take effect. */
 export function invalidAcceptances(cluster: Accepting): readonly Finding[] {
   return (cluster.accept ?? []).flatMap(({ rule: name }, index): readonly Finding[] => {
     const rule = RULES.get(name);

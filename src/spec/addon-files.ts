@@ -1,4 +1,4 @@
-/** Digests local manifests and charts, so that a changed file upgrades its add-on and a missing manifest is reported before any step runs. */
+/** Hashes local manifests and charts, so that a changed file upgrades its add-on and a missing manifest is reported before any step runs. */
 import { createHash } from 'node:crypto';
 import { addonInstallOptions } from '../catalog/features/addon.ts';
 import { byRule } from '../reference/rules/rules.ts';

@@ -1,4 +1,4 @@
-/** The META values of a node's boot media: those that the file lists, and the network that `image.staticAddress` asks for. */
+/** Builds the META values of a node's boot media: the values listed in the file, plus the network config for `image.staticAddress`. */
 import { stringify } from 'yaml';
 import type { Finding } from './finding.ts';
 import { NETWORK_KEY, staticAddressText } from './first-boot-network.ts';

@@ -72,7 +72,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     ...optional('dnsName', node.dnsName),
     ...optional('rebootMode', node.rebootMode),
     identity: identityOf(assembly),
-    // Talos finds only physical links by MAC or selector, and a container has none.
+    // A MAC or selector can match only a physical link, and containers have no physical links.
     ...(node.platform === 'container' && { link: 'eth0' }),
     ...(node.link !== undefined && { link: node.link }),
     links: (node.links ?? []).map((link) => linkOf(withOwnMac(assembly, link))),
@@ -254,7 +254,7 @@ function diskOf(assembly: NodeAssembly, path: Path, written: DiskInput): DiskSel
   return {};
 }
 
-/** Zod types optional keys as `T | undefined`; the model says that they are absent. */
+/** Drops undefined values. Zod types optional keys as `T | undefined`, but the model requires them to be absent. */
 function withoutUndefined(written: Exclude<DiskInput, string>): DiskSelector {
   const { serial, wwid, model, type, size, busPath, name, modalias, uuid, match } = written;
   return {

@@ -54,7 +54,7 @@ export function virtualMachineOf(written: ProxmoxInput, file: string, owner: VmO
 }
 
 /**
- * Chooses a host for each VM that lists several. The choice depends on the VM id, so adding or removing a node does not move the others.
+ * Chooses a host for each VM that lists several hosts. The choice depends on the VM id, so adding or removing a node moves no other VM.
  * Control planes prefer the host with the fewest control planes.
  */
 export function spreadOverHosts(nodes: readonly NodeSpec[]): readonly NodeSpec[] {
@@ -130,7 +130,7 @@ function sizeOf(written: string | number | undefined): bigint | undefined {
 
 type Defined<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> };
 
-/** Zod types optional keys as `T | undefined`; the model says that they are absent. */
+/** Drops undefined values. Zod types optional keys as `T | undefined`, but the model requires them to be absent. */
 function withoutUndefined<T extends object>(written: T): Defined<T>;
 function withoutUndefined(written: object): object {
   return Object.fromEntries(Object.entries(written).filter(([, value]) => value !== undefined));

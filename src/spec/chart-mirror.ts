@@ -12,7 +12,7 @@ export interface ChartLocation extends ChartMirror {
   readonly chart: string;
 }
 
-/** Reads the two keys. A path is relative to `file`. Undefined if neither key is set. */
+/** Reads `chart` and `repository`. A path is relative to `file`. Returns undefined if neither key is set. */
 export function mirrorOf(
   { chart, repository }: { readonly chart?: unknown; readonly repository?: unknown },
   file: string,
@@ -24,14 +24,14 @@ export function mirrorOf(
   };
 }
 
-/** Resolves the path of a chart. The result keeps a slash, which tells a path from a name. */
+/** Resolves the path of a chart. A resolved path always contains a slash, so that it cannot be mistaken for a chart name. */
 export function chartBeside(file: string, chart: string): string {
   if (!isPath(chart) && !chart.startsWith('.')) return chart;
   const path = beside(file, chart);
   return path.includes('/') ? path : `./${path}`;
 }
 
-/** Returns where Helm gets a chart. Helm's `--repo` takes no OCI registry, so such a repository becomes part of the chart's URL. */
+/** Returns where Helm gets a chart. Helm's `--repo` does not accept an OCI registry, so the registry goes into the chart's URL. */
 export function locateChart(published: ChartLocation, mirror: ChartMirror = {}): ChartLocation {
   const { chart = published.chart, repository = published.repository } = mirror;
   if (chart.includes('/')) return { chart };

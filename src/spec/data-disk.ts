@@ -1,6 +1,6 @@
 /**
- * How Talos finds a data disk of a Proxmox VM. Proxmox has the disk's name as its serial number, but Talos reports none for virtio-scsi.
- * udev's link has that serial number on VE 8, and the slot from VE 9 on (qemu-server DriveDevice.pm).
+ * How Talos finds a data disk of a Proxmox VM. In Proxmox the disk's serial number is its name, but Talos reports no serial for virtio-scsi.
+ * The udev symlink contains the serial number on Proxmox VE 8, and the slot from VE 9 on (qemu-server DriveDevice.pm).
  */
 import { createHash } from 'node:crypto';
 import { diskFieldExpression } from '../talos/disk-field.ts';
@@ -39,7 +39,7 @@ export function dataDiskExpression(name: string, index: number): string {
   ].join(' || ');
 }
 
-/** Replaces `serial: NAME` of one of the VM's data disks by a selector that Talos can evaluate. */
+/** If `serial: NAME` names one of the VM's data disks, replaces it with a selector that Talos can evaluate. */
 export function withDataDisk(selector: DiskSelector, { disks = [] }: VirtualMachine): DiskSelector {
   const { serial = '', match } = selector;
   const index = disks.findIndex(({ name }) => name === serial);

@@ -20,8 +20,8 @@ patches:
   - machine: { sysctls: { a: '1' } }
 `;
 
-describe('addresses written into a cluster file', () => {
-  test('replace and add what is meant, and leave every other character alone', () => {
+describe('editing addresses in a cluster file', () => {
+  test('replaces or adds the given addresses, and preserves all other text', () => {
     const edited = editAddresses(FILE, [
       { node: 'w-3', ip: '10.0.4.24' },
       { node: 'cp-1', ip: '10.0.4.21' },
@@ -37,7 +37,7 @@ describe('addresses written into a cluster file', () => {
     );
   });
 
-  test('nothing to change changes nothing, Windows line ends stay', () => {
+  test('does nothing for an empty list of changes, and preserves Windows line endings', () => {
     const windows = FILE.replaceAll('\n', '\r\n');
 
     expect(editAddresses(windows, [])).toBe(windows);
@@ -45,7 +45,7 @@ describe('addresses written into a cluster file', () => {
   });
 
   test.each(['nodes: { a: *x }\n', 'nodes: { a: worker }\n', 'nodes: { b: {} }\n', 'nodes: { a: {} }\n'])(
-    'what a program cannot write is left to a person: %s',
+    'throws if the address cannot be written automatically: %s',
     (text) => {
       expect(() => editAddresses(text, [{ node: 'a', ip: '10.0.4.1' }])).toThrow('address of a');
     },

@@ -4,11 +4,11 @@ import { IchorError } from '../base/errors.ts';
 
 export interface AddressChange {
   readonly node: string;
-  /** Written as `{ reserved: IP }`: the lease that a DHCP server is to hand out again. */
+  /** The address reserved on the DHCP server. Written as `{ reserved: IP }`. */
   readonly ip: string;
 }
 
-/** The text with the addresses of these nodes set. The nodes must be defined in this file, not in a base file. */
+/** Returns the text with the new addresses. The nodes must be defined in this file, not in a base file. */
 export function editAddresses(text: string, changes: readonly AddressChange[]): string {
   const document = parseDocument(text);
   const edits = changes.map((change) => editOf(document, text, change));

@@ -6,15 +6,11 @@ const NODE = { name: 'w-2', fields: { role: 'worker', mac: '00:23:24:00:00:99', 
 const LINE = 'w-2: { role: worker, mac: "00:23:24:00:00:99", install: { disk: nvme } }';
 
 it.each([
-  ['behind the last node and its comment', 'nodes:\n  a: { role: worker } # one\n\n# more\npatches: []\n', 1],
-  [
-    'behind a node of several lines',
-    'nodes:\n    a:\n      role: worker\n      labels:\n        x: y\npatches: []\n',
-    4,
-  ],
+  ['after the last node and its comment', 'nodes:\n  a: { role: worker } # one\n\n# more\npatches: []\n', 1],
+  ['after a multi-line node', 'nodes:\n    a:\n      role: worker\n      labels:\n        x: y\npatches: []\n', 4],
   ['at the end of a file without a last line break', 'nodes:\n  a: { role: worker }', 1],
-  ['behind text in several lines', 'nodes:\n  a:\n    note: |\n      x\n      y\nother: 1\n', 4],
-  ['into a file with line ends of Windows', 'nodes:\r\n  a: { role: worker }\r\npatches: []\r\n', 1],
+  ['after a multi-line string', 'nodes:\n  a:\n    note: |\n      x\n      y\nother: 1\n', 4],
+  ['into a file with Windows line endings', 'nodes:\r\n  a: { role: worker }\r\npatches: []\r\n', 1],
 ])('writes a node %s, and changes nothing else', (_name, text, at) => {
   const after = addNode(text, NODE);
 
@@ -29,7 +25,7 @@ it.each([
   ).toBe(text.replaceAll('\r\n', '\n').trimEnd());
 });
 
-it('begins the list where there is none, and says what to write where it cannot', () => {
+it('creates `nodes` if it is missing, and throws if it is a flow map', () => {
   expect(addNode('ichor: 1\n', NODE)).toBe(`ichor: 1\nnodes:\n  ${LINE}\n`);
   expect(() => addNode('nodes: { a: { role: worker } }\n', NODE)).toThrow('cannot add a node');
 });

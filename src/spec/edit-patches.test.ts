@@ -11,10 +11,10 @@ test.each([
     'nodes:\n  a: { role: worker } # mine\n',
     `nodes:\n  a: { role: worker, patches: [${ITEM}] } # mine\n`,
   ],
-  ['a node in lines', 'nodes:\n  a:\n    role: worker\n', `nodes:\n  a:\n    patches: [${ITEM}]\n    role: worker\n`],
+  ['a multi-line node', 'nodes:\n  a:\n    role: worker\n', `nodes:\n  a:\n    patches: [${ITEM}]\n    role: worker\n`],
   ['patches on one line', 'nodes:\n  a: { patches: [{ x: 1 }] }\n', `nodes:\n  a: { patches: [{ x: 1 }, ${ITEM}] }\n`],
   [
-    'patches in lines, with a comment behind',
+    'a block list of patches, followed by a comment',
     'nodes:\n  a:\n    patches:\n      - x: 1 # why\n    # role\n    role: worker\n',
     undefined,
   ],
@@ -30,7 +30,7 @@ test.each([
 });
 
 test.each(['nodes:\n  b: {}\n', 'nodes:\n  a: { patches: [] }\n', 'nodes:\n  a: { patches: x }\n'])(
-  '%j is left to its owner',
+  'adding a patch to %j needs a manual edit',
   (text) => {
     expect(() => addPatch(text, 'a', PATCH)).toThrow('cannot add one');
   },

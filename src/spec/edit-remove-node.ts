@@ -1,4 +1,4 @@
-/** Takes a node out of the text of a cluster file. Every other character stays as its owner wrote it. */
+/** Removes a node from the text of a cluster file, preserving everything else. */
 import { isMap, isNode, isScalar, parseDocument } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 

@@ -20,7 +20,7 @@ const BUNDLE: SecretsBundle = parse(
   readFileSync(fileURLToPath(new URL('../../test/fixtures/secrets/a-contract-1.11.yaml', import.meta.url)), 'utf8'),
 );
 
-/** Nodes, control planes and minor of each: an example that loses a machine is noticed. */
+/** Each example's node count, control plane count and Talos version. The counts catch an example that loses a machine. */
 const EXPECTED: Readonly<Record<string, readonly [nodes: number, controlPlanes: number, talos: string]>> = {
   '0-bare-metal-and-vms': [8, 3, 'v1.13.0'],
   '1-ryzen': [1, 1, 'v1.13.5'],
@@ -30,14 +30,14 @@ const EXPECTED: Readonly<Record<string, readonly [nodes: number, controlPlanes: 
   demo: [4, 3, tagOf(recommendedRelease())],
 };
 
-/** Findings about what these operators really had: a USB drive that boots first, and one node with Talos' labels. */
+/** Expected findings that reflect the real setups behind the examples: a USB drive that boots first, and a single node with Talos' labels. */
 const MEANT: Readonly<Record<string, string>> = {
   '0-bare-metal-and-vms': 'boot-through-media',
   '1-ryzen': 'no-node-for-load-balancers',
 };
 
 describe.each(EXAMPLES)('the example %s', (name) => {
-  test('loads and lints without an error, and warns of nothing but what is not acted on yet, or meant so', async () => {
+  test('loads without errors, and has no findings except intended ones and those about settings that Ichor does not act on', async () => {
     const { cluster, findings } = await loadPath(`${FOLDER}/${name}/cluster.yaml`);
 
     const isMeant = (rule: string): boolean => ['not-acted-on', 'vm-not-made'].includes(rule) || MEANT[name] === rule;
@@ -45,7 +45,7 @@ describe.each(EXAMPLES)('the example %s', (name) => {
     expect(cluster && [cluster.nodes.length, controlPlanes(cluster).length, cluster.talos]).toEqual(EXPECTED[name]);
   });
 
-  test('renders for every node, and each config passes the validation of that very Talos', async () => {
+  test('renders for every node, and each config is valid for the node’s Talos version', async () => {
     const { cluster } = await loadPath(`${FOLDER}/${name}/cluster.yaml`);
     if (cluster === undefined) throw new Error('does not load');
     for (const node of cluster.nodes) {
@@ -64,7 +64,7 @@ describe.each(EXAMPLES)('the example %s', (name) => {
   });
 });
 
-test('one file mixes VMs and metal workers, each with what its class says', async () => {
+test('one file mixes VMs and bare-metal workers, each with the settings of its class', async () => {
   const { cluster } = await loadPath(`${FOLDER}/0-bare-metal-and-vms/cluster.yaml`);
   const of = (name: string): readonly unknown[] => {
     const node = cluster?.nodes.find((candidate) => candidate.name === name);

@@ -25,7 +25,7 @@ export function metaAddresses(network: PlatformNetwork | undefined): readonly st
   return (network?.addresses ?? []).map(({ address }) => address.replace(/\/\d+$/, ''));
 }
 
-/** The document for `image.staticAddress`, or why there is none. The reason completes "the node …". */
+/** Returns the network document for `image.staticAddress`, or the reason it cannot be built. The reason completes "the node …". */
 export function staticAddressText(node: NodeSpec, network: ClusterNetwork): string | { readonly why: string } {
   const { address, identity, links } = node;
   if (address.kind !== 'static') return { why: 'has no static `address`' };

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { codeFrame } from './frame.ts';
 
-test('a long line is shown around the place, with the caret below it', () => {
+test('a long line is cropped around the position, and the caret still points to it', () => {
   const text = `${'x'.repeat(300)}HERE${'y'.repeat(300)}`;
 
   const [line = '', caret = ''] = (codeFrame(text, { file: 'a', line: 1, column: 301 }) ?? '').split('\n');

@@ -11,7 +11,7 @@ test('short and octal forms of addresses are refused', () => {
   expect(['10.0.0.0/33', '10.0.0.0', 'fd00::/129'].map(parseCidr)).toEqual(Array.from({ length: 3 }, () => undefined));
 });
 
-test('networks contain and overlap by family', () => {
+test('a network contains only addresses of its own IP family', () => {
   expect(isInside('10.0.4.5', '10.0.4.0/24')).toBe(true);
   expect(isInside('10.0.5.5', '10.0.4.0/24')).toBe(false);
   expect(isInside('fd00::1', 'fd00::/8')).toBe(true);
@@ -19,7 +19,7 @@ test('networks contain and overlap by family', () => {
   expect(canonicalIp('FD00:0::1')).toBe('fd00::1');
 });
 
-test('a network has no host bits, lies in itself, and overlap is symmetric', () => {
+test('`networkOf` clears the host bits and overlaps its input, and `overlaps` is symmetric', () => {
   fc.assert(
     fc.property(cidr, cidr, (left, right) => {
       const [one, two] = [parseCidr(left), parseCidr(right)];

@@ -10,7 +10,7 @@ export interface Cidr {
 
 const OCTETS = /^(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})\.(0|[1-9]\d{0,2})$/;
 
-/** Four plain octets or IPv6; the short and octal forms of `inet_aton` are refused. */
+/** Parses dotted-decimal IPv4, or IPv6. Rejects the short and octal forms of `inet_aton`. */
 export function parseIp(text: string): Ip | undefined {
   // Parse IPv4 directly for speed: the library tries every `inet_aton` form first, which adds up in a large cluster file.
   const octets = OCTETS.exec(text)?.slice(1).map(Number);
@@ -74,7 +74,7 @@ export function addressAt(cidr: Cidr, offset: number): string | undefined {
   return ipaddr.fromByteArray(bytes).toString();
 }
 
-/** One spelling per address, so that equal addresses are equal texts. */
+/** Normalises an address, so that addresses can be compared as strings. */
 export function canonicalIp(text: string): string {
   return parseIp(text)?.toString() ?? text;
 }
@@ -100,7 +100,7 @@ export function hostOfUrl(url: string): string {
   return URL.canParse(url) ? new URL(url).hostname.replaceAll(/^\[|\]$/g, '') : '';
 }
 
-/** An address in fe80::/10 is on every link, and in no subnet. */
+/** True for fe80::/10. Every link has such an address, and it belongs to no subnet. */
 export function isLinkLocal(text: string): boolean {
   return isInside(text, 'fe80::/10');
 }

@@ -1,4 +1,4 @@
-/** Whether a node of the file is a virtual machine, whoever has made it. */
+/** Decides whether a node is a VM, regardless of which tool created it. */
 import { findHardware } from '../catalog/hardware/hardware.ts';
 import type { NodeSpec } from './model.ts';
 

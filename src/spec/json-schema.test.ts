@@ -22,7 +22,7 @@ test('the shipped file is up to date (npm run gen:schema)', () => {
   expect(textOf('schema/cluster.schema.json') === clusterJsonSchemaText()).toBe(true);
 });
 
-test('features and their options are there for completion', () => {
+test('the schema lists features and their options for editor completion', () => {
   const text = JSON.stringify(clusterJsonSchema());
   const features = /"features":\{.*?"literal"/.exec(text)?.[0] ?? '';
 
@@ -33,7 +33,7 @@ test('features and their options are there for completion', () => {
   );
 });
 
-test('the document of the design and every example are valid', () => {
+test('design.yaml and every example are valid', () => {
   const examples = readdirSync(fileURLToPath(new URL('examples', ROOT)))
     .filter((name) => !name.includes('.'))
     .map((name) => `examples/${name}/cluster.yaml`);
@@ -46,15 +46,15 @@ test('the document of the design and every example are valid', () => {
   ).toEqual([]);
 });
 
-describe('it agrees with the loader', () => {
+describe('the schema agrees with the loader', () => {
   test.each([
     ['an unknown key', `${SOUND}nmae: x\n`],
     ['an unknown key of a node', SOUND.replace('w-1: { role', 'w-1: { rol')],
     ['an unknown role', SOUND.replace('role: worker', 'role: wroker')],
-    ['a label that is no text', `${SOUND}labels: { a: true }\n`],
+    ['a non-string label', `${SOUND}labels: { a: true }\n`],
     ['hardware that the catalogue does not know', `${SOUND}hardware: [nvidia]\n`],
     ['a feature that the catalogue does not know', `${SOUND}features: { tail-scale: true }\n`],
-    ['a switch of a feature that is no switch', `${SOUND}features: { nvidia: { default: "yes" } }\n`],
+    ['an invalid boolean option of a feature', `${SOUND}features: { nvidia: { default: "yes" } }\n`],
     ['a short version', SOUND.replace('v1.13.9', 'v1.13')],
     ['another format', SOUND.replace('ichor: 1', 'ichor: 2')],
   ])('%s is refused by both', async (_, text) => {

@@ -1,5 +1,5 @@
 /**
- * The JSON Schema of the cluster file, for editors. It is made from the schema that the loader checks with, plus what layers add to it
+ * The JSON Schema of the cluster file, for editors. It is generated from the loader's schema, plus the layering syntax
  * (`key+` appends to an inherited list, `null` removes).
  */
 import { isRecord } from '../base/record.ts';
@@ -97,7 +97,7 @@ function fromCatalogue(schema: Json): Json {
   return isRecord(schema) ? { ...schema, items: { type: 'string', enum: HARDWARE.map(({ name }) => name) } } : schema;
 }
 
-/** Every feature of the catalogue with its options; another name is refused, as the loader does. */
+/** Adds the catalogue's features and their options. Like the loader, the schema rejects any other feature name. */
 function withFeatures(schema: Json): Json {
   if (!isRecord(schema)) return schema;
   const { propertyNames: _, ...rest } = schema;

@@ -37,7 +37,7 @@ nodes:
     'here/patches/w-1.yaml': 'machine:\n  sysctls:\n    b: "2"\n',
   };
 
-  test('maps merge, lists replace, + appends and null removes, over base files and classes', async () => {
+  test('across base files and classes, maps merge, lists replace, `key+` appends and null removes', async () => {
     const cluster = await loadSound(FILES);
     const [first, second] = cluster.nodes;
 
@@ -58,7 +58,7 @@ nodes:
     expect(cluster.secrets).toBe('here/secrets.sops.yaml');
   });
 
-  test('patches line up: cluster, class, node', async () => {
+  test('patches are ordered by level: cluster, class, node', async () => {
     const cluster = await loadSound(FILES);
 
     expect(
@@ -69,7 +69,7 @@ nodes:
     ]);
   });
 
-  test('every value knows the layer and the line that set it', async () => {
+  test('every value records the layer and line that set it', async () => {
     const cluster = await loadSound(FILES);
 
     expect(cluster.originOf(['nodes', 'w-1', 'labels', 'site'])).toEqual({
@@ -92,7 +92,7 @@ nodes:
     expect(cluster.originOf(['network', 'vip'])).toBeUndefined();
   });
 
-  test('an empty key that removes nothing is warned of, so that no node or feature goes without a word', async () => {
+  test('an empty key that removes nothing is a warning, so no node or feature is dropped silently', async () => {
     const { cluster, findings } = await load(
       `${SOUND.replace('w-1: {', 'w-2:\n  w-1: { labels: null, taints:,')}features:\n  tailscale:\n`,
     );
@@ -107,7 +107,7 @@ nodes:
     expect(places((await load(FILES)).findings)).toEqual(['warning list-replaced 16:14']);
   });
 
-  test('circles and contradictions are errors', async () => {
+  test('`extends` cycles are errors, and so is `key` together with `key+`', async () => {
     const circle = await load({ 'a.yaml': 'extends: b.yaml\n', 'b.yaml': 'extends: a.yaml\n' });
     expect(circle.findings.map(({ rule }) => rule)).toContain('extends-circle');
 
@@ -118,7 +118,7 @@ nodes:
     expect(places(both.findings)).toEqual(['error set-and-appended 16:27']);
   });
 
-  test('anchors and merge keys of YAML work', async () => {
+  test('YAML anchors and merge keys work', async () => {
     const cluster = await loadSound(
       SOUND.replace(
         'nodes:',
@@ -161,7 +161,7 @@ describe('patches', () => {
     ]);
   });
 
-  test('with an alias to the outside are written again', async () => {
+  test('are re-serialised if they refer to an anchor outside the patch', async () => {
     const cluster = await loadSound(
       `${SOUND}labels: &l { a: "yes" }\npatches:\n  - machine: { nodeLabels: *l, files: [{ permissions: 0600 }] }\n`,
     );
@@ -177,7 +177,7 @@ test.each([
   ['./longhorn', 'lab/longhorn'],
   ['longhorn', 'longhorn'],
   ['oci://registry.lan/charts/longhorn', 'oci://registry.lan/charts/longhorn'],
-])('the chart %s of a feature is looked for beside the cluster file where it is a path', async (chart, place) => {
+])('the feature chart %s is resolved against the cluster file’s folder only if it is a path', async (chart, place) => {
   const cluster = await loadSound({
     'lab/cluster.yaml': `${SOUND}features: { longhorn: { install: { chart: ${chart} } } }\n`,
   });

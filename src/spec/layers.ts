@@ -21,7 +21,7 @@ export interface Layers {
   readonly findings: readonly Finding[];
 }
 
-/** Keys that the cluster level sets for all machines, and that a class or node may set again. */
+/** Keys that can be set for all machines at cluster level, and overridden by a class or node. */
 const MACHINE_KEYS = [
   'platform',
   'hardware',
@@ -50,7 +50,7 @@ export function readLayers(path: string, readFile: ReadFile): Layers {
 }
 
 export interface ResolvedNodes {
-  /** The tree with each node after its classes and the cluster-level values are merged in. */
+  /** The tree, with class and cluster-level values merged into each node. */
   readonly tree: MapTree;
   /** Class names of each node, base first. */
   readonly classes: ReadonlyMap<string, readonly string[]>;

@@ -46,7 +46,7 @@ function mutated(text: string): fc.Arbitrary<string> {
   });
 }
 
-test('with any content of the file, loading ends with findings that have their place in it', async () => {
+test('any file content gives a cluster or findings, and every position is inside the file', async () => {
   await fc.assert(
     fc.asyncProperty(fc.oneof(mutated(SOUND), mutated(DESIGN), fc.string()), async (text) => {
       const { findings, cluster } = await load(text);
@@ -63,7 +63,7 @@ test('with any content of the file, loading ends with findings that have their p
   );
 });
 
-test('words that JavaScript knows are keys like any other', async () => {
+test('`constructor` and `__proto__` are treated as ordinary keys', async () => {
   const { findings } = await load(`${SOUND}constructor: 5\n__proto__: { a: 1 }\n`);
 
   expect(findings.map(({ rule, where }) => [rule, where?.line])).toEqual([

@@ -5,8 +5,8 @@ import { hasErrors } from './load.ts';
 
 const DESIGN = fileURLToPath(new URL('../../test/fixtures/spec/design.yaml', import.meta.url));
 
-describe('the document of the design', () => {
-  test('passes without an error', async () => {
+describe('the example file design.yaml', () => {
+  test('loads without errors', async () => {
     const { cluster, findings } = await loadPath(DESIGN);
 
     expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
@@ -15,7 +15,7 @@ describe('the document of the design', () => {
     expect(cluster?.endpoint).toEqual({ url: 'https://10.0.4.100:6443', host: '10.0.4.100', port: 6443 });
   });
 
-  test('is understood to the last word', async () => {
+  test('has all of its settings loaded into the model', async () => {
     const { cluster } = await loadPath(DESIGN);
     const ryzen = cluster?.nodes.find(({ name }) => name === 'ryzen');
     const second = cluster?.nodes.find(({ name }) => name === 'cp-2');
@@ -75,8 +75,8 @@ describe('the document of the design', () => {
   });
 });
 
-describe('wrong input', () => {
-  test('is reported all at once, each at its line and column with the nearest right word', async () => {
+describe('invalid input', () => {
+  test('all mistakes are reported together, each with its line, column and a suggestion', async () => {
     const { cluster, findings } = await load(
       spoiled(
         ['name: homelab', 'nmae: homelab'],
@@ -100,7 +100,7 @@ describe('wrong input', () => {
     ]);
   });
 
-  test('does not repeat a value that may be a secret', async () => {
+  test('a finding does not quote a value that may be a secret', async () => {
     const { findings } = await load(`${SOUND}features:\n  tailscale: tskey-auth-abc\n`);
 
     expect(findings.map(({ message }) => message)).toContain(
@@ -109,7 +109,7 @@ describe('wrong input', () => {
     expect(JSON.stringify(findings)).not.toContain('tskey-auth-abc');
   });
 
-  test('shows the lines around it with a caret', async () => {
+  test('a finding shows the surrounding lines with a caret', async () => {
     const { findings } = await load(spoiled(['gateway: 10.0.4.1\n', 'gatway: 10.0.4.1\n']));
 
     expect(findings[0]?.frame).toBe(
@@ -123,7 +123,7 @@ describe('wrong input', () => {
     );
   });
 
-  test('does not hide what the lint finds elsewhere', async () => {
+  test('a schema error does not hide lint findings elsewhere', async () => {
     const { findings } = await load(
       spoiled(['gateway: 10.0.4.1\n', 'gatway: 10.0.4.1\n'], ['address: 10.0.4.111', 'address: 10.0.4.101']),
     );
@@ -131,7 +131,7 @@ describe('wrong input', () => {
     expect(places(findings)).toEqual(['error unknown-key 8:3', 'error duplicate-address 14:33']);
   });
 
-  test('that is no YAML, or a key twice, has its place', async () => {
+  test('invalid YAML and duplicate keys are reported with their position', async () => {
     expect(places((await load('ichor: 1\nnodes: [a: b: c\n')).findings)[0]).toMatch(/^error yaml-syntax 2:/);
     expect(places((await load(`${SOUND}name: again\n`)).findings)).toEqual(['error duplicate-key 15:1']);
     expect((await load({ 'cluster.yaml': '- a\n' })).findings[0]?.message).toContain('is not a cluster file');
@@ -149,7 +149,7 @@ describe('wrong input', () => {
     expect(findings[0]?.hint).toBe(hint);
   });
 
-  test('a missing file says what to do', async () => {
+  test('a missing file is reported at the line that refers to it', async () => {
     const { findings } = await load({ 'a.yaml': 'ichor: 1\nextends: base/b.yaml\n' });
 
     expect(findings[0]).toMatchObject({
@@ -159,7 +159,7 @@ describe('wrong input', () => {
     });
   });
 
-  test('a patch file that is named without its @ is no patch, and the right way is shown', async () => {
+  test('a patch path without @ is rejected, and the hint shows the correct form', async () => {
     const { findings } = await load(`${SOUND}patches: [patches/all.yaml]\n`);
 
     expect(new Set(findings.map(({ rule, hint }) => `${rule}: ${hint}`))).toEqual(
@@ -167,7 +167,7 @@ describe('wrong input', () => {
     );
   });
 
-  test('what a patch that could not be read may say is not missing', async () => {
+  test('a setting is not reported as missing if an unreadable patch may contain it', async () => {
     const withoutDisk = spoiled([', install: { disk: { serial: S11 } }', '']);
 
     expect(places((await load(withoutDisk)).findings)).toEqual(['error nowhere-to-install 14:3']);
@@ -176,7 +176,7 @@ describe('wrong input', () => {
     ]);
   });
 
-  test('a misspelt class is read as the one that was meant: what that one says is not missing', async () => {
+  test('a misspelt class is read as the closest class, so its values are not reported as missing', async () => {
     const { findings } = await load(
       spoiled(['w-1: { role: worker', 'w-1: { class: wroker']).replace(
         'nodes:',
@@ -200,13 +200,13 @@ describe('wrong input', () => {
       [['w-1: { role: worker, address', 'w-1: { role: worker, adress']],
       'error unknown-key 14:24',
     ],
-    ['a MAC that is none', [['"00:23:24:00:00:11"', '"00:23:24:00:00"']], 'error invalid-value 14:50'],
-    ['a disk that is none', [['{ disk: { serial: S11 } }', '{ disk: S11 }']], 'error invalid-value 14:88'],
+    ['an invalid MAC', [['"00:23:24:00:00:11"', '"00:23:24:00:00"']], 'error invalid-value 14:50'],
+    ['an invalid disk', [['{ disk: { serial: S11 } }', '{ disk: S11 }']], 'error invalid-value 14:88'],
     ['a misspelt network', [['network:', 'netwrk:']], 'error unknown-key 6:1'],
     ['a class that does not exist', [['role: worker', 'class: gpu']], 'error unknown-class 14:17'],
-    ['a VIP that is none', [['vip: 10.0.4.100', 'vip: 10.0.4.1oo']], 'error invalid-value 9:8'],
+    ['an invalid VIP', [['vip: 10.0.4.100', 'vip: 10.0.4.1oo']], 'error invalid-value 9:8'],
     [
-      'a node that is no map',
+      'a node that is not a map',
       [
         [
           '{ role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }',
@@ -215,11 +215,11 @@ describe('wrong input', () => {
       ],
       'error invalid-value 14:8',
     ],
-  ])('one mistake is one finding: %s', async (_mistake, edits, place) => {
+  ])('one mistake gives one finding: %s', async (_mistake, edits, place) => {
     expect(places((await load(spoiled(...edits))).findings)).toEqual([place]);
   });
 
-  test('a misspelt key does not hide what is wrong with its value, nor with other nodes', async () => {
+  test('a misspelt key does not hide errors in its value or in other nodes', async () => {
     const { findings } = await load(
       spoiled(
         ['w-1: { role: worker, address: 10.0.4.111', 'w-1: { role: worker, adress: 10.0.4.lll'],
@@ -240,7 +240,7 @@ describe('wrong input', () => {
     ['- a\n', 'cluster.yaml is not a cluster file'],
     ['ichor: 1\n---\nichor: 1\n', 'a cluster file is one YAML document'],
     ['name: [a\n  b: c\n', 'not valid YAML'],
-  ])('a file that is no cluster file says so once: %j', async (text, message) => {
+  ])('a file that is not a cluster file gives a single finding: %j', async (text, message) => {
     const { findings } = await load(text);
 
     expect(findings).toMatchObject([{ rule: 'yaml-syntax', message: expect.stringContaining(message) }]);
@@ -260,7 +260,7 @@ describe('wrong input', () => {
     ]);
   });
 
-  test('an alias of nothing is an error at its place, not a value that is missing without a word', async () => {
+  test('an alias without an anchor is an error at its position, and is not silently dropped', async () => {
     const text = spoiled(['w-1: { role: worker', 'w-1: { <<: *worker, role: worker']);
     const patch = `${spoiled()}patches: [{ machine: *common }]\n`;
 
@@ -268,7 +268,7 @@ describe('wrong input', () => {
     expect(places((await load(patch)).findings)).toEqual(['error yaml-syntax 15:22']);
   });
 
-  test('an endpoint of another form is refused', async () => {
+  test('an endpoint with http:// or a path is rejected', async () => {
     expect(places((await load(spoiled(['https://10.0.4.100:6443', 'http://10.0.4.100:6443']))).findings)[0]).toBe(
       'error endpoint-form 3:11',
     );
@@ -278,7 +278,7 @@ describe('wrong input', () => {
   });
 });
 
-test('a wrong format number is said once, and a size without its unit is none', async () => {
+test('a wrong format version and a size without a unit each give one finding', async () => {
   expect((await load(spoiled(['ichor: 1', 'ichor: 2']))).findings).toHaveLength(1);
   expect(
     (await load(spoiled(['w-1: { role', 'w-1: { volumes: { data: { size: 100, disk: nvme } }, role']))).findings,

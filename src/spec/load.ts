@@ -18,7 +18,7 @@ import { plainValue, type MapTree } from './tree.ts';
 
 export interface LoadOptions {
   readonly path: string;
-  /** The text of a file, or undefined when there is none. */
+  /** Returns a file's text, or undefined if the file does not exist. */
   readonly readFile: ReadFile;
 }
 

@@ -1,6 +1,6 @@
 /**
  * How layers of the spec combine: maps merge, scalars and lists replace, `key+:` appends to an inherited list, `null`
- * removes. `patches` are never merged: they line up in order.
+ * removes. `patches` are never merged; they are concatenated in layer order.
  */
 import type { Entry, ListTree, MapTree, Tree } from './tree.ts';
 import { isNull, plainKey } from './tree.ts';

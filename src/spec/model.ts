@@ -30,7 +30,7 @@ export interface Origin {
 
 /** A reference to a secret stored outside the cluster file. `secrets/` resolves it once per run. */
 export type SecretReference = SecretLocation & {
-  /** The value changes each time and soon expires: it is fetched when a config is sent, and never counts as a difference on a running node. */
+  /** True for a short-lived value that differs on every read. It is fetched when a config is sent, and never counts as drift on a running node. */
   readonly isEphemeral?: true;
 };
 
@@ -85,7 +85,7 @@ export interface ClusterNetwork {
   readonly timeservers: readonly string[];
   readonly searchDomains: readonly string[];
   readonly vip?: string;
-  /** Default 10.244.0.0/16 and 10.96.0.0/12, Talos' own. Two of each for dual stack. */
+  /** The defaults are Talos' own: 10.244.0.0/16 for pods and 10.96.0.0/12 for services. A dual-stack cluster has two ranges of each. */
   readonly pods: readonly string[];
   readonly services: readonly string[];
   readonly domain: string;
@@ -165,7 +165,7 @@ export interface Link {
   readonly bridge?: Readonly<Record<string, unknown>>;
   readonly vlans: readonly Readonly<Record<string, unknown>>[];
   readonly vip?: string;
-  /** Keys of Talos that Ichor carries through untouched. */
+  /** Talos keys that Ichor passes through unchanged. */
   readonly rest: Readonly<Record<string, unknown>>;
 }
 
@@ -188,11 +188,11 @@ export interface Taint {
   readonly effect: 'NoSchedule' | 'PreferNoSchedule' | 'NoExecute';
 }
 
-/** A patch as the person wrote it: any Talos document or fragment, or a JSON6902 list. */
+/** A patch as the user wrote it: any Talos document or fragment, or a JSON6902 list. */
 export interface Patch {
   readonly text: string;
   readonly origin: Origin;
-  /** For a patch that is written as YAML in the cluster file: its content, read together with the file. */
+  /** The patch's content, parsed together with the cluster file. Set only for inline YAML patches. */
   readonly written?: WrittenPatch;
   /** True if `${ichor.…}` placeholders were filled in, so the patch text differs between nodes. */
   readonly isOfNode?: boolean;
@@ -233,10 +233,10 @@ export interface NodeSpec {
   readonly talos: string;
   readonly kubernetes: string;
   readonly address: NodeAddress;
-  /** The name at which this computer reaches the node. */
+  /** The DNS name by which this computer reaches the node. */
   readonly dnsName?: string;
   readonly rebootMode?: RebootMode;
-  /** `address: unmanaged`: Ichor configures no link, and `address` only says where the node answers. The VIP goes on `link`. */
+  /** Set by `address: unmanaged`. Ichor configures no link, and uses `address` only to reach the node. The VIP goes on `link`. */
   readonly hasUnmanagedLinks?: true;
   /** `hostname: unmanaged`: the config sets no hostname, unless a patch does. */
   readonly hasUnmanagedHostname?: true;
@@ -250,11 +250,11 @@ export interface NodeSpec {
   readonly install: Install;
   readonly hardware: readonly string[];
   readonly image: ImageWants;
-  /** META values for the node's boot media. They are separate from `image`, because an installer has none. */
+  /** META values for the node's boot media. They are separate from `image`, because an installer image has no META values. */
   readonly meta?: readonly { readonly key: number; readonly value: string }[];
   readonly volumes: readonly Volume[];
   readonly labels: Readonly<Record<string, string>>;
-  /** `labels` removes Talos' label `exclude-from-external-load-balancers`. */
+  /** True if `labels` removes Talos' label `exclude-from-external-load-balancers`. */
   readonly servesLoadBalancers?: true;
   readonly annotations: Readonly<Record<string, string>>;
   readonly taints: Readonly<Record<string, Taint>>;
@@ -263,7 +263,7 @@ export interface NodeSpec {
   readonly proxmox?: VirtualMachine;
   readonly power?: PowerSpec;
   readonly notes?: MachineNotes;
-  /** Cluster patches, then each class's from base to derived, then the node's: in order of application. */
+  /** The patches in the order they are applied: cluster, then classes from base to derived, then node. */
   readonly patches: readonly Patch[];
   readonly origin: Origin;
 }
@@ -322,7 +322,7 @@ export interface Acceptance {
 
 export interface Cluster {
   readonly name: string;
-  /** The file that was loaded, as the person named it. Relative paths inside it are relative to its folder. */
+  /** The cluster file's path, as the user gave it. Paths inside the file are relative to its folder. */
   readonly file: string;
   readonly endpoint: Endpoint;
   readonly talos: string;
@@ -330,7 +330,7 @@ export interface Cluster {
   /** Path of the secrets bundle, resolved against the file's folder. */
   readonly secrets: string;
   readonly network: ClusterNetwork;
-  /** Workloads on control planes (`scheduling: true`). */
+  /** True if workloads may run on control planes (`scheduling: true`). */
   readonly scheduleOnControlPlanes: boolean;
   readonly certSANs: readonly string[];
   readonly limits: Limits;

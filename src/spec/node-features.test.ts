@@ -21,7 +21,7 @@ function optionsOn(cluster: Cluster, name: string): Readonly<Record<string, unkn
   return Object.fromEntries(found.map(({ feature, use }) => [feature.name, use.options]));
 }
 
-test('a class brings features to its machines, changes options of the cluster’s, and takes one away', async () => {
+test('a class can add a feature, override the options of a cluster feature, and disable a feature', async () => {
   const features =
     'features: { tailscale: { authKey: { env: KEY }, port: 41641 }, nvidia: { nodes: [cp-3], install: true } }\n';
   const cluster = await loadSound(withClasses(features));
@@ -39,7 +39,7 @@ test('a class brings features to its machines, changes options of the cluster’
   ]);
 });
 
-test('a feature that only a class names is there for its machines alone, and is judged like the others', async () => {
+test('a feature enabled by a class applies only to that class’s machines, and is validated like any other', async () => {
   const cluster = await loadSound(withClasses(''));
   const wrong = await load(withClasses('').replace('branch: lts', 'brunch: lts'));
 

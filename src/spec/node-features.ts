@@ -247,7 +247,7 @@ export function secretsOf(cluster: Cluster): readonly FeatureSecret[] {
   ]);
 }
 
-/** The features with `valueOf` in place of each of their references. */
+/** Returns the features with each secret reference replaced by the result of `valueOf`. */
 export function withSecrets(cluster: Cluster, valueOf: (secret: FeatureSecret) => string): readonly ResolvedFeature[] {
   return withVariables(cluster).map(({ name, options, ofNodes }) => {
     const filled = (map: FeatureOptions, node?: string): FeatureOptions => {

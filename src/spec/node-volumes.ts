@@ -1,4 +1,4 @@
-/** A node's volumes as `volumes:` and its patches declare them together. Features need them before a config can be rendered. */
+/** Collects a node's volumes from `volumes:` and from its patches. Features need the volumes before a config can be rendered. */
 import type { NodeSpec, Volume } from './model.ts';
 import { createPatchReader, mapAt, valueAt, type PatchDocument } from './patch-facts.ts';
 import { isRelativeSize, parseSize } from './size.ts';

@@ -169,7 +169,7 @@ function keyOf(pair: Pair): string {
   return String(pair.key);
 }
 
-/** The entries that `<<: *anchor` merges in: YAML's own merge, which the file's own keys override. */
+/** Returns the entries that YAML's `<<: *anchor` merges in. Explicit keys override them. */
 function mergedIn(parseContext: ParseContext, pair: Pair, path: Path): ReadonlyMap<string, Entry> {
   const value = treeOf(parseContext, pair.value, path);
   const maps = value.kind === 'list' ? value.items.toReversed() : [value];
@@ -181,8 +181,8 @@ function mergedIn(parseContext: ParseContext, pair: Pair, path: Path): ReadonlyM
 }
 
 /**
- * A patch is kept as the text that the person wrote: Talos reads it by its own YAML rules (`0644` is octal there, decimal in YAML 1.2), so
- * it must not pass through our parser. It is written anew only when it has aliases, because they point outside of the text.
+ * Keeps a patch as its original text. Talos has its own YAML rules (`0644` is octal there, but decimal in YAML 1.2), so the text must not
+ * pass through our parser. The exception is a patch with aliases: it is re-serialised, because the aliases point outside the patch.
  */
 function patchTree(parseContext: ParseContext, item: unknown, path: Path): Tree {
   if (isScalar(item) && typeof item.value === 'string') {

@@ -27,7 +27,7 @@ const PATCHES = `patches:
     { apiVersion: v1alpha1, kind: HostnameConfig, auto: off }
 `;
 
-/** Everything of a value that has a place. */
+/** Lists every path within a value. */
 function pathsIn(value: unknown, path: Path = []): readonly Path[] {
   if (Array.isArray(value)) return [path, ...value.flatMap((item, index) => pathsIn(item, [...path, index]))];
   if (!isRecord(value)) return [path];
@@ -43,13 +43,13 @@ function told(documents: readonly PatchDocument[]): unknown {
   ]);
 }
 
-/** As if each patch were in a file of its own. */
+/** Returns the node as if each of its patches came from a separate file. */
 function asText(node: NodeSpec): NodeSpec {
   return { ...node, patches: node.patches.map(({ text, origin }) => ({ text, origin })) };
 }
 
-describe('what a patch says', () => {
-  it('gives the same values and places when read with the cluster file and when read from its text', async () => {
+describe('parsing a patch', () => {
+  it('gives the same values and positions whether it is parsed with the cluster file or from its own text', async () => {
     const names = readdirSync(EXAMPLES).filter((name) => !name.includes('.'));
     const examples = await Promise.all(names.map((name) => loadPath(`${EXAMPLES}/${name}/cluster.yaml`)));
     const sound = await loadSound(`${SOUND}${PATCHES}`);

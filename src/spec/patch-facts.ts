@@ -103,7 +103,7 @@ function placeIn(patch: Patch, lines: LineCounter, offset: number): SourcePositi
   return { file: start.file, line: start.line + Math.max(line, 1) - 1, column: start.column + Math.max(col, 1) - 1 };
 }
 
-/** The values that the `add` and `replace` operations of a JSON6902 patch set, as nested maps. Enough to check, not to apply. */
+/** Converts a JSON6902 patch's `add` and `replace` operations to nested maps. The result is good enough for lint, but not for applying. */
 function fromOperations(operations: readonly unknown[]): Readonly<Record<string, unknown>> {
   const root: Record<string, unknown> = {};
   for (const operation of operations) {

@@ -19,14 +19,14 @@ describe('variables in patches', () => {
   });
 
   it.each(['0600', '0o600', '0x1F', '12345678901234567890', '1.10'])(
-    'leave the number %s beside them as it is written: Talos reads it by other rules',
+    'the number %s keeps its spelling, because Talos parses numbers by different rules',
     (number) => {
       const text = `machine:\n  files:\n    - content: "PASSWORD=\${KEY}"\n      permissions: ${number}\n`;
       expect(filledPatch(text, new Map([['KEY', 'abc']]))).toBe(text.replace('${KEY}', 'abc'));
     },
   );
 
-  it('leave a patch without them as it is written', () => {
+  it('a patch that uses no declared variable is unchanged', () => {
     expect(filledPatch('a:   "${HOME}" # why', variables)).toBe('a:   "${HOME}" # why');
   });
 });

@@ -1,4 +1,4 @@
-/** `variables:` of the cluster file: secrets that patches name as `${NAME}`. They are put in when configs are rendered, never before. */
+/** The `variables:` key declares secrets that patches refer to as `${NAME}`. They are not substituted until configs are rendered. */
 import { parseAllDocuments, visit } from 'yaml';
 import { scalarsAsWritten } from '../base/yaml-text.ts';
 import type { ResolvedFeature } from './node-features.ts';

@@ -1,4 +1,4 @@
-/** How a node's machine is powered on and off, as the file says it. A VM with `proxmox.url` needs none of this. */
+/** The model of a node's `power` key: how its machine is powered on and off. A VM with `proxmox.url` does not need the key. */
 import { optional } from '../base/record.ts';
 import { parseIp } from './ip.ts';
 import type { SecretReference } from './model.ts';
@@ -12,7 +12,7 @@ export interface PowerSpec {
   readonly command?: PowerCommands;
   /** False turns off prompts for manual power actions. */
   readonly manual: false | { readonly [Key in 'on' | 'off' | 'bootMenu']?: string | undefined };
-  /** The firmware tries the network first. */
+  /** True if the firmware tries network boot first. */
   readonly netboot: boolean;
   readonly redfish?: Device;
   readonly ipmi?: Device;

@@ -1,4 +1,4 @@
-/** Names under which people keep secrets, in configs and in the environment. */
+/** Recognises config keys and environment variable names that usually hold secrets. */
 
 /** Matches whole key names such as `privateKey` and `access_token`, but not `secretName` or `keyFile`, which only refer to a secret. */
 export function isSecretKey(key: string): boolean {

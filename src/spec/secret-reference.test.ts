@@ -34,6 +34,6 @@ test.each([
   [['env', 'A']],
   [null],
   [{}],
-])('%j is none', (written) => {
+])('%j is not a reference', (written) => {
   expect(parseSecretReference(written, 'here/cluster.yaml')).toBeUndefined();
 });

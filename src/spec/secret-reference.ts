@@ -2,7 +2,7 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import type { SecretReference } from './model.ts';
 
-/** What to do about a secret that is in the cluster file as plain text. */
+/** The hint for a plaintext secret in the cluster file. */
 export const SECRET_HINT =
   'Write a reference: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}. If this file was ever committed, change the secret.';
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { SOUND, load, loadSound, spoiled } from '../../test/support/cluster-file.ts';
 
 describe('short forms', () => {
-  test('a link of a class may be found by the MAC of each machine', async () => {
+  test('the `mac` placeholder in a link selector stands for each machine’s own MAC', async () => {
     const text = (mac: string): string =>
       spoiled([
         'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }',
@@ -14,7 +14,7 @@ describe('short forms', () => {
     expect((await load(text(''))).findings.map(({ rule }) => rule)).toContain('selector-without-mac');
   });
 
-  test('addresses, disks, taints and sizes are written out', async () => {
+  test('addresses, disks, taints and sizes are expanded', async () => {
     const cluster = await loadSound(
       spoiled([
         'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }',
@@ -72,11 +72,11 @@ describe('short forms', () => {
   });
 });
 
-describe('words of other tools', () => {
+describe('input written for other tools', () => {
   const hints = async (edit: readonly [string, string]): Promise<readonly (string | undefined)[]> =>
     (await load(spoiled(edit))).findings.map(({ hint }) => hint);
 
-  test('are answered with the word and the place that they have here', async () => {
+  test('another tool’s key gets a hint with the equivalent cluster file key', async () => {
     expect(await hints(['talos: v1.13.9', 'talosVersion: v1.13.9'])).toContain(
       'The equivalent in a cluster file is `talos`.',
     );
@@ -92,7 +92,7 @@ describe('words of other tools', () => {
   test.each([
     ['version: v1alpha1\nmachine: { type: worker }\n', 'a Talos machine config', 'ichor import talosctl'],
     ['clusterName: a\nnodes: [{ hostname: a }]\n', "talhelper's talconfig.yaml", 'ichor import talhelper'],
-  ])('a whole file of theirs is said to be one, once', async (text, what, hint) => {
+  ])('another tool’s file is recognised, and gives a single finding', async (text, what, hint) => {
     const { findings } = await load(text);
 
     expect(findings).toEqual([expect.objectContaining({ rule: 'other-file', hint: expect.stringContaining(hint) })]);

@@ -4,7 +4,7 @@ import { load, loadSound } from '../../test/support/cluster-file.ts';
 import { hasErrors } from './load.ts';
 import { renderTemplate } from './template.ts';
 
-test('the template loads; what is left to fill in is warned of, and nothing else', async () => {
+test('the template loads, and its only findings are warnings about placeholders', async () => {
   const { cluster, findings } = await load(renderTemplate({ name: 'homelab', controlPlanes: 3, workers: 2 }));
 
   expect(cluster?.nodes.map(({ name, role }) => `${name} ${role}`)).toEqual([
@@ -20,13 +20,13 @@ test('the template loads; what is left to fill in is warned of, and nothing else
   expect(findings).toHaveLength(10);
 });
 
-test('its first line tells editors where the schema is', () => {
+test('the template’s first line points editors to the schema', () => {
   expect(renderTemplate({ name: 'a', controlPlanes: 1, workers: 0 }).split('\n')[0]).toBe(
     '# yaml-language-server: $schema=./cluster.schema.json',
   );
 });
 
-test('one machine gets no VIP and carries workloads', async () => {
+test('a single-machine cluster gets no VIP, and runs workloads on its control plane', async () => {
   const cluster = await loadSound(renderTemplate({ name: 'one', controlPlanes: 1, workers: 0, subnet: '10.9.0.0/24' }));
 
   expect(cluster.network.vip).toBeUndefined();
@@ -34,7 +34,7 @@ test('one machine gets no VIP and carries workloads', async () => {
   expect(cluster.scheduleOnControlPlanes).toBe(true);
 });
 
-test('what is known of machines is written, and then there is no finding', async () => {
+test('known machine details replace the placeholders, so there are no findings', async () => {
   const machine = (index: number) => ({
     name: `m${index}`,
     address: `10.0.4.${100 + index}`,
@@ -56,7 +56,7 @@ test('what is known of machines is written, and then there is no finding', async
   expect(cluster?.nodes[3]).toMatchObject({ name: 'm4', install: { disk: { serial: '1234' } } });
 });
 
-test('no control plane, and a subnet without room, are refused', () => {
+test('a cluster without control planes, or with too small a subnet, is rejected', () => {
   expect(() => renderTemplate({ name: 'a', controlPlanes: 0, workers: 1 })).toThrow('needs a control plane');
   expect(() => renderTemplate({ name: 'a', controlPlanes: 3, workers: 0, subnet: '10.0.0.0/29' })).toThrow('no room');
 });
@@ -65,20 +65,20 @@ test.each([
   ['1.13', 'v1.13.12', 'v1.36.3'],
   ['v1.11.5', 'v1.11.5', 'v1.34.1'],
   ['v1.15.0', 'v1.15.0', 'v1.37.2'],
-])('Talos %s is written as %s, with a Kubernetes that exists: %s', (asked, talos, kubernetes) => {
+])('Talos %s is written as %s, with the existing Kubernetes release %s', (asked, talos, kubernetes) => {
   const text = renderTemplate({ name: 'a', controlPlanes: 1, workers: 0, talos: asked });
 
   expect(text).toContain(`talos: ${talos}\nkubernetes: ${kubernetes}\n`);
 });
 
-test('a Talos of which nothing is known needs its Kubernetes named: none is made up', () => {
+test('an unknown Talos version needs an explicit Kubernetes version, which is never guessed', () => {
   const options = { name: 'a', controlPlanes: 1, workers: 0, talos: 'v1.99.0' };
 
   expect(() => renderTemplate(options)).toThrow('no Kubernetes version is known for Talos v1.99.0');
   expect(renderTemplate({ ...options, kubernetes: 'v1.120.3' })).toContain('kubernetes: v1.120.3');
 });
 
-test('any number of machines in any private subnet loads', async () => {
+test('the template loads for any number of machines in any private subnet', async () => {
   const subnet = fc
     .tuple(fc.integer({ min: 0, max: 255 }), fc.integer({ min: 0, max: 255 }))
     .map(([a, b]) => `192.168.${a ^ b}.0/24`);

@@ -6,7 +6,7 @@ import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
 import { addressAt, parseCidr } from './ip.ts';
 import { SCHEMA_LINE } from './schema-url.ts';
 
-/** The known facts of a machine; the rest is written as a placeholder that the lint warns of. */
+/** The known facts about a machine. Missing values become placeholders, which lint warns about. */
 export interface TemplateMachine {
   readonly name?: string;
   readonly address?: string;

@@ -71,7 +71,7 @@ export function isNull(tree: Tree | undefined): boolean {
   return tree?.kind === 'scalar' && tree.value === null;
 }
 
-/** The layer of the value at a path of a file; `outer` outside of `classes` and `nodes`. */
+/** Returns the layer that a path belongs to. Paths outside `classes` and `nodes` belong to `outer`. */
 export function layerOf(outer: Layer, path: Path): Layer {
   const [section, name] = path;
   if (section === 'classes' && name !== undefined) return { kind: 'class', name: String(name) };

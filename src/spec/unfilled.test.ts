@@ -6,7 +6,7 @@ function found(document: unknown, literal: readonly string[] = []): readonly str
 }
 
 // @proves S1-13
-test('a template that nobody filled in is found in any short value, however it is written', () => {
+test('an unfilled placeholder is found in any single-line value, in each placeholder syntax', () => {
   const document = {
     machine: {
       sysctls: { a: '${A}', b: 'x-${var.b}', c: '${{ secrets.C }}', d: '$${D}', e: '$E', f: '${1}' },
@@ -22,13 +22,13 @@ test('a template that nobody filled in is found in any short value, however it i
   ]);
 });
 
-test('what Talos itself puts into the URLs that it asks is no template', () => {
+test('placeholders that Talos itself expands in URLs are not reported', () => {
   const install = { extraKernelArgs: ['talos.config=https://cfg.example/${uuid}?m=${mac}', 'hostname=${hostname}'] };
 
   expect(found({ machine: { install } })).toEqual(['placeholder machine.install.extraKernelArgs.1 ${hostname}']);
 });
 
-test('scripts and files may hold variables of their own, files of a program those of its environment', () => {
+test('scripts and files may use variables that they define, and a service’s files may use its environment', () => {
   const content = (text: string) => ({ machine: { files: [{ content: text }] } });
   const service = { environment: ['NODE=a'], configFiles: [{ content: 'node: ${NODE}\nkey: ${KEY}\n' }] };
 
@@ -40,7 +40,7 @@ test('scripts and files may hold variables of their own, files of a program thos
 });
 
 // @proves F0-27
-test('a variable that was handed over empty is found, and what is meant so can be said', () => {
+test('an empty variable is reported, and `literal` suppresses findings for intended values', () => {
   const document = { environment: ['TS_AUTHKEY=', 'HTTP_PROXY=', 'A=1'] };
 
   expect(found(document, ['HTTP_PROXY='])).toEqual(['empty environment.0 TS_AUTHKEY=']);

@@ -42,7 +42,7 @@ export function unfilledFinding(
             ? NODE_VALUES
             : `Write the value; for a secret, declare its source under \`variables\`. ${literalHint}`,
         };
-  // Empty variables, and placeholders in files or manifests, may be intended and only warn. They are errors if the name suggests a secret.
+  // Empty variables and placeholders in files or manifests may be intended. They are warnings, unless the name suggests a secret.
   const mayBeIntended = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
   const severity = mayBeIntended && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
   return { severity, ...problem, node, ...(where === undefined ? {} : { where }) };
@@ -98,7 +98,7 @@ function placeholderInBlock(text: string, known: ReadonlySet<string>): string | 
   return undefined;
 }
 
-/** An extension's variable without a value: it was not filled in. */
+/** Finds an extension's environment variables that were left empty. */
 function emptyIn(document: unknown): readonly Unfilled[] {
   return environmentOf(document).flatMap((entry, index) =>
     /^[A-Za-z_][A-Za-z0-9_]*=$/.test(entry)

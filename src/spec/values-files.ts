@@ -1,4 +1,4 @@
-/** Helm `values` that name files: read as Helm reads them, and merged in their order like `helm -f a.yaml -f b.yaml`. */
+/** Reads Helm values files as Helm does, and merges them in order like `helm -f a.yaml -f b.yaml`. */
 import { merge } from '../base/merge.ts';
 import { fieldsOf, isRecord, type Fields } from '../base/record.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';

@@ -20,18 +20,18 @@ test.each(
 
     document('StaticHostConfig', 'name: "${X}", hostnames: [nas]'),
   ].flatMap((patch) => ['v1.13.9', 'v1.14.1'].map((talos) => [talos, patch])),
-)('check does not judge the stand-in of a variable on %s in %s', async (talos, patch) => {
+)('check reports nothing about a variable’s sample value on %s in %s', async (talos, patch) => {
   expect(await verdict(VARIABLE, `talos: ${talos}, patches: [${patch}]`)).toEqual([]);
 });
 
 test.each([
   ['{ machine: { logging: { destinations: [{ endpoint: "${X}", format: xml }] } } }', 'talos-refuses'],
   ['{ machine: { logging: { destinations: [{ endpoints: "${X}" }] } } }', 'patch-unknown-key'],
-])('check still finds the mistake beside the variable in %s', async (patch, rule) => {
+])('check still finds a mistake next to a variable in %s', async (patch, rule) => {
   expect(await verdict(VARIABLE, `patches: [${patch}]`)).toEqual([`error ${rule}`]);
 });
 
-test('a patch that does not take its stand-in is a warning', async () => {
+test('a rejected patch is only a warning if a sample value may be the cause', async () => {
   const patch = document('NetworkDefaultActionConfig', 'ingress: "${X}"');
 
   expect(await verdict(VARIABLE, `patches: [${patch}]`)).toEqual(['warning patch-refused']);

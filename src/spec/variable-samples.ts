@@ -27,7 +27,7 @@ const FORMS: readonly (readonly [RegExp, string])[] = [
   [/(endpoints?|urls?|SANs|domains?|servers|hostname|image|labels\..*)=/i, HOST_SAMPLE],
 ];
 
-/** The stand-ins of the variables that patches use. */
+/** Returns a sample value for each variable that patches use. */
 export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
   return new Map(
     variableUses(cluster).flatMap(({ name, setting }) => {
@@ -51,7 +51,7 @@ export function withoutSampleFindings(cluster: Cluster, findings: readonly Findi
   });
 }
 
-/** Whether the finding quotes a stand-in. */
+/** True if the finding quotes a sample value. */
 export function isAboutSample({ message }: { readonly message: string }): boolean {
   return [TEXT_SAMPLE, KEY_SAMPLE, IP_SAMPLE].some((sample) => message.includes(sample));
 }

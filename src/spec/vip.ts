@@ -1,4 +1,4 @@
-/** Who announces the VIP of the control planes: Talos, or kube-vip where the file names that feature. Never both. */
+/** Decides whether Talos or kube-vip announces the control plane VIP. If the kube-vip feature is enabled, Talos does not announce it. */
 import type { Cluster } from './model.ts';
 
 export function hasKubeVip({ features }: Pick<Cluster, 'features'>): boolean {

@@ -12,7 +12,7 @@ export interface CardSettings {
 
 export interface VmNic extends CardSettings {
   readonly mac: string;
-  /** The file names no MAC address, so an existing card keeps its own. */
+  /** True if the file sets no MAC address. An existing card then keeps its MAC. */
   readonly isMacDerived: boolean;
 }
 
@@ -21,7 +21,7 @@ export interface VirtualMachine extends CardSettings {
   readonly api?: ProxmoxApi;
   /** The Proxmox host ("node") on which the VM is created. The VM may have migrated since. */
   readonly host?: string;
-  /** The hosts that the file lets Ichor choose `host` from. */
+  /** The candidates from which Ichor chooses `host`. */
   readonly hosts?: readonly string[];
   readonly vmid?: number;
   readonly cores?: number;
@@ -35,7 +35,7 @@ export interface VirtualMachine extends CardSettings {
   /** True if the VM has disks besides the system disk. */
   readonly hasMoreDisks: boolean;
   readonly disks?: readonly VmDataDisk[];
-  /** Absent: the VM's devices are left as they are. */
+  /** If absent, the VM's PCI devices are left unchanged. */
   readonly hostpci?: readonly VmPciDevice[];
   /** Names of USB mappings. If absent, the VM's USB devices are left unchanged. */
   readonly usb?: readonly string[];
@@ -44,12 +44,12 @@ export interface VirtualMachine extends CardSettings {
   readonly startup?: string;
   /** Entries of `disks` and `hostpci` that Ichor cannot apply, each with the reason. */
   readonly ignored?: readonly { readonly key: 'disks' | 'hostpci'; readonly why: string }[];
-  /** Memory of the host that no guest may be given. */
+  /** Memory reserved for the host, which no guest may use. */
   readonly hostReserveBytes?: bigint;
   readonly source?: 'iso' | 'qcow2';
   readonly storage?: string;
   readonly isoStorage?: string;
-  /** Network cards besides the one that has the node's address. Absent: the VM's other cards are left as they are. */
+  /** Additional network cards, apart from the card with the node's address. If absent, the VM's other cards are left unchanged. */
   readonly nics?: readonly VmNic[];
   readonly machine?: 'q35' | 'i440fx';
   readonly bios?: 'seabios' | 'ovmf';

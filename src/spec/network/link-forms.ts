@@ -1,6 +1,6 @@
 /**
- * Brings the settings of a link to one form: v1alpha1 and the link documents name the same things differently, and the cluster file takes
- * both. Pure; `wanted-links.ts` decides which link has the node's address.
+ * Normalises link settings. v1alpha1 and the link documents name the same settings differently, and the cluster file accepts
+ * both. These functions are pure. `wanted-links.ts` decides which link has the node's address.
  */
 import { createHash } from 'node:crypto';
 import { parseCidr, parseIp } from '../ip.ts';
@@ -9,7 +9,7 @@ import { isRecord, listAt, textsAt, valueAt } from '../patch-facts.ts';
 
 export type LinkFields = Readonly<Record<string, unknown>>;
 
-/** How a link of the machine is found. */
+/** How a link is selected on the machine. */
 export type LinkChoice =
   | { readonly kind: 'name'; readonly name: string }
   | { readonly kind: 'mac'; readonly mac: string }
@@ -110,7 +110,7 @@ function typeOf(link: Link): LinkType {
   return link.rest['dummy'] === true ? 'dummy' : 'physical';
 }
 
-/** Physical links are chosen by their properties; links that exist only by configuration have a name. */
+/** A physical link is selected by its MAC or selector if it has one. All other links are selected by name. */
 function choiceOf(link: Link, type: LinkType): LinkChoice {
   if (type === 'physical') {
     if (link.mac !== undefined) return { kind: 'mac', mac: link.mac.toLowerCase() };
@@ -170,7 +170,7 @@ function addressTexts(entries: unknown): readonly string[] {
   });
 }
 
-/** A bare address means this one address (/32 or /128), as v1alpha1 reads it. */
+/** Adds /32 or /128 to an address without a prefix, which is how v1alpha1 reads it. */
 function withLength(address: string): string {
   if (parseCidr(address) !== undefined) return address;
   const ip = parseIp(address);

@@ -89,7 +89,7 @@ function findLinks(node: NodeSpec, vip: string | undefined): readonly DesiredLin
   });
 }
 
-/** Whether the links ask for no more than Talos does by itself: DHCP on every link that is plugged in. */
+/** True if the links need nothing beyond Talos' default, which is DHCP on every connected link. */
 export function isTalosDefault(links: readonly DesiredLink[]): boolean {
   const [only, ...others] = links;
   return only?.isAnyPhysical === true && others.length === 0 && only.dhcp && only.vips.length === 0;

@@ -1,4 +1,4 @@
-/** `backup`: where backups go, how many are kept, and how old the newest may be. */
+/** The `backup` key: where backups go, how many are kept, and the maximum age of the latest backup. */
 import * as z from 'zod';
 import { secretReference } from './scalars.ts';
 

@@ -1,4 +1,4 @@
-/** The cluster file as a whole. The JSON Schema for editors is made out of this same source (`json-schema.ts`). */
+/** The schema of the whole cluster file. `json-schema.ts` generates the JSON Schema for editors from it. */
 import * as z from 'zod';
 import { backup } from './backup.ts';
 import { limits } from './limits.ts';

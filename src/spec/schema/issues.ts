@@ -20,7 +20,7 @@ export interface PlacedFinding {
   readonly suggestedPath?: Path;
   /** The probable correction of a misspelt value. */
   readonly suggestedValue?: string;
-  /** The value may be a secret: the lines around it must not be shown as they are. */
+  /** True if the value may be a secret, so the code frame must mask it. */
   readonly isHidden?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Joins the schema and `reference/keys`: all that `ichor explain` and the reference say about a key. */
+/** Combines the schema with `reference/keys` into the facts that `ichor explain` and the reference show for each key. */
 import type { FeatureOption } from '../../catalog/features/feature.ts';
 import { FEATURES } from '../../catalog/features/features.ts';
 import { FEATURE_OPTIONS } from '../../reference/keys/feature-options.ts';
@@ -38,7 +38,7 @@ const OPTION_TYPES: Readonly<Record<FeatureOption['kind'], string>> = {
   map: 'map',
 };
 
-/** The options of each feature, which the catalogue defines and not the schema. */
+/** The facts for feature options, which are defined in the catalogue instead of the schema. */
 export function optionFacts(): readonly KeyFacts[] {
   return FEATURES.flatMap(({ name: feature, options }) =>
     Object.entries(options).flatMap(([option, { kind, brief, values }]) => {
@@ -72,7 +72,7 @@ const SAMPLE_NAMES: Readonly<Record<string, string>> = {
   taints: 'gpu',
 };
 
-/** The example below its parent keys, as lines of YAML. */
+/** Returns the example as YAML lines, nested under its parent keys. */
 export function exampleLines({ name, example }: Pick<KeyFacts, 'name' | 'example'>): readonly string[] {
   const parts = name.split('.');
   let indent = '';

@@ -1,4 +1,4 @@
-/** Keys of a machine: at a class, at a node, and (where it makes sense) for the whole cluster. */
+/** The schema of machine keys. They can be set on a class or a node, and some also at cluster level. */
 import * as z from 'zod';
 import { power } from './power.ts';
 import { proxmox } from './proxmox.ts';

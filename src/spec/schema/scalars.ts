@@ -1,4 +1,4 @@
-/** The scalar values of the cluster file: what each must look like, and how a wrong one is explained. */
+/** The schemas of the cluster file's scalar values, with their error messages. */
 import * as z from 'zod';
 import { parseCidr, parseIp } from '../ip.ts';
 import { isRelativeSize, parseSize } from '../size.ts';

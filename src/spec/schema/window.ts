@@ -1,4 +1,4 @@
-/** How a maintenance window is written, and what that means. */
+/** The syntax and parser of maintenance windows. */
 
 export const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as const;
 
