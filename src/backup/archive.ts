@@ -31,14 +31,14 @@ export interface PackOptions {
   readonly cluster: string;
   readonly takenAt: number;
   readonly project: Project;
-  /** Names one of these keys that the secrets bundle lacks; undefined if it decrypts all Secrets. */
+  /** Returns the name of a used key that the secrets bundle lacks, or undefined if the bundle decrypts all Secrets. */
   readonly findMissingKey: (used: readonly UsedKey[]) => Promise<string | undefined>;
   /** The archive is completed only after this callback has resolved. */
   readonly onManifest: (manifest: BackupManifest) => Promise<void>;
 }
 
 const [FILES, SNAPSHOT, MANIFEST] = ['files/', 'etcd.snapshot', 'manifest.json'];
-/** Size limit for all members except the snapshot, which are held in memory together. */
+/** Limit on the total size of the tar members other than the snapshot. Those members are held in memory. */
 export const MAX_PROJECT_BYTES: number = 256 * 2 ** 20;
 
 /** Streams the tar file. Throws before the end if the snapshot is incomplete or damaged. */
@@ -84,8 +84,8 @@ async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing:
 }
 
 /**
- * Yields the pages and then their SHA-256. A snapshot passes unchanged, and a copy of etcd's database file becomes a snapshot. tar needs the
- * size in advance, when only the size of the pages is known.
+ * Yields the pages and then their SHA-256. A snapshot passes unchanged, and a copy of etcd's database file becomes a snapshot.
+ * Both get a checksum because tar needs the size in advance, and at that point we know only the size of the pages.
  */
 async function* withChecksum(chunks: AsyncIterable<Uint8Array>, pageBytes: number): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');

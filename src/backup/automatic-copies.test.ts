@@ -37,7 +37,7 @@ function folderWith(names: readonly string[]) {
   return { place, save, left: () => readdirSync(folder).toSorted() };
 }
 
-test("a copy is private and encrypted, and the last three are kept, an earlier version's among them", async () => {
+test('a copy is private and encrypted, and the last three are kept, including copies from an older Ichor', async () => {
   const { identity, recipient } = await generateIdentity();
   const { place, save, left } = folderWith([named(1, '.db'), named(2, '.db.age'), named(3), named(3, '.tar.part')]);
 
@@ -51,7 +51,7 @@ test("a copy is private and encrypted, and the last three are kept, an earlier v
   expect(await stored.look()).toMatchObject({ kind: 'whole', isEncrypted: true });
 });
 
-test("a person's copies stay, and so does the new one when the clock was set back", async () => {
+test("pruning keeps the user's copies, and keeps the new copy even if the clock was set back", async () => {
   const others = ['etcd-0-keep.db', named(1, '.db.good'), 'etcd-before-move.db.age', named(1, '-before-wipe.tar')];
   const { save, left } = folderWith([...THREE, ...others]);
 
@@ -60,7 +60,7 @@ test("a person's copies stay, and so does the new one when the clock was set bac
   expect(left()).toEqual([...others, named(0), named(2), named(3)].toSorted());
 });
 
-test('runs that continue an upgrade push out no copy from before it', async () => {
+test('resuming an upgrade does not evict the copies from before the upgrade', async () => {
   const { save, left } = folderWith(THREE);
 
   for (const hour of [4, 5]) await save(hour, { isResumed: true });
@@ -69,7 +69,7 @@ test('runs that continue an upgrade push out no copy from before it', async () =
 });
 
 test.each([{ isBeforeWipe: true }, { isBeforeRecovery: true }])(
-  'a copy with %o deletes and replaces none',
+  'a copy with %o neither deletes nor replaces other copies',
   async (occasion) => {
     const { save, left } = folderWith(THREE);
 
@@ -79,7 +79,7 @@ test.each([{ isBeforeWipe: true }, { isBeforeRecovery: true }])(
   },
 );
 
-test('a snapshot that is truncated leaves no file, and deletes none', async () => {
+test('a truncated snapshot is not stored, and no older copy is deleted', async () => {
   const { save, left } = folderWith(THREE);
 
   await expect(save(4, {}, SNAPSHOT.subarray(0, 100_000))).rejects.toThrow('is truncated');
@@ -91,7 +91,7 @@ test.each([
   ['loses the file', () => undefined, named(4)],
   ['drops its end', (bytes: Buffer) => bytes.subarray(0, -1), 'differed from what was written'],
   ['changes a byte', (bytes: Buffer) => bytes.fill(1, bytes.length - 1), 'differed from what was written'],
-])('storage that reports success and %s fails the backup, and no good copy is deleted', async (_, spoil, message) => {
+])('if the storage reports success but %s, the backup fails and no good copy is deleted', async (_, spoil, message) => {
   const { place, save, left } = folderWith(THREE);
   const write: BackupPlace['write'] = async (name, chunks) => {
     const bytes = spoil(await buffer(Readable.from(chunks)));
@@ -103,7 +103,7 @@ test.each([
   expect(left()).toEqual(THREE);
 });
 
-test('a copy that its bundle does not decrypt is stored, deletes none, and is never one of the three', async () => {
+test('a copy whose bundle lacks a key is stored, prunes nothing, and does not count towards the three kept', async () => {
   const { save, left } = folderWith(THREE);
 
   await save(4, { findMissingKey: async () => 'secretbox key key3' });

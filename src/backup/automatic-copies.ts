@@ -10,7 +10,7 @@ const KEPT = 3;
 /** Copies with any other name are never deleted. Earlier versions saved the snapshot alone, as `.db`. */
 const EXPIRING = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.(db|tar)(\.age)?(\.part)?$/;
 
-/** Deletes older copies only after the new one has been read back, and only if its bundle decrypts it. */
+/** Saves a copy and reads it back, then prunes older copies. Prunes nothing if the secrets bundle cannot decrypt the new copy's Secrets. */
 export async function saveAutomaticCopy(
   snapshot: AsyncIterable<Uint8Array>,
   occasion: SnapshotOccasion,
@@ -30,7 +30,7 @@ function suffixFor({ isBeforeRecovery, isBeforeWipe, isResumed }: SnapshotOccasi
   return isResumed === true ? '-resumed' : '';
 }
 
-/** Keeps the last three good copies from the start of an upgrade. The new copy stays even if the clock was set back. */
+/** Keeps the last three good copies, not counting those of resumed upgrades. The new copy stays even if the clock was set back. */
 async function pruneCopies(place: BackupPlace, newName: string): Promise<void> {
   const others = (await backupsIn(place, undefined)).filter(({ name }) => EXPIRING.test(name) && name !== newName);
   const kept = others

@@ -3,7 +3,7 @@
 export interface Peeked {
   /** At least the bytes that were asked for, unless the stream is shorter. */
   readonly head: Buffer;
-  /** The whole stream, from its first byte. Leaving it early ends the source. */
+  /** The whole stream, from its first byte. Breaking out of the iteration closes the source. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Collects facts about the cluster from a streamed etcd database. The pages in use are known only at the end, so entries are noted per page,
- * and the notes of unused pages are dropped (etcd server/storage/schema; Kubernetes' keys under /registry).
+ * Collects facts about the cluster from a streamed etcd database (etcd server/storage/schema; Kubernetes' keys under /registry).
+ * We do not know which pages are in use until the end. So every page's entries are summarised as notes, and unused pages' notes are dropped.
  */
 import type { LeafEntry } from './bbolt-pages.ts';
 import { readKeyValue } from './etcd-entries.ts';
@@ -10,7 +10,7 @@ export interface SnapshotContents {
   readonly etcd: string | undefined;
   /** The newest version among the API servers: `v1.36.3`. */
   readonly kubernetes: string | undefined;
-  /** Only in the middle of an upgrade: the oldest version among the API servers. */
+  /** The oldest version among the API servers. Set only in the middle of an upgrade. */
   readonly olderKubernetes?: string | undefined;
   /** The CA that pods trust, as PEM. */
   readonly kubernetesCa: string | undefined;
@@ -34,7 +34,7 @@ export interface UsedKey {
   readonly sample: { readonly key: string; readonly value: Buffer };
 }
 
-/** `detail` is the relevant part of the value. A note holds no reference to its page, so that pages can be garbage-collected. */
+/** `detail` is the relevant part of the value. A summary holds no reference to its page, so that pages can be garbage-collected. */
 export interface EntrySummary {
   readonly key: string;
   readonly revision: number;
@@ -109,7 +109,7 @@ export class ContentsReader {
   }
 }
 
-/** An alarm's key is a protobuf message that ends with its type, and has no value. */
+/** An alarm entry has no value. Its key is a protobuf message that ends with the alarm type. */
 function summarizePlainEntry({ key, value }: LeafEntry): EntrySummary | undefined {
   const plain = { revision: 0, isDeletion: false };
   if (value.length === 0 && key.at(-2) === 0x10) return { ...plain, key: 'alarm', detail: ALARMS[key.at(-1) ?? 0] };

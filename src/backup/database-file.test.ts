@@ -29,7 +29,7 @@ async function saveOwn(cluster: string, chunks: AsyncIterable<Uint8Array> = Read
 
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test("Ichor's own encrypted snapshot is taken as it is, with the time at which it was taken", async () => {
+test("Ichor's own encrypted snapshot is read directly, and its timestamp is known", async () => {
   const path = await saveOwn('own');
 
   expect(await fileAt(path).look()).toMatchObject({ kind: 'whole', hasChecksum: true, takenAt: TAKEN.getTime() });
@@ -37,7 +37,7 @@ test("Ichor's own encrypted snapshot is taken as it is, with the time at which i
   expect(readdirSync(dirname(path))).toEqual(['etcd-2026-03-04T05-06-07.db.age']);
 });
 
-test('an encrypted snapshot without its key, or without its end, is an error that says which', async () => {
+test('a missing key and a truncated encrypted snapshot give different errors', async () => {
   const path = await saveOwn('bad');
 
   await expect(fileAt(path, []).look()).rejects.toMatchObject({ code: 'secret-unavailable' });
@@ -45,14 +45,14 @@ test('an encrypted snapshot without its key, or without its end, is an error tha
   await expect(fileAt(path).look()).rejects.toThrow('cannot be decrypted');
 });
 
-test('a stream that ends early leaves no file, also when it is encrypted on its way', async () => {
+test('a truncated stream leaves no file, even when it is being encrypted', async () => {
   const saving = saveOwn('cut', verified(Readable.from([SNAPSHOT.subarray(0, -32)]), 'stream'));
 
   await expect(saving).rejects.toThrow('is truncated');
   expect(readdirSync(join(directory, 'snapshots', 'cut'))).toEqual([]);
 });
 
-test('a file of another name has no known time, and is verified again when it has changed', async () => {
+test('a file with a custom name has no timestamp, and is verified again after it changes', async () => {
   const path = join(directory, 'd.db');
   const file = fileAt(path);
   expect(await file.look()).toBeUndefined();

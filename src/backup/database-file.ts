@@ -1,6 +1,6 @@
 /**
- * A file with an etcd database in it: a backup, a snapshot, or a file of talos-backup, in a folder or a bucket. What is decrypted is never
- * written to the disk.
+ * A file that contains an etcd database: a backup, a snapshot or a talos-backup file, in a folder or a bucket. Decrypted data is never
+ * written to disk.
  */
 import { statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -24,7 +24,7 @@ export interface StoredDatabase {
 }
 
 export interface DatabaseFile extends StoredDatabase {
-  /** The file gets its name only when `chunks` has ended without an error. */
+  /** The file does not appear under its final name until `chunks` has ended without an error. */
   save(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 

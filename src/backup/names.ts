@@ -20,7 +20,7 @@ const OURS = /^(.+)-(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d)Z\.tar(?:\.age)?$/;
 /** `CLUSTER-TIME.snap[.zst][.age]`, with the time in RFC 3339. */
 const TALOS_BACKUP = /^(.+)-(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d))\.snap(?:\.zst)?(?:\.age)?$/;
 
-/** `home-2026-03-04T05-06-07Z.tar.age`: without colons, which shares and USB drives refuse. */
+/** `home-2026-03-04T05-06-07Z.tar.age`. The name has no colons, because network shares and USB drives reject them. */
 export function backupName(cluster: string, takenAt: number, isEncrypted: boolean): string {
   return `${cluster}-${timeForName(takenAt)}Z.tar${isEncrypted ? '.age' : ''}`;
 }
@@ -75,7 +75,7 @@ export async function backupsIn(place: BackupPlace, cluster: string | undefined)
     .toSorted(newestFirst);
 }
 
-/** Leaves out the backups that are known not to restore the cluster alone. */
+/** Filters out backups whose secrets bundle is known to lack a key. */
 export function goodBackups(backups: readonly ListedBackup[]): readonly ListedBackup[] {
   return backups.filter(({ isMissingKey }) => isMissingKey !== true);
 }

@@ -68,7 +68,7 @@ export class PageIndex {
   }
 
   /**
-   * Takes the pages in order. `bytes` must not change afterwards. No object is copied by spreading here: on Node.js 20 that leaves garbage
+   * Call this for each page in order, and do not modify `bytes` afterwards. Avoid object spread here: on Node.js 20 it leaves garbage
    * in the old generation, 50 MiB for a database of 2 GiB.
    */
   add(id: number, bytes: Buffer): void {

@@ -9,7 +9,7 @@ const backups = fc
   .map((minutes) => minutes.map((minute) => ({ takenAt: minute * 60_000 })).toSorted(newestFirst));
 const retention = fc.record({ hourly: fc.nat(5), daily: fc.nat(5), weekly: fc.integer({ min: 1, max: 5 }) });
 
-test('retention keeps the newest backup, no more than its numbers, and the same ones when it is applied again', () => {
+test('retention keeps the newest backup, stays within the configured counts, and is idempotent', () => {
   fc.assert(
     fc.property(backups, retention, (all, rules) => {
       const kept = retained(all, rules);

@@ -29,7 +29,7 @@ const DECRYPT: Readonly<Record<string, Decrypt>> = {
   },
 };
 
-/** An API server tries only the keys of that provider and name. */
+/** Like an API server, tries only the keys whose provider and name match the stored value's. */
 export function tryDecryptionKeys({ provider, name, sample }: UsedKey, keys: readonly DecryptionKey[]): KeyFit {
   const named = keys.filter((key) => key.provider === provider && key.name === name);
   const decrypt = Object.hasOwn(DECRYPT, provider) ? DECRYPT[provider] : undefined;

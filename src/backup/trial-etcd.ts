@@ -1,4 +1,4 @@
-/** A real etcd on loopback, started from a snapshot for a few seconds. Its data folder is private, and is removed when it ends. */
+/** Runs a real etcd on loopback from a snapshot for a few seconds. The data folder is private, and is removed when etcd exits. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm, statfs, writeFile } from 'node:fs/promises';
@@ -43,7 +43,7 @@ export async function tryInEtcd(trial: Trial): Promise<Served> {
   }
 }
 
-/** Prefers a folder in memory, if the database and etcd's log fit, because the copy is not encrypted. */
+/** The copy is not encrypted, so this prefers an in-memory file system if the database and etcd's log fit there. */
 async function scratchFolder(sizeBytes: number): Promise<string> {
   const room = await statfs(MEMORY_FOLDER).catch(() => undefined);
   return room !== undefined && room.bavail * room.bsize > 2 * sizeBytes + 2 ** 28 ? MEMORY_FOLDER : tmpdir();

@@ -27,28 +27,31 @@ function edited(bytes: Buffer, edit: (copy: Buffer) => unknown) {
 
 const flip = (bytes: Buffer, at: number, mask = 1) => bytes.writeUInt8(bytes.readUInt8(at) ^ mask, at);
 const ROOT = PAGES.readUInt32LE(32) * PAGE;
-/** The branch page of the bucket `key`, whose entry is its name followed by that page's id. */
+/** The branch page of the bucket `key`. In the root page, the bucket's name is followed by the id of this page. */
 const BRANCH = PAGES.readUInt32LE(PAGES.indexOf('key', ROOT) + 3) * PAGE;
 const childAt = (nth: number) => BRANCH + 16 + nth * 16 + 8;
 const leaf = (nth: number) => PAGES.readUInt32LE(childAt(nth)) * PAGE;
 const firstKey = (page: number) => page + 16 + PAGES.readUInt32LE(page + 20);
 
-test.each([31, 1024, 4096, 5000, 1 << 20])('the files of a real etcd are whole in chunks of %i bytes', async (size) => {
-  const whole = { kind: 'whole', revision: 125 };
+test.each([31, 1024, 4096, 5000, 1 << 20])(
+  'files from a real etcd pass verification in chunks of %i bytes',
+  async (size) => {
+    const whole = { kind: 'whole', revision: 125 };
 
-  expect(await verifySnapshot(inChunks(SNAPSHOT, size), 'stream')).toMatchObject({
-    ...whole,
-    sizeBytes: SNAPSHOT.length,
-    hasChecksum: true,
-  });
-  expect(await verifySnapshot(inChunks(COPY, size), 'file')).toMatchObject({
-    ...whole,
-    sizeBytes: COPY.length,
-    hasChecksum: false,
-  });
-});
+    expect(await verifySnapshot(inChunks(SNAPSHOT, size), 'stream')).toMatchObject({
+      ...whole,
+      sizeBytes: SNAPSHOT.length,
+      hasChecksum: true,
+    });
+    expect(await verifySnapshot(inChunks(COPY, size), 'file')).toMatchObject({
+      ...whole,
+      sizeBytes: COPY.length,
+      hasChecksum: false,
+    });
+  },
+);
 
-test('a copy may be longer than its pages, and may have one broken meta page', async () => {
+test('a database copy may have bytes after its last page, or one broken meta page', async () => {
   const longer = Buffer.concat([PAGES, Buffer.alloc(16 * PAGE)]);
   const secondMetaOnly = edited(PAGES, (bytes: Buffer) => bytes.fill(0, 16, PAGE));
 
@@ -66,7 +69,7 @@ test('a stream that ends anywhere before its last byte is unusable, and so is a 
   await fc.assert(cuts, { seed: 1, examples: [[0], [PAGE], [PAGE + 32], [PAGES.length], [PAGES.length - 512 + 32]] });
 });
 
-test('any changed byte makes a snapshot unusable, and never makes the check of a copy throw', async () => {
+test('any changed byte makes a snapshot unusable, and verifying a corrupt database copy never throws', async () => {
   const changes = fc.asyncProperty(
     fc.nat(38),
     fc.nat(200),
@@ -104,7 +107,7 @@ test.each([
     (bytes: Buffer) => bytes.write('kex', PAGES.indexOf('key', ROOT)),
     'no bucket `key`',
   ],
-])('a database is damaged when %s, also with a checksum that matches', async (_, edit, why) => {
+])('a database is damaged when %s, even if its checksum matches', async (_, edit, why) => {
   const pages = edited(PAGES, edit);
   const unusable = { kind: 'unusable', why: expect.stringContaining(why) };
 
@@ -112,14 +115,14 @@ test.each([
   expect(await verifySnapshot([pages, createHash('sha256').update(pages).digest()], 'stream')).toEqual(unusable);
 });
 
-test('another kind of file is called that', async () => {
+test('any other kind of file is reported as not an etcd database', async () => {
   expect(await verifySnapshot([Buffer.alloc(1 << 17, 'text')], 'file')).toEqual({
     kind: 'unusable',
     why: 'is not an etcd database',
   });
 });
 
-test('a verified stream passes all bytes on, and ends with an error when they are not a whole snapshot', async () => {
+test('a verified stream passes all bytes through, and throws at the end if the snapshot is incomplete', async () => {
   const read = async (bytes: Buffer) => buffer(Readable.from(verified(Readable.from(inChunks(bytes, 9000)), 'stream')));
 
   expect((await read(SNAPSHOT)).equals(SNAPSHOT)).toBe(true);

@@ -10,7 +10,7 @@ import { ContentsReader, type SnapshotContents } from './contents.ts';
 import { PageIndex } from './page-index.ts';
 import { checkTree } from './page-tree.ts';
 
-/** `stream`: from EtcdSnapshot, so a checksum must follow. `file`: a saved stream, or a copy of etcd's own file, which has none. */
+/** `stream`: from EtcdSnapshot, so it must end with a checksum. `file`: a saved stream, or a copy of etcd's own file (no checksum). */
 export type SnapshotOrigin = 'stream' | 'file';
 
 export interface WholeSnapshot {
@@ -29,7 +29,7 @@ export const CHECKSUM_BYTES = 32;
 /** Enough to find the second meta page, whatever the page size. */
 export const HEAD_BYTES: number = Math.max(...PAGE_SIZES) + META_BYTES;
 
-/** Rejects only when `chunks` does. */
+/** Rejects only if reading `chunks` fails. */
 export async function verifySnapshot(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   origin: SnapshotOrigin,
@@ -145,7 +145,7 @@ class Verifier {
   }
 }
 
-/** bbolt writes its two meta pages in turn, and takes the newer one that is valid. */
+/** bbolt alternates between its two meta pages. The current page is the newest valid one. */
 export function currentMeta(head: Buffer): Meta | undefined {
   const first = parseMeta(head);
   const second = (first === undefined ? PAGE_SIZES : [first.pageSize])

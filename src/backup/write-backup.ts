@@ -1,4 +1,4 @@
-/** The one writer of backups: it packs, encrypts, stores and reads back. It never replaces or deletes an earlier backup. */
+/** Writes all backups: packs, encrypts, stores and reads them back. Never replaces or deletes an earlier backup. */
 import { createHash } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
 import { encryptAgeStream } from '../secrets/age.ts';
@@ -11,7 +11,7 @@ export interface BackupSettings extends Pick<PackOptions, 'cluster' | 'project' 
   readonly place: BackupPlace;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  /** The file's name for a time, to the second. */
+  /** Builds the file name from a timestamp, at one-second resolution. */
   readonly nameAt: (takenAt: number) => string;
   /** Empty for an unencrypted backup. */
   readonly recipients: readonly string[];

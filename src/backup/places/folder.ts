@@ -1,4 +1,4 @@
-/** Backups in a folder of this computer, which may be a mounted share. Files can be read by their owner alone. */
+/** Stores backups in a local folder, which may be a mounted share. The files are readable only by their owner. */
 import { createReadStream } from 'node:fs';
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';

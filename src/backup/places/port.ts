@@ -22,7 +22,7 @@ export interface BackupPlace {
   find(name: string): Promise<StoredFile | undefined>;
   /** Rejects with `not-found` when there is no such file. */
   read(name: string): AsyncIterable<Uint8Array>;
-  /** The file exists only once `chunks` has ended without an error. An error of `chunks` is passed on as it is. */
+  /** The file does not exist until `chunks` has ended without an error. An error thrown by `chunks` is rethrown unchanged. */
   write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Succeeds if the file is gone already. */
   remove(name: string): Promise<void>;

@@ -61,7 +61,7 @@ function errorOfAnswer(
     return new IchorError('not-found', `${location}: ${endpoint} has no bucket ${bucket}`, {
       hint: 'Create the bucket, or correct its name.',
     });
-  // Stores share no error code for a locked object.
+  // Stores use different error codes for a locked object.
   if (/<(Code|Message)>[^<]*(object ?lock|WORM|retention|legal hold)/i.test(body))
     return new RetainedError('refused', `${location}: the bucket's Object Lock refuses the change (${answer})`, {
       hint: 'An object cannot be deleted or replaced before its retention period ends.',

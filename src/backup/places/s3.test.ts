@@ -35,7 +35,7 @@ function refusal(status: number, code: string, message = '', headers = {}): Resp
   return new Response(body, { status, headers: { 'content-type': 'application/xml', ...headers } });
 }
 
-/** Uploads to a store that answers CompleteMultipartUpload with status 200 and these bodies in turn. It repeats the last one. */
+/** Uploads to a store that answers CompleteMultipartUpload with status 200 and these bodies in turn. The last body repeats. */
 function upload(...bodies: string[]) {
   const methods: string[] = [];
   const { place } = storeThat((url, { method = '', headers }) => {
@@ -56,14 +56,14 @@ function upload(...bodies: string[]) {
 test.each([
   ['an error', FAILED, 'did not complete the upload (InternalError)'],
   ['no result', '<?xml version="1.0"?>\n  ', 's3://backups/a'],
-])('an upload that ends with status 200 and %s fails, and is aborted', async (_, body, message) => {
+])('an upload fails and is aborted if its completion returns status 200 and %s', async (_, body, message) => {
   const { methods, written } = upload(body);
 
   await expect(written).rejects.toThrow(message);
   expect(methods.at(-1)).toBe('DELETE');
 });
 
-test('the completion of an upload is tried again after such an error', async () => {
+test('completing an upload is retried after an error with status 200', async () => {
   const { methods, written } = upload(FAILED, DONE);
 
   await written;
@@ -90,7 +90,7 @@ test.each([
   [403, 'QuotaExceeded', 'full', 0],
   [403, 'AccessDenied', 'access key', 0],
   [301, 'PermanentRedirect', '`backup.s3.region`', 0],
-])('the answer %i %s gets its own remedy', async (status, code, remedy, pauseCount) => {
+])('the response %i %s gets its own hint', async (status, code, remedy, pauseCount) => {
   const { place, pauses } = storeThat(() => refusal(status, code));
 
   await expect(place.remove('a')).rejects.toMatchObject({ hint: expect.stringContaining(remedy) });
@@ -101,6 +101,6 @@ test.each([
   [403, 'AccessDenied', 'Access Denied because object protected by object lock.'],
   [400, 'InvalidRequest', 'Object is WORM protected'],
   [409, 'ObjectLockedByBucketPolicy', ''],
-])('a locked object (%i %s) is not taken for wrong credentials', async (status, code, message) => {
+])('a locked object (%i %s) is not mistaken for wrong credentials', async (status, code, message) => {
   await expect(storeThat(() => refusal(status, code, message)).place.remove('a')).rejects.toThrow(RetainedError);
 });

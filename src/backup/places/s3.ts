@@ -18,7 +18,7 @@ export interface S3Access {
   readonly secretAccessKey: string;
   readonly fetch: (url: string, init?: RequestInit) => Promise<Response>;
   readonly signal: AbortSignal;
-  /** Times the pauses between attempts. Default: the wall clock. */
+  /** The clock for the pauses between attempts. Default: the wall clock. */
   readonly clock?: Clock;
 }
 
@@ -113,12 +113,12 @@ function createClient(access: S3Access, signal: AbortSignal): S3mini {
   });
 }
 
-/** A bucket with Object Lock refuses a part without a checksum. MD5 is the only one that all stores know. */
+/** A bucket with Object Lock refuses a part without a checksum. MD5 is the only algorithm that all stores support. */
 function checksumHeader(part: Uint8Array): Record<string, string> {
   return { 'content-md5': createHash('md5').update(part).digest('base64') };
 }
 
-/** Repeats a throttled request after a pause. Its signature stays valid for 15 minutes, which is longer than all pauses. */
+/** Retries a throttled request after a pause. The request's signature stays valid for 15 minutes, which outlasts the pauses. */
 async function fetchWithBackoff(
   { fetch, clock = wallClock }: S3Access,
   url: string,
