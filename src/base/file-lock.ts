@@ -21,8 +21,8 @@ export type FileLock =
   | { readonly kind: 'taken'; readonly owner: LockOwner };
 
 /**
- * Tries to take the lock without waiting. The folder must exist. `isReused`: another local process now has the owner's pid. `isOfLinux`: the
- * owner ran on Linux.
+ * Tries to take the lock without waiting. The folder must exist. `isGone` decides whether the current owner has died.
+ * Its `isReused` argument means that another local process now has the owner's pid, and `isOfLinux` that the owner ran on Linux.
  */
 export async function tryFileLock(
   path: string,

@@ -18,14 +18,14 @@ it.each([
   ['{ "token": "hunter2\n}', 1, 12, 'not closed'],
   ['{ "a": 1', 1, 9, 'ends too early'],
   ['['.repeat(200_000), 1, 201, 'nested more than 200 levels deep'],
-])('names the place of a mistake and never the text (%#)', (text, line, column, what) => {
+])('a syntax error gives the position and never quotes the text (%#)', (text, line, column, what) => {
   const error = outcomeOf(() => parseJsonFile(text, 'a.json', ''));
 
   expect(error).toMatchObject({ where: { line, column }, message: expect.stringContaining(what) });
   expect(String(error)).not.toContain('hunter2');
 });
 
-it('takes exactly the texts that JSON.parse takes', () => {
+it('the parser accepts exactly the same texts as JSON.parse', () => {
   const edit = fc.tuple(
     fc.json(),
     fc.nat(),

@@ -44,7 +44,7 @@ export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Re
   return groups;
 }
 
-/** Replaces a node's name where it is a word of its own, so that the node `a` leaves "ready" alone. */
+/** Replaces a node's name only as a whole word, so that the name `a` does not match inside "ready". */
 export function replaceNodeName(text: string, name: string, replacement: string): string {
   return text.replaceAll(/[\w-]+(?:\.[\w-]+)*/g, (word) => (word === name ? replacement : word));
 }

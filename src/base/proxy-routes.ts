@@ -12,7 +12,7 @@ import { directDialer, socketKey, type Dialer, type ProxyRoutes, type SocketAddr
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const HEAD_START_MS = 250;
-/** How long the direct attempt goes on once the proxy has answered. It is less than a call's deadline, so that the error names the proxy. */
+/** How long the direct attempt continues after the proxy has answered. Shorter than a call's deadline, so that the error names the proxy. */
 const GRACE_MS = 2_250;
 
 /**
@@ -134,7 +134,7 @@ class Routes implements ProxyRoutes {
   }
 }
 
-/** A key of the port and the /24 (or the host, if not IPv4). The port is included because firewalls filter by port. */
+/** Builds a map key from the port and the /24 (or the host, if not IPv4). The port is included because firewalls filter by port. */
 function networkOf({ host, port }: SocketAddress): string {
   return `${host.replace(/^(\d+\.\d+\.\d+)\.\d+$/, '$1')} ${port}`;
 }

@@ -26,7 +26,7 @@ test.each([
   expect(proxy).toEqual(isProxied ? { origin: 'http://proxy.example:3128' } : undefined);
 });
 
-test('each scheme has its variable, in either case', () => {
+test('each scheme uses its own proxy variable, in upper or lower case', () => {
   const [secure, plain] = [new URL('https://a.example'), new URL('http://a.example')];
 
   expect(createProxySelector({ https_proxy: 'https://p' })(secure)).toEqual({ origin: 'https://p' });
@@ -36,7 +36,7 @@ test('each scheme has its variable, in either case', () => {
   expect(createProxySelector({ http_proxy: 'p', no_proxy: 'b.example' })(plain)).toEqual({ origin: 'http://p' });
 });
 
-test('a login is sent as it was typed, and is in no origin and no error', () => {
+test('proxy credentials are sent as typed, and never appear in the origin or in errors', () => {
   const of = (HTTPS_PROXY: string) => createProxySelector({ HTTPS_PROXY })(new URL('https://a.example'));
 
   expect(of('http://me:sé%40100%@p:1')).toEqual({

@@ -1,4 +1,4 @@
-/** Which HTTP proxy the environment names for an address, by the rules that kubectl and Helm follow (golang.org/x/net/http/httpproxy). */
+/** Selects the HTTP proxy for an address from the environment, by the same rules as kubectl and Helm (golang.org/x/net/http/httpproxy). */
 import { BlockList, isIP } from 'node:net';
 import { IchorError } from './errors.ts';
 

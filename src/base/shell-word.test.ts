@@ -3,18 +3,18 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { shellWord } from './shell-word.ts';
 
-test('plain names stay readable', () => {
+test('plain names are not quoted', () => {
   for (const name of ['cluster.yaml', '../home/secrets.sops.yaml', 'cp-1', 'ghcr.io/siderolabs/installer:v1.13.9'])
     expect(shellWord(name)).toBe(name);
 });
 
-test('a name that would be two words or a command is quoted', () => {
+test('a name is quoted if the shell would split it or run part of it', () => {
   expect(shellWord('my cluster.yaml')).toBe("'my cluster.yaml'");
   expect(shellWord("it's; reboot")).toBe(`'it'\\''s; reboot'`);
   expect(shellWord('')).toBe("''");
 });
 
-test('a shell reads back the very text', () => {
+test('a shell parses a quoted word back to the original text', () => {
   const texts = fc.sample(fc.string({ unit: 'grapheme-ascii', maxLength: 12 }), { numRuns: 300, seed: 1 });
 
   const read = execFileSync('sh', ['-c', `printf '%s\\n' ${texts.map(shellWord).join(' ')}`], { encoding: 'utf8' });

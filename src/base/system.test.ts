@@ -1,4 +1,4 @@
-/** The implementations of what comes in as an argument elsewhere. */
+/** Tests the real clock and random source, which other code receives by injection. */
 import { once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -6,7 +6,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { monotonic, systemRandom, timeoutSignal, wallClock } from './system.ts';
 
-test('random bytes come in any number, beyond what the platform gives at once', () => {
+test("the random source can return more bytes than the platform's per-call limit", () => {
   const bytes = systemRandom.bytes(200_001);
   const pieces = [bytes.subarray(0, 64), bytes.subarray(65_536, 65_600), bytes.subarray(-64)];
 
@@ -14,18 +14,15 @@ test('random bytes come in any number, beyond what the platform gives at once', 
   for (const piece of pieces) expect(new Set(piece).size).toBeGreaterThan(16);
 });
 
-test.each([8, -8])(
-  "when the system's clock is set by %i hours, the time of day follows and durations do not",
-  (hours) => {
-    const [corrected, timerStart] = [wallClock.now() + hours * 3_600_000, monotonic(wallClock)];
-    onTestFinished(() => void vi.useRealTimers());
+test.each([8, -8])('moving the system clock by %i hours changes the time of day, but not durations', (hours) => {
+  const [corrected, timerStart] = [wallClock.now() + hours * 3_600_000, monotonic(wallClock)];
+  onTestFinished(() => void vi.useRealTimers());
 
-    vi.setSystemTime(corrected);
+  vi.setSystemTime(corrected);
 
-    expect(wallClock.now()).toBe(corrected);
-    expect(Math.abs(monotonic(wallClock) - timerStart)).toBeLessThan(3_600_000);
-  },
-);
+  expect(wallClock.now()).toBe(corrected);
+  expect(Math.abs(monotonic(wallClock) - timerStart)).toBeLessThan(3_600_000);
+});
 
 test('a timeout that is joined with another signal survives garbage collection', async () => {
   setFlagsFromString('--expose-gc');

@@ -17,7 +17,7 @@ export interface Clock {
 }
 
 export interface Random {
-  /** `length` bytes, at most 65536. Everything that becomes a secret is drawn here; the system's source is cryptographically strong. */
+  /** Returns `length` random bytes, at most 65536. All secrets are generated from these; the system's source is cryptographically strong. */
   bytes(length: number): Uint8Array;
 }
 
@@ -51,7 +51,7 @@ export const wallClock: Clock & { date(): Date } = {
   },
 };
 
-/** A simulation's clock: it runs on from `start`, and never jumps. At `speed` 60, a wait of one minute takes one second. */
+/** A simulation's clock, which begins at `start` and never jumps. At `speed` 60, a wait of one minute takes one second. */
 export function createScaledClock(speed: number, start: number = wallClock.now()): Clock {
   const timerStart = performance.now();
   return {
@@ -93,7 +93,7 @@ export interface Deadline {
 /** A signal that aborts after `ms` of the clock's time, or when `parent` does. */
 export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): Deadline {
   const controller = new AbortController();
-  // Many calls at once may share one deadline. Node.js 20 would warn of a leak from the eleventh on.
+  // Many concurrent calls may share one deadline. Node.js 20 would warn of a leak above ten listeners.
   setMaxListeners(0, controller.signal);
   const cancel = clock.setTimer(ms, () =>
     controller.abort(new DeadlineExceeded(`no answer within ${Math.round(ms)} ms`)),
@@ -111,8 +111,8 @@ export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): De
 }
 
 /**
- * A signal that aborts after `ms` of real time, or when `parent` does; it does not keep the process alive. It replaces `AbortSignal.timeout`,
- * which Node.js 20 garbage-collects inside `AbortSignal.any`, so that it never fires.
+ * A signal that aborts after `ms` of real time, or when `parent` does. It does not keep the process alive.
+ * Use this instead of `AbortSignal.timeout`: inside `AbortSignal.any`, Node.js 20 garbage-collects that signal and it never fires.
  */
 export function timeoutSignal(ms: number, parent?: AbortSignal): AbortSignal {
   const controller = new AbortController();

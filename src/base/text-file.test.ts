@@ -31,11 +31,11 @@ test.each<readonly [string, Buffer]>([
   ['file is not UTF-8 text: line 2 has a character from a legacy code page', Buffer.from([0x6e, 0x0a, 0xe9, 0x0a])],
   ['file is damaged UTF-16 text', Buffer.from([0xff, 0xfe, 0x6e, 0x00, 0x6e])],
   ['file is UTF-32', Buffer.from([0x6e, 0, 0, 0, 0x6e, 0, 0, 0])],
-])('says that a %s', (message, content) => {
+])('decoding fails with "%s"', (message, content) => {
   expect(() => decodeText(content, 'file')).toThrow(message);
 });
 
-test('says that a folder is one, and that a file is far too large, before it is read', () => {
+test('a folder or an oversized file is refused before it is read', () => {
   writeFileSync(path, '');
   truncateSync(path, 55_000_000);
 
@@ -43,14 +43,17 @@ test('says that a folder is one, and that a file is far too large, before it is 
   expect(() => readTextFile(path, 'file')).toThrow('file is 55 MB large');
 });
 
-test.skipIf(process.platform !== 'linux')('what never ends, or never begins, is refused and not waited for', () => {
-  const pipe = join(folder, 'pipe');
-  execFileSync('mkfifo', [pipe]);
+test.skipIf(process.platform !== 'linux')(
+  'an endless device or a pipe without a writer is refused instead of hanging',
+  () => {
+    const pipe = join(folder, 'pipe');
+    execFileSync('mkfifo', [pipe]);
 
-  expect(() => readTextFile('/dev/zero', 'zero')).toThrow('zero is a device that produces endless data');
-  expect(() => readTextFile(pipe, 'pipe')).toThrow('pipe is a pipe that nobody writes to');
-  expect(readTextFile('/dev/null')).toBe('');
-});
+    expect(() => readTextFile('/dev/zero', 'zero')).toThrow('zero is a device that produces endless data');
+    expect(() => readTextFile(pipe, 'pipe')).toThrow('pipe is a pipe that nobody writes to');
+    expect(readTextFile('/dev/null')).toBe('');
+  },
+);
 
 test.skipIf(process.platform !== 'linux')('a pipe is read to its end', () => {
   const pipe = join(folder, 'slow');
@@ -61,7 +64,7 @@ test.skipIf(process.platform !== 'linux')('a pipe is read to its end', () => {
   writer.unref();
 });
 
-test('a file that is not there is no error where it may be missing', () => {
+test('a missing file is not an error if the file is optional', () => {
   expect(readTextFileIfThere(join(folder, 'nowhere'))).toBeUndefined();
   expect(readTextFileIfThere(join(path, 'below-a-file'))).toBeUndefined();
   expect(() => readTextFile(join(folder, 'nowhere'))).toThrow('ENOENT');

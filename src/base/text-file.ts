@@ -5,13 +5,13 @@ import { IchorError } from './errors.ts';
 /** The size limit. For scale, a cluster file with a thousand nodes has half a megabyte. */
 const MAX_TEXT_BYTES = 16 * 1024 * 1024;
 
-/** Timeouts for reading a pipe: short if it has no writer, longer if it has one, since the writer may be waiting for a key server. */
+/** Timeouts for reading a pipe. A pipe with a writer gets more time, since the writer may be waiting for a key server. */
 const NO_WRITER_MS = 500;
 const SILENT_WRITER_MS = 10_000;
 const PAUSE_MS = 10;
 const CHUNK_BYTES = 256 * 1024;
 
-/** The text of the file; `named` is the path as the person wrote it. Errors of the system (no such file, no rights) are thrown unchanged. */
+/** Reads a text file. `named` is the path as the user wrote it. System errors (no such file, permission denied) are rethrown unchanged. */
 export function readTextFile(path: string, named: string = path, maxBytes: number = MAX_TEXT_BYTES): string {
   return decodeText(readFileBytes(path, named, maxBytes), named);
 }
@@ -27,7 +27,7 @@ export function readTextFileIfThere(path: string, named: string = path): string 
   }
 }
 
-/** The bytes of a file of at most `maxBytes`. Pipes (`<(…)`) are read to their end; none of them can make a command hang. */
+/** Reads a file of at most `maxBytes`. A pipe (`<(…)`) is read to its end, with a timeout so that the command cannot hang. */
 export function readFileBytes(path: string, named: string = path, maxBytes: number = MAX_TEXT_BYTES): Uint8Array {
   const limit = `${maxBytes / 1024 / 1024} MiB`;
   const handle = openSync(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));

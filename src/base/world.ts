@@ -42,7 +42,7 @@ export interface Dialer {
 }
 
 export interface ProxyRoutes {
-  /** Connects directly or through the proxy. `signal` ends only the attempt. */
+  /** Connects directly or through the proxy. `signal` aborts the attempt, but not an established connection. */
   connect(address: SocketAddress, signal: AbortSignal): Promise<Socket>;
   /** The proxy's URL with its login, if the last connection to the address went through it. */
   usedFor(address: SocketAddress): string | undefined;

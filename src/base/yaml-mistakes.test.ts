@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { explainBrokenYaml, invisibleCharacters } from './yaml-mistakes.ts';
 import { readYamlDocument } from './yaml-text.ts';
 
-/** As every reader of YAML does it: parse, and ask where it failed. */
+/** Parses the text and explains the first error, as Ichor's YAML readers do. */
 function explained(text: string): string | undefined {
   const [error] = readYamlDocument(text).errors;
   if (error === undefined) return undefined;
@@ -10,7 +10,7 @@ function explained(text: string): string | undefined {
   return found === undefined ? error.message : `${found.line}:${found.column} ${found.message}`;
 }
 
-describe('what makes a text no YAML is named at its place', () => {
+describe('invalid YAML is reported with its cause and position', () => {
   test.each<readonly [string, string, string]>([
     [
       'an open merge conflict',
@@ -40,7 +40,7 @@ describe('what makes a text no YAML is named at its place', () => {
   });
 });
 
-test('characters that nobody sees are found where they do harm, and left alone where they are text', () => {
+test('invisible characters are reported in keys and values, but not in comments or emoji', () => {
   const text = 'a: "x\u00A0"\n# a\u00A0comment\nb: 👩\u200D🔧\nc\u200B: 1\n';
 
   expect(invisibleCharacters(text).map(({ line, column }) => [line, column])).toEqual([

@@ -26,12 +26,12 @@ export function readYamlDocuments(text: string, options: YamlOptions = {}): read
   return [...documents].map((document) => withStructureErrors(document, options));
 }
 
-/** The plain value of a document or a part of it that was read without errors. An anchor may be used as often as the limits allow. */
+/** Converts an error-free document, or one of its nodes, to plain values. An anchor may be used as often as `YAML_LIMITS` allows. */
 export function plainYaml(document: Document, part?: Node): unknown {
   return part === undefined ? document.toJS({ maxAliasCount: -1 }) : part.toJS(document, { maxAliasCount: -1 });
 }
 
-/** A number with a zero in front, as Talos, Helm and Kubernetes read it: `0600`. */
+/** Reads a number with a leading zero (`0600`) as octal, as Talos, Helm and Kubernetes do. */
 export const OCTAL: ScalarTag = {
   tag: 'tag:yaml.org,2002:int',
   default: true,
