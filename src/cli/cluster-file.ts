@@ -94,7 +94,7 @@ export function errorsIn(findings: readonly Finding[]): readonly Finding[] {
 
 const ERRORS_PER_RULE = 10;
 
-/** Ends the command when there are errors, and prints the first warnings of each rule; `check` lists them all. */
+/** Ends the command if there are errors. Prints only the first few warnings of each rule; `check` lists them all. */
 export function exitOnErrors(
   context: IchorContext,
   cluster: Cluster,

@@ -1,4 +1,4 @@
-/** The output of a command line that fails: text on standard error, and with `--output json` the same as data on standard output. */
+/** Reports a failed command as text on stderr. With `--output json`, also prints the error as JSON on stdout. */
 import { text_en, type ApplicationText } from '@stricli/core';
 import { ERROR_CODES, IchorError, messageOf } from '../base/errors.ts';
 import { renderArgumentError } from './argument-errors.ts';

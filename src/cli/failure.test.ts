@@ -14,8 +14,8 @@ function thrownBy(action: () => unknown): unknown {
   throw new Error('nothing was thrown');
 }
 
-describe('how errors leave the program', () => {
-  test('a path that is wrong is wrong input, not a defect', () => {
+describe('error messages and exit codes', () => {
+  test('a wrong path is reported as invalid input, not as a defect', () => {
     const folder = mkdtempSync(join(tmpdir(), 'ichor-failure-'));
     const reasons = [thrownBy(() => readFileSync(join(folder, 'nowhere'))), thrownBy(() => readFileSync(folder))];
     rmSync(folder, { recursive: true });
@@ -28,7 +28,7 @@ describe('how errors leave the program', () => {
     }
   });
 
-  test('a defect shows its stack and asks to be reported', () => {
+  test('a defect is printed with its stack trace and a request to report it', () => {
     const text = renderFailure(new TypeError('x is not a function'));
 
     expect(text).toContain('a defect in Ichor: x is not a function');
@@ -36,7 +36,7 @@ describe('how errors leave the program', () => {
     expect(exitCodeOf(new TypeError('x'))).toBe(3);
   });
 
-  test('an error says where, what and what next; an exit says nothing more', () => {
+  test('an error prints its position, message and hint, and an Exit prints nothing', () => {
     const error = new IchorError('refused', 'no', { hint: 'Do.', where: { file: 'cluster.yaml', line: 3, column: 5 } });
 
     expect(renderFailure(error)).toBe('cluster.yaml:3:5: error: no\n  hint: Do.');

@@ -52,7 +52,7 @@ export async function runFleet<Flags extends FleetFlags>(
   if (worst !== 0) throw new Exit(worst);
 }
 
-/** Applies clusters one at a time, and stops at any non-zero exit code: a cluster that still differs has not proven the change. */
+/** Applies clusters one at a time. Stops at any non-zero exit code, since the change is unproven while a cluster still differs from its file. */
 async function applyInTurn<Flags extends FleetFlags>(
   call: Call<Flags>,
   members: readonly FleetMember[],

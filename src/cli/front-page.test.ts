@@ -5,7 +5,7 @@ import { readFrontPage } from './front-page.ts';
 import { VERSION } from './version.ts';
 
 describe('the front page', () => {
-  it.each([[[]], [['--help']], [['-h']]])('for %j groups the common commands on one screen', async (words) => {
+  it.each([[[]], [['--help']], [['-h']]])('groups the common commands on one screen for %j', async (words) => {
     const lines = ((await readFrontPage(words, () => false)) ?? '').trimEnd().split('\n');
 
     expect(lines).toContain(`Change    plan        ${BRIEFS.plan}`);
@@ -20,18 +20,18 @@ describe('the front page', () => {
     expect(listed.toSorted(), 'HELP_GROUPS in commands.ts').toEqual(Object.keys(BRIEFS).toSorted());
   });
 
-  it.each(['--version', '-v'])('for %s is the version alone', async (word) => {
+  it.each(['--version', '-v'])('prints only the version for %s', async (word) => {
     expect(await readFrontPage([word], () => true)).toBe(`${VERSION}\n`);
   });
 
   it.each([[['check']], [['check', '--help']], [['--help', 'check']], [['--helpp']]])(
-    'leaves %j to the commands',
+    'is not shown for %j',
     async (words) => {
       expect(await readFrontPage(words, () => false)).toBeUndefined();
     },
   );
 
-  it('says the same in colours and without', async () => {
+  it('has the same text with and without colours', async () => {
     const plain = await readFrontPage([], () => false);
     const coloured = await readFrontPage([], () => true);
 

@@ -19,8 +19,8 @@ function planWith(facts: object, padding = '') {
 }
 
 test.each([
-  ['facts that it lacks count as unread', ''],
-  ['it may be larger than a file that a person writes', ' '.repeat(17 * 2 ** 20)],
+  ['missing facts count as unread', ''],
+  ['the file may exceed the size limit for hand-written files', ' '.repeat(17 * 2 ** 20)],
 ])('an observation: %s', async (_, padding) => {
   const { code, stderr } = await planWith({}, padding);
 

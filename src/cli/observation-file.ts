@@ -1,4 +1,4 @@
-/** The file that `ichor status --out FILE` writes, for plans that are made without network and secrets. Only its shape is checked here. */
+/** The file that `ichor status --out FILE` writes, for planning without network or secrets. This module checks only the file's shape. */
 import { resolve } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
 import type { WorkerTaints } from '../observe/facts/node-keys.ts';
@@ -51,7 +51,7 @@ export function readObservationFile(cwd: string, file: string, cluster: string):
   throw new IchorError('invalid-input', `${file} is an observation of the cluster ${value.cluster}, not of ${cluster}`);
 }
 
-/** Marks facts that an older Ichor did not record as unread. */
+/** Marks missing facts as unread. An older Ichor did not record all of them. */
 function withAllFacts(observation: Observation): Observation {
   const unread = factsUnread('it is not in the observation');
   return { ...observation, nodes: observation.nodes.map((node) => ({ ...node, facts: { ...unread, ...node.facts } })) };

@@ -26,11 +26,11 @@ function problemsOf(name: string, output: string): unknown {
   return validate(JSON.parse(output)) ? [] : validate.errors;
 }
 
-test('the published schema is the one of this source', () => {
+test('the published schema matches the source', () => {
   expect(published).toBe(outputSchemaText());
 });
 
-test('a run prints events of known kinds, each with what belongs to it', () => {
+test("the schema of run events requires a known kind and that kind's fields", () => {
   const head = { v: 1, runId: 'r', seq: 1, time: 0 };
   const done = { ...head, kind: 'step-done', evidence: 'it runs', tookMs: 5 };
 
@@ -55,7 +55,7 @@ test.each([
   ['image id', ['image', 'id', 'schematic.yaml']],
   ['import nodes', ['import', 'nodes', 'nodes.json']],
   ['export balancer', ['export', 'balancer', '--for', 'haproxy']],
-])('`ichor %s` prints what its schema says', async (name, words) => {
+])('the output of `ichor %s` matches its schema', async (name, words) => {
   const { stdout } = await runInProcess([...words, '--output', 'json'], folder, { HOME: folder });
 
   expect(problemsOf(name, stdout)).toEqual([]);
@@ -69,7 +69,7 @@ test.each([
     ['plan', 'patch.yaml', '--output=json'],
     { code: 'invalid-input', message: 'patch.yaml: 7 errors' },
   ],
-])('%s is an error as JSON', async (_what, words, error) => {
+])('%s is reported as a JSON error', async (_what, words, error) => {
   const { stdout } = await runInProcess(words, folder, { HOME: folder });
 
   expect(problemsOf('error', stdout)).toEqual([]);

@@ -273,7 +273,7 @@ export const OUTPUTS = {
   'serve netboot': netbootEvent,
 } as const satisfies Readonly<Record<string, z.ZodType>>;
 
-/** Parts that several outputs have. The reference describes each once. */
+/** Schemas shared by several outputs. The reference describes each once. */
 export const SHAPES = {
   Place: place,
   Finding: finding,

@@ -41,7 +41,7 @@ export function print(context: IchorContext, text: string): void {
   stdout.write(safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stdout)));
 }
 
-/** The file that a flag names; undefined for standard output, which `-` means as well. */
+/** Returns the file that a flag names. Returns undefined, meaning stdout, if the flag is absent or `-`. */
 export function namedFileOf(path: string | undefined): string | undefined {
   return path === '-' ? undefined : path;
 }

@@ -23,7 +23,7 @@ export function createProcessContext(): IchorContext {
       return;
     }
     interrupts += 1;
-    // The second signal ends the program at once. It needs no cleaning up: the next run continues from any state.
+    // The second signal ends the program at once. No cleanup is needed: the next run continues from any state.
     if (interrupts > 1) process.exit(130);
     interrupt.abort(new IchorError('interrupted', 'stopped by the user'));
   };
@@ -89,7 +89,7 @@ function runProgram(
   }).finally(() => children.delete(child));
 }
 
-/** stricli prints a line for every error that ends a command; for an `Exit`, which has printed everything already, the line is empty. */
+/** Drops the empty line that stricli prints for an `Exit`. stricli prints a line for every error, but an `Exit` has nothing left to print. */
 function withoutEmptyLines(stream: NodeJS.WriteStream): IchorContext['process']['stderr'] {
   return {
     write(text) {

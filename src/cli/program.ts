@@ -17,7 +17,7 @@ interface Program {
   readonly runCommand: typeof runCommand;
 }
 
-/** These commands write a missing cache. Others leave no file behind. */
+/** These commands create the cache if it is missing. Other commands leave no file behind. */
 const CACHE_WRITING_COMMANDS: ReadonlySet<string | undefined> = new Set(['check', 'render', 'diff', 'plan']);
 
 export function loadProgram(folder: URL, words: readonly string[]): Program {
@@ -37,7 +37,7 @@ export function loadProgram(folder: URL, words: readonly string[]): Program {
   return module.exports;
 }
 
-/** Loads the files of the other commands out of the executable. Nothing but Node's own modules comes from outside it. */
+/** Loads the other commands' files from inside the single executable. The only other modules it resolves are Node's built-ins. */
 function embeddedRequire(program: string): ((id: string) => unknown) & Pick<NodeJS.Require, 'cache'> {
   const cache: NodeJS.Require['cache'] = {};
   const require = (id: string): unknown => {

@@ -75,7 +75,7 @@ export function addViewToService(
   };
 }
 
-/** The reason not to print a new token, if any: systemd and Kubernetes also log stderr. */
+/** Returns a refusal if a newly generated token would end up in logs: systemd and Kubernetes capture stderr too. */
 function tokenLoggingRefusal(
   { env, process }: IchorContext,
   { isTokenNew }: ViewAccess,

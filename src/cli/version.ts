@@ -1,4 +1,4 @@
-/** The version of this package, read where both the bundle and the sources find it. */
+/** The package version, read from a path that works for both the bundle and the sources. */
 import { readFileSync } from 'node:fs';
 import { embeddedFile } from '../base/executable.ts';
 

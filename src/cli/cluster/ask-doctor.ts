@@ -1,4 +1,4 @@
-/** A run that stalls or fails asks the doctor, and prints the causes that it finds. */
+/** Runs the doctor when a run stalls or fails, and prints the causes that the doctor finds. */
 import type { ClusterTarget } from '../../app/runs/operate.ts';
 import { withDeadline } from '../../base/system.ts';
 import type { Cause } from '../../health/diagnose.ts';

@@ -1,4 +1,4 @@
-/** Facts about the documents that make up a machine config: kinds, their fields, and since when Talos has them. */
+/** Explains machine config documents: their kinds, their fields, and the Talos version that introduced them. */
 import { releaseWithTables, TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import { fieldFacts } from '../../talos/documents/explain.ts';
 import { documentTable } from '../../talos/documents/tables.ts';

@@ -28,7 +28,7 @@ const WITH_VALUE = new Set([
 export function refuseUnsafeTalosctlCommand(node: string, args: readonly string[]): void {
   const command = commandIn(args);
   if (command === undefined || !Object.hasOwn(ICHOR_EQUIVALENTS, command)) return;
-  // With `--nodes` talosctl acts on other nodes, so the hint does not name this one.
+  // With `--nodes`, talosctl acts on other nodes than `node`, so the hint uses a placeholder.
   const nodeArgument = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not check the other nodes first`, {
     hint: `${ICHOR_EQUIVALENTS[command]?.(nodeArgument)} does the same job with safety checks. For anything else, run talosctl directly with the config from \`ichor talosconfig\`.`,

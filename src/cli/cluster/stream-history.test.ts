@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createManualClock } from '../../../test/support/manual-clock.ts';
 import { readHistory } from './stream-history.ts';
 
-/** A stream that gives past events at once and new ones when the test sends them; it ends when the reader leaves. */
+/** A stream that yields past events at once, and new events when the test sends them. It ends when the reader stops. */
 function createStream(past: readonly string[]) {
   let tell: (line: string) => void = () => undefined;
   async function* open(signal: AbortSignal): AsyncGenerator<string> {
@@ -24,7 +24,7 @@ async function collect(lines: AsyncIterable<string>, into: string[]): Promise<vo
 describe('the history of a stream', () => {
   const { signal } = new AbortController();
 
-  it('ends where nothing comes for a moment', async () => {
+  it('ends at the first pause', async () => {
     const clock = createManualClock();
     const seen: string[] = [];
     const done = collect(readHistory(createStream(['a', 'b']).open, { clock, follow: false, signal }), seen);
@@ -35,7 +35,7 @@ describe('the history of a stream', () => {
     expect(clock.pending()).toBe(0);
   });
 
-  it('is cut to its last lines, and followed by all that is new', async () => {
+  it('is trimmed to its last lines, and followed by all new lines', async () => {
     const clock = createManualClock();
     const stream = createStream(['a', 'b', 'c']);
     const seen: string[] = [];
@@ -52,7 +52,7 @@ describe('the history of a stream', () => {
     await expect(done).rejects.toThrow('stopped');
   });
 
-  it('is shown after five seconds at the latest, also where lines never pause', async () => {
+  it('is shown within five seconds, even if the stream never pauses', async () => {
     const clock = createManualClock();
     async function* busy(until: AbortSignal): AsyncGenerator<string> {
       for (let count = 0; !until.aborted; count += 1) {

@@ -35,7 +35,7 @@ function mode(path: string): string {
 }
 
 describe('writing configs', () => {
-  it('makes a folder for its owner alone, with one file a node and nothing else', async () => {
+  it('creates an owner-only folder with exactly one file per node', async () => {
     expect(await writeConfigs(folder, CONFIGS)).toBe(2);
 
     expect(readdirSync(folder)).toEqual(['cp-1.yaml', 'w-1.yaml']);
@@ -47,14 +47,14 @@ describe('writing configs', () => {
     ]);
   });
 
-  it('makes the folders below it for their owner alone as well', async () => {
+  it('creates owner-only subfolders', async () => {
     await writeConfigs(folder, [{ path: 'worker/w-1.yaml', config: 'machine: {}\n' }]);
 
     expect(mode(join(folder, 'worker'))).toBe('700');
     expect(readdirSync(join(folder, 'worker'))).toEqual(['w-1.yaml']);
   });
 
-  it('leaves a file alone that holds its config already', async () => {
+  it('skips a file that is already up to date', async () => {
     await writeConfigs(folder, CONFIGS);
     const { ino } = statSync(join(folder, 'cp-1.yaml'));
 
@@ -65,7 +65,7 @@ describe('writing configs', () => {
     expect(readFileSync(join(folder, 'cp-1.yaml'), 'utf8')).toBe('machine: []\n');
   });
 
-  it('replaces a file that others could read by one that they cannot', async () => {
+  it('replaces a world-readable file with an owner-only file', async () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'cp-1.yaml'), 'old', { mode: 0o644 });
     chmodSync(join(folder, 'cp-1.yaml'), 0o644);
@@ -76,7 +76,7 @@ describe('writing configs', () => {
     expect(readFileSync(join(folder, 'cp-1.yaml'), 'utf8')).toBe('machine: {}\n');
   });
 
-  it('leaves the old file to who has it open', async () => {
+  it('lets a reader that has the old file open still see the old content', async () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'cp-1.yaml'), 'old');
     const open = openSync(join(folder, 'cp-1.yaml'), 'r');
@@ -87,7 +87,7 @@ describe('writing configs', () => {
     closeSync(open);
   });
 
-  it('leaves the folder as it was when a later config cannot be made', async () => {
+  it('leaves the folder unchanged if a later config fails to render', async () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'cp-1.yaml'), 'old');
     function* failing(): Generator<ConfigFile> {
@@ -101,7 +101,7 @@ describe('writing configs', () => {
     expect(readFileSync(join(folder, 'cp-1.yaml'), 'utf8')).toBe('old');
   });
 
-  it('names the file that cannot be written, and leaves none of its own', async () => {
+  it('names the file that cannot be written, and leaves no temporary files', async () => {
     mkdirSync(join(folder, 'w-1.yaml'), { recursive: true });
 
     await expect(writeConfigs(folder, CONFIGS)).rejects.toThrow(

@@ -17,7 +17,7 @@ function run(text: string, ...words: string[]) {
   return folder.run(words, { PATH: folder.path('bin') });
 }
 
-/** `rule node` of what `check` still warns of. */
+/** Returns the warnings that `check` still reports, each as `rule node`. */
 async function warningsOf(text: string) {
   const { findings } = JSON.parse((await run(text, 'check', '-o', 'json')).stdout);
   return (findings as Record<string, string>[])
@@ -52,7 +52,7 @@ describe('an accepted warning', () => {
     ['w-1', ['install-disk-by-name w-2']],
     ['w-2', ['install-disk-by-name w-1']],
     ['w-1, w-2', []],
-  ])('of a class, accepted for %s, is still reported for the other nodes', async (nodes, left) => {
+  ])('that comes from a class and is accepted for %s is still reported for the other nodes', async (nodes, left) => {
     const workers = [1, 2].map((n) => `  w-${n}: { class: a, address: 10.0.4.11${n}, serial: W${n}XYZ }\n`).join('');
     const file = `${SOUND.replace(/^ {2}w-1: .*\n/m, workers)}classes: { a: { role: worker, install: { disk: /dev/sda } } }\n`;
 
@@ -65,7 +65,7 @@ describe('an accepted warning', () => {
     ['a manifest', 'manifest-empty', 'gitops: { flux: { manifests: [empty.yaml] } }\n'],
     ['this computer', 'gate-program-missing', 'gates: { app: { command: [./nowhere] } }\n'],
     ['the date', 'ts-key-expires', 'features: { tailscale: { authKey: { env: K }, expires: "2020-01-01" } }\n'],
-  ])('can be one about %s', async (_, rule, text) => {
+  ])('can be about %s', async (_, rule, text) => {
     writeFileSync(folder.path('empty.yaml'), '');
     const before = await warningsOf(SOUND + text);
 
@@ -73,7 +73,7 @@ describe('an accepted warning', () => {
     expect(await warningsOf(SOUND + text + accept(rule))).toEqual(before.filter((one) => !one.startsWith(rule)));
   });
 
-  it('can come from a base file, beside those that `accept+` adds', async () => {
+  it('can be listed in a base file, and `accept+` adds to that list', async () => {
     writeFileSync(folder.path('base.yaml'), accept('no-identity', 'w-1'));
 
     expect(
@@ -103,7 +103,7 @@ describe('an entry of `accept`', () => {
     ['with a misspelt rule', NAMELESS + accept('no-identiy'), /\[accept-invalid\][^]*Did you mean `no-identity`/],
     ['for an error', SOUND + accept('duplicate-mac'), /cannot be accepted: it is an error/],
     ['for a finding of one run', SOUND + accept('volumes-lost'), /cannot be accepted: it describes one run/],
-  ])('%s is a warning at its line', async (_, text, expected) => {
+  ])('%s causes a warning that points to its line', async (_, text, expected) => {
     const { code, stdout } = await run(text, 'check');
 
     expect(stdout).toMatch(expected);
@@ -117,13 +117,13 @@ describe('an entry of `accept`', () => {
     expect([code, stdout]).toEqual([1, expect.stringContaining('reason')]);
   });
 
-  it('does not hide an error of a rule that can also be a warning', async () => {
+  it('does not hide an error, even if the same rule can also be a warning', async () => {
     const file = SOUND.replace('10.0.4.111', '10.0.4.100') + accept('address-is-vip');
 
     expect(await warningsOf(file)).toEqual(['address-is-vip w-1']);
   });
 
-  it('is not called unused when nothing could have reported its warning', async () => {
+  it('is not reported as unused if its check could not run', async () => {
     expect(await warningsOf(SOUND + accept('link-down'))).toEqual([]);
     expect(await warningsOf(`${SOUND}nmae: x\n${accept('no-identity')}`)).toEqual(['unknown-key']);
   });
@@ -154,14 +154,14 @@ describe("the file's warnings", () => {
     expect((await run(file + accept('no-identity'), 'render')).stderr).not.toContain('no-identity');
   });
 
-  it('are printed beside an error, which ends a command that only reads', async () => {
+  it('are printed if there is also an error, which ends a read-only command', async () => {
     const { code, stderr } = await run(`${file}nmae: x\n`, 'image', 'urls');
 
     expect([code, stderr]).toEqual([1, expect.stringContaining('[unknown-key]')]);
   });
 });
 
-describe('`ichor check` and the programs of gates', () => {
+describe('`ichor check` on gate programs', () => {
   writeFileSync(folder.path('plain.sh'), '', { mode: 0o644 });
   writeFileSync(folder.path('good.sh'), '');
   chmodSync(folder.path('good.sh'), 0o755);
@@ -180,7 +180,7 @@ describe('`ichor check` and the programs of gates', () => {
   });
 });
 
-it.each(['size: 60%', 'minSize: -100GiB'])('a volume with `%s` gets a hint to maxSize', async (size) => {
+it.each(['size: 60%', 'minSize: -100GiB'])('a volume with `%s` gets a hint to use maxSize', async (size) => {
   const { stdout } = await run(`${SOUND}volumes: { data: { disk: nvme, ${size} } }\n`, 'check');
 
   expect(stdout).toContain(`write \`maxSize: ${size.split(' ')[1]}\``);

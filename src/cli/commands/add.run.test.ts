@@ -15,7 +15,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 // @proves S4-19
-it('a machine is written into the file with its MAC, and what would break the file is refused', async () => {
+it('a machine is added to the file with its MAC, and an entry that would make the file invalid is refused', async () => {
   const refused = await runInProcess(['add', 'new-1', '--mac', MAC], folder);
   const before = readFileSync(join(folder, 'cluster.yaml'), 'utf8');
   const added = await runInProcess(['add', 'new-1', '--mac', MAC.replaceAll(':', '-'), '--disk', 'nvme'], folder);
@@ -31,7 +31,7 @@ it('a machine is written into the file with its MAC, and what would break the fi
 });
 
 // @proves S4-19
-it('says that nothing waits where nobody has asked the boot server', async () => {
+it('`ichor add` lists no new machines if none has contacted the boot server', async () => {
   const list = await runInProcess(['add'], folder);
 
   expect(list.stdout).toContain('No new machine');

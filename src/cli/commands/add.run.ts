@@ -95,7 +95,7 @@ function fieldsOf({ role, class: kind, address, disk }: AddFlags, mac?: string):
   };
 }
 
-/** Takes a type, a path, a selector as `ichor discover` prints it, or a bare serial number. */
+/** Parses a disk type, a path, a selector as `ichor discover` prints it, or a bare serial number. */
 function diskOf(text: string): string | Readonly<Record<string, string>> {
   if (DISK_TYPES.has(text) || text.startsWith('/dev/')) return text;
   const [, key = 'serial', value = text] = /^\{\s*(serial|wwid):\s*"?([^\s"]+)"?\s*\}$/.exec(text) ?? [];

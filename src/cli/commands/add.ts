@@ -1,4 +1,4 @@
-/** `ichor add`: a machine in maintenance mode, or one that has asked the boot server, becomes a node of the cluster file. */
+/** `ichor add`: adds a node to the cluster file, for a machine that is in maintenance mode or has contacted the boot server. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

@@ -9,7 +9,7 @@ import type { Finding } from '../../spec/finding.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ichor-check-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** The findings as `severity rule node`, with message and hint behind them. */
+/** Returns the findings as `severity rule node`, followed by the message and hint. */
 async function check(text: string): Promise<readonly string[]> {
   writeFileSync(join(folder, 'cluster.yaml'), text);
   const { code, stdout } = await runInProcess(['check', '--output', 'json'], folder);
@@ -25,7 +25,7 @@ const node = (name: string, last: number, more: string): string =>
 const disk = 'install: { disk: { type: nvme } }';
 const PLAIN = '376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba';
 
-describe('a file of Talos 1.13', () => {
+describe('a cluster file for Talos 1.13', () => {
   let findings: readonly string[] = [];
   beforeAll(async () => {
     findings = await check(`ichor: 1
@@ -88,9 +88,9 @@ patches:
     // @proves F0-18
     ['an incomplete list of eviction limits', /^warning eviction-incomplete .*nodefs\.available/],
     // @proves F1-5
-    ['an endpoint that only a tailnet knows', /^warning endpoint-on-tailnet /],
+    ['an endpoint that resolves only on a tailnet', /^warning endpoint-on-tailnet /],
     // @proves F1-6
-    ['the name server of a tailnet in the first place', /^warning magic-dns-first /],
+    ["a tailnet's name server listed first", /^warning magic-dns-first /],
     // @proves F1-19
     ['etcd arguments that differ', /^warning etcd-args-differ .*"8589934592" on cp-2/],
     // @proves F1-26
@@ -100,7 +100,7 @@ patches:
     // @proves F2-6
     ['a route with host bits', /^error host-bits .*10\.0\.3\.0\/28/],
     // @proves F2-7
-    ['a CNI instead of kube-proxy without KubePrism', /^warning kubeprism-off .*localhost:7445/],
+    ['a CNI that replaces kube-proxy while KubePrism is off', /^warning kubeprism-off .*localhost:7445/],
     // @proves F2-10
     ['a balloon above the memory', /^error vm-balloon w-5: .*`memory`/],
     // @proves F2-17
@@ -114,11 +114,11 @@ patches:
     // @proves S0-9
     ['the old name of an extension', /^notice extension-renamed w-1: amdgpu-firmware .*amdgpu/],
     // @proves S0-6 S0-10
-    ['a part of a name', /^error extension-unknown w-1: nvidia .*nvidia-open-gpu-kernel-modules/],
+    ['a partial extension name', /^error extension-unknown w-1: nvidia .*nvidia-open-gpu-kernel-modules/],
     // @proves S0-23
     ['an installer for another platform', /^warning platform-mismatch w-3: /],
     // @proves S0-48
-    ['a stick that takes part in every reboot', /^warning boot-through-media w-2: /],
+    ['a USB drive that every reboot goes through', /^warning boot-through-media w-2: /],
     // @proves S1-2
     ['packages', /^error unknown-key .*`packages` .*iscsi-tools/],
     // @proves S1-8
@@ -126,7 +126,7 @@ patches:
     // @proves S2-23
     ['network settings of Proxmox', /^error unknown-key .*`ipconfig0`.*metal.*nocloud/],
     // @proves S3-15
-    ['two branches of NVIDIA', /^error nvidia-branch w-4: /],
+    ['two NVIDIA driver branches', /^error nvidia-branch w-4: /],
     // @proves S4-8
     ['a link that most likely does not exist', /^warning link-name-unlikely w-1: .*eth0 /],
     // @proves S4-12
@@ -140,7 +140,7 @@ patches:
   });
 });
 
-describe('a file of Talos 1.12', () => {
+describe('a cluster file for Talos 1.12', () => {
   let findings: readonly string[] = [];
   beforeAll(async () => {
     findings = await check(`ichor: 1
@@ -183,10 +183,13 @@ ${[
     // @proves F3-9
     ['a Talos release with a serious fault', /^warning talos-known-bad .*v1\.12\.2.*v1\.13\.0/],
     // @proves F3-10
-    ['extensions that harm each other', /^error extension-conflict w-3: nfs-utils .*nvidia/],
-    ['a node network around the service range', /^warning ranges-overlap .*`w-5` 10\.0\.0\.0\/9 .*10\.96\.0\.0\/12/],
+    ['extensions that conflict', /^error extension-conflict w-3: nfs-utils .*nvidia/],
+    [
+      'a node network that contains the service range',
+      /^warning ranges-overlap .*`w-5` 10\.0\.0\.0\/9 .*10\.96\.0\.0\/12/,
+    ],
     // @proves F4-7
-    ['a label that is to go by an exclamation mark', /^error argument-refused w-6: .*\{\$patch: delete\}/],
+    ['an attempt to delete a label with an exclamation mark', /^error argument-refused w-6: .*\{\$patch: delete\}/],
     // @proves S1-9
     ['an extension without its service config', /^error extension-not-configured w-3: tailscale /],
     // @proves S1-47
@@ -196,7 +199,7 @@ ${[
     // @proves S2-7
     ['a guest agent without its device', /^error guest-agent w-7: /],
     // @proves S2-18
-    ['a token as text', /^error secret-as-text w-2: /],
+    ['a plaintext token', /^error secret-as-text w-2: /],
     // @proves S4-5
     ['an endpoint without a port', /^warning endpoint-without-port .*https:\/\/10\.0\.4\.99:6443/],
     // @proves S4-7
@@ -204,7 +207,7 @@ ${[
     // @proves S4-11
     ['DHCP beside a static address', /^warning static-beside-dhcp w-1: /],
     // @proves S4-22
-    ['an argument without which Talos does not boot', /^error kernel-arg-enforced w-3: pti=off/],
+    ['an override of a kernel argument that Talos needs to boot', /^error kernel-arg-enforced w-3: pti=off/],
     // @proves S4-55
     ['an install disk by its label', /^warning install-disk-by-label cp-1: .*TALOS_INSTALL/],
   ])('%s', (_what, expected) => {

@@ -58,7 +58,7 @@ function proposeNodes(context: IchorContext, words: readonly string[]): readonly
   return names.filter((name) => name.startsWith(unfinished)).map((name) => `${before}${name}`);
 }
 
-/** A file that cannot be read completes nothing; the command itself will say why. */
+/** An unreadable file gives no completions. The command itself will report the error. */
 function textIfReadable(path: string): string | undefined {
   try {
     return readTextFileIfThere(path);

@@ -1,4 +1,4 @@
-/** `ichor explain` for Ichor's own words. */
+/** `ichor explain` for Ichor's own terms. */
 import { afterAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
@@ -39,7 +39,7 @@ it.each([
   ['erase:w-1/sda', 'consent erase'],
   ['gateway-unreachable', 'diagnosis gateway-unreachable'],
   ['rules', 'list rules'],
-])('`%s` is first answered as %s', async (term, title) => {
+])('the first answer for `%s` is %s', async (term, title) => {
   expect((await titlesOf(term))[0]).toBe(title);
 });
 

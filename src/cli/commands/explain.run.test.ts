@@ -37,7 +37,7 @@ it.each([
 });
 
 // @proves S1-40 S1-41 S1-42 S1-55
-it('of Kata with Firecracker it says where things are, and what is missing', async () => {
+it('the answer for kata-firecracker gives the file paths and the limitations', async () => {
   const text = await explain('kata-firecracker');
 
   expect(text).toContain('/usr/local/bin/containerd-shim-kata-v2');
@@ -47,9 +47,12 @@ it('of Kata with Firecracker it says where things are, and what is missing', asy
   expect(text).toMatch(/containerd .* wait for user volumes/);
 });
 
-it.each(['tailscale', 'local-path', 'amd-gpu', 'iscsi-tools', 'console'])('%s has a page to read', async (term) => {
-  expect(await explain(term)).toMatch(/^ +https:\/\/\S+$/m);
-});
+it.each(['tailscale', 'local-path', 'amd-gpu', 'iscsi-tools', 'console'])(
+  'the answer for %s links to documentation',
+  async (term) => {
+    expect(await explain(term)).toMatch(/^ +https:\/\/\S+$/m);
+  },
+);
 
 // @proves S4-21
 describe('kernel arguments', () => {

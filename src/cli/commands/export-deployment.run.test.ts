@@ -73,7 +73,7 @@ test.each([
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 if (!hasSystemd) noteSkip('needs systemd-analyze: install the package systemd');
 
-test.skipIf(!hasSystemd)('systemd finds no fault in the unit, whatever the names hold', async () => {
+test.skipIf(!hasSystemd)('systemd accepts the unit, even with special characters in paths', async () => {
   const odd = folder.path('my 100% "$clusters"');
   mkdirSync(odd);
   const words = ['export', 'deployment', '--for', 'systemd', '--', '--interval', '60', 'a b%n$c.yaml'];

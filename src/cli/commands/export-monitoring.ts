@@ -1,4 +1,4 @@
-/** `ichor export alerts` and `ichor export dashboard`: what Prometheus and Grafana need for the metrics of `ichor watch`. */
+/** `ichor export alerts` and `ichor export dashboard`: Prometheus rules and a Grafana dashboard for the metrics of `ichor watch`. */
 import { buildCommand } from '@stricli/core';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';

@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 
 // @proves S2-42 S4-32
-it('every kind of DHCP server gets the reservations, and tells iPXE from firmware', () => {
+it("each DHCP server's config has the reservations, and distinguishes iPXE from firmware", () => {
   const files = ['dnsmasq-dhcp.conf', 'isc-dhcpd.conf', 'kea-dhcp4.conf'].map((name) => read('http', 'dhcp', name));
 
   expect(readdirSync(join(folder, 'http', 'dhcp'))).toHaveLength(4);
@@ -37,7 +37,7 @@ it('every kind of DHCP server gets the reservations, and tells iPXE from firmwar
 });
 
 // @proves S4-17 S4-23
-it('a matchbox group is called as its id, and machines with the same image have one profile', () => {
+it("a matchbox group's file is named after its id, and machines with the same image share a profile", () => {
   const groups = readdirSync(join(folder, 'matchbox', 'groups')).toSorted();
   const contents = groups.map((name) => JSON.parse(read('matchbox', 'groups', name)));
 
@@ -47,7 +47,7 @@ it('a matchbox group is called as its id, and machines with the same image have 
 });
 
 // @proves S4-32
-it('a machine without a MAC is in the matchbox groups, and missing by name in the files for DHCP servers', async () => {
+it('a machine without a MAC gets a matchbox group, and the DHCP configs note that it is omitted', async () => {
   const serial = SOUND.replace(/(w-1: .*?)mac: "[^"]+"/, '$1serial: SN-1');
   expect(serial).toContain('SN-1');
   writeFileSync(join(folder, 'serial.yaml'), serial);
@@ -66,7 +66,7 @@ it('a machine without a MAC is in the matchbox groups, and missing by name in th
 });
 
 // @proves S1-37 S1-39
-it('the scratch file is made on its volume by a pod whose running part does not mount it', async () => {
+it('an init container creates the scratch file on its volume, and the main container does not mount the volume', async () => {
   const volumes =
     'volumes: { EPHEMERAL: { maxSize: 50GB }, scratch: { size: 500GB, disk: nvme } }\nfeatures: { kata-firecracker: { after: scratch, nodes: [w-1] } }\n';
   writeFileSync(join(folder, 'kata.yaml'), SOUND + volumes);
@@ -80,7 +80,7 @@ it('the scratch file is made on its volume by a pod whose running part does not 
 });
 
 // @proves S1-50
-it("the choice of ROCm's operator is in the file, and its values can be kept in Git", async () => {
+it('the cluster file can select the ROCm operator, whose values can be exported for Git', async () => {
   writeFileSync(join(folder, 'rocm.yaml'), `${SOUND}features: { amd-gpu: { operator: true, nodes: [w-1] } }\n`);
 
   const values = parse(await ichor('export', 'feature', 'amd-gpu', '--file', 'rocm.yaml'));

@@ -40,7 +40,7 @@ export async function runExport(this: IchorContext, flags: ExportFlags): Promise
   );
 }
 
-/** Errors of `check` are reported but do not stop the export: users must be able to leave Ichor with a file that it would not apply. */
+/** Reports `check` errors without stopping the export: users must be able to migrate away, even if Ichor would not apply their file. */
 async function loadDespiteErrors(context: IchorContext, file: string | undefined): Promise<Cluster> {
   const { cluster, findings } = await loadFile(context, file);
   const shown = findings.filter(

@@ -1,4 +1,4 @@
-/** Advice of importers and exporters can be typed: each flag in it is one of the command that it names. */
+/** Checks the hints of importers and exporters: every flag in a hint must exist on the command that the hint names. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { runInProcess } from '../../../test/support/cli-in-process.ts';
 const IMPORTS = ['talhelper', 'talosctl', 'matchbox', 'terraform', 'nodes'];
 const OF_CONFIGS = ['talosctl', 'matchbox', 'terraform'];
 
-/** Files with texts, or folders of them, and the commands that say them. */
+/** Source files or folders that contain hints, and the commands that print those hints. */
 const TEXTS: readonly (readonly [files: string, commands: readonly string[]])[] = [
   ['src/cli/commands/import-output.ts', IMPORTS.map((name) => `import ${name}`)],
   ['src/spec/import/', OF_CONFIGS.map((name) => `import ${name}`)],
@@ -23,7 +23,7 @@ const TEXTS: readonly (readonly [files: string, commands: readonly string[]])[] 
   ['src/netboot/existing/readme.ts', ['export netboot']],
 ];
 
-/** Commands of any program, as they are quoted: `ichor image id --node X`. */
+/** Matches a command in backticks, such as `ichor image id --node X`. */
 const QUOTED = /\\?`((?:ichor|talosctl|terraform|talhelper|matchbox|sops|kubectl)\b[^`\\]*)\\?`/g;
 
 async function flagsOf(command: string): Promise<ReadonlySet<string>> {

@@ -1,4 +1,4 @@
-/** `ichor import live`: settings that were made on a node itself become a patch of that node in the cluster file. */
+/** `ichor import live`: adds settings that were changed directly on a node to the cluster file, as a patch for that node. */
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { loadFile } from '../../app/project/cluster-file.ts';
@@ -104,7 +104,7 @@ async function differencesOf(
   return differences.filter((one) => counts(one) && one.effect?.kind !== 'installer');
 }
 
-/** True if the setting originated on the node. A differing value in the file is a pending change instead, unless it is only Talos' default. */
+/** True if the file lacks the setting or leaves it at Talos' default. If the file sets another value, that is a pending change instead. */
 function originatesOnNode({ change, isDefault }: ConfigDifference): boolean {
   return change === 'removed' || (change === 'changed' && isDefault === true);
 }

@@ -1,4 +1,4 @@
-/** The output of an import: the cluster file on standard output or in a file, everything else on standard error, or all of it as JSON. */
+/** Prints an import's result. The cluster file goes to stdout or a file, and the rest to stderr. JSON output contains both. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { ImportTools } from '../../app/import/from-configs.ts';

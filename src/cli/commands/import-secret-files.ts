@@ -1,4 +1,4 @@
-/** `--secrets-to`: the bundle of an imported cluster, and beside it the other secrets that its machine configs held. */
+/** `--secrets-to`: writes an imported cluster's bundle, and a second file with the other secrets from its machine configs. */
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
@@ -29,7 +29,7 @@ export interface ImportedSecrets {
 
 export interface SecretsTarget {
   readonly file: string;
-  /** Recipients in place of those of `.sops.yaml`. */
+  /** Recipients that override `.sops.yaml`. */
   readonly age: readonly string[] | undefined;
 }
 
@@ -39,7 +39,7 @@ export async function refuseUnprotected(context: IchorContext, target: SecretsTa
   if (existsSync(resolve(context.cwd, target.file))) throw alreadyExistsError(target.file);
 }
 
-/** Writes no file when one of them exists already or cannot be encrypted. */
+/** Writes nothing if any of the files already exists or cannot be encrypted. */
 export async function writeSecretFiles(
   context: IchorContext,
   target: SecretsTarget,

@@ -91,7 +91,7 @@ function requireCount(found: number, { machines: expected, subnet }: InitFlags):
 }
 
 interface Tests extends Pick<Interview, 'isInUse'> {
-  /** Throws if the file of the proposal has an error. */
+  /** Throws if the proposal would produce an invalid cluster file. */
   readonly check: (proposal: ClusterProposal) => Promise<void>;
 }
 
@@ -117,7 +117,7 @@ async function acceptProposal(
   return proposal;
 }
 
-/** After an error the questions are asked again, with the answers so far as proposals. */
+/** Repeats the questions after an error, with the previous answers as defaults. */
 async function reviewUntilValid(
   context: IchorContext,
   proposed: ClusterProposal,

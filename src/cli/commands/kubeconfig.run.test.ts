@@ -13,7 +13,7 @@ async function writeSecrets(): Promise<void> {
   writeFileSync(folder.path('secrets.yaml'), renderBundle(bundle));
 }
 
-test('a kubeconfig that has another cluster of the name stays as it is', async () => {
+test('a kubeconfig that has a different cluster with the same name is left unchanged', async () => {
   writeFileSync(folder.path('cluster.yaml'), `${SOUND}secrets: secrets.yaml\n`);
   await writeSecrets();
   expect(await folder.run(['kubeconfig', '--to', './config'])).toMatchObject({ code: 0 });

@@ -45,7 +45,7 @@ export const rebootingFlags = {
   },
 } as const;
 
-/** The loader of a command that only picks an operation. */
+/** Builds the loader for a command that does nothing but run the operation that `pick` returns. */
 export function runs<Flags extends OperationFlags, Args extends readonly unknown[]>(
   pick: (operations: Operations, flags: Flags, ...args: Args) => Operation,
 ): () => Promise<(this: IchorContext, flags: Flags, ...args: Args) => Promise<void>> {

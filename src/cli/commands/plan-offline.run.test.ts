@@ -25,7 +25,7 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
-test('the same revision needs nothing, and says which secrets were not compared', async () => {
+test('an unchanged revision gives an empty plan that lists the secrets it did not compare', async () => {
   const same = await ichor('plan', '--offline', '--since', 'HEAD', '-o', 'json');
 
   expect(same.code, same.stderr).toBe(0);
@@ -36,13 +36,13 @@ test('the same revision needs nothing, and says which secrets were not compared'
   });
 });
 
-test('a plan for some nodes says nothing of the others', async () => {
+test('a plan for selected nodes makes no claim about the others', async () => {
   const { stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '--node', 'w-1');
 
   expect(stdout).toContain('Nothing to do: every selected node matches the file.');
 });
 
-test('changes become steps, what is taken out of the file goes, and the exit code tells that there is something to do', async () => {
+test('changed and removed settings become steps, and the exit code signals pending changes', async () => {
   write('patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]\n', '9.9.9.9');
 
   const { code, stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '--node', 'w-1', '-o', 'markdown');
@@ -53,7 +53,7 @@ test('changes become steps, what is taken out of the file goes, and the exit cod
   expect(stdout).toContain('without machine.sysctls.vm.swappiness, machine.sysctls.vm.max_map_count = 262144');
 });
 
-test('two revisions are compared, also without the file in the working tree', async () => {
+test('two revisions are compared, even if the file is not in the working tree', async () => {
   write('patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\n');
   git('commit', '-qam', 'second');
   rmSync(join(folder, 'cluster.yaml'));
@@ -65,7 +65,7 @@ test('two revisions are compared, also without the file in the working tree', as
   expect(stdout).toContain('machine.sysctls.vm.swappiness = 2');
 });
 
-test('a value that is not shown is compared all the same when both revisions have it', async () => {
+test('a redacted value is still compared if both revisions have it', async () => {
   const withProxy = (host: string): void =>
     write(`patches: [{ machine: { env: { http_proxy: "http://${host}:3128" } } }]\n`);
   withProxy('a.example');
@@ -82,7 +82,7 @@ const WORKER =
   'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: W1 } }, volumes: { data: { size: 40GB, disk: nvme } } }';
 
 test.each([
-  ['a smaller volume is a loss', ['40GB', '20GB'], 2, '**destroys**'],
+  ['shrinking a volume destroys data', ['40GB', '20GB'], 2, '**destroys**'],
   [
     'a taint of a worker is written',
     ['role: worker,', 'role: worker, taints: { d: NoExecute },'],
@@ -91,8 +91,8 @@ test.each([
   ],
   ['a newer Kubernetes is an upgrade', ['v1.36.3', 'v1.36.4'], 2, 'kube-apiserver on cp-1'],
   ['another name is a rename', ['w-1:', 'w-9:'], 2, '--confirm rename:w-9'],
-  ['another MAC is another machine', ['00:00:11"', '00:00:99"'], 4, 'switch the old machine off first'],
-  ['a node that is gone is named with its command', [`  ${WORKER}\n`, ''], 4, 'ichor remove w-1'],
+  ['a changed MAC means a different machine', ['00:00:11"', '00:00:99"'], 4, 'switch the old machine off first'],
+  ['a node deleted from the file gets a hint to run `ichor remove`', [`  ${WORKER}\n`, ''], 4, 'ichor remove w-1'],
 ])('as on running nodes, %s', async (_, [from = '', to = ''], code, text) => {
   const before = homeCluster({ controlPlanes: 1 }).replace('nodes:\n', `nodes:\n  ${WORKER}\n`);
   writeFileSync(join(folder, 'other.yaml'), before);
@@ -145,7 +145,7 @@ test.each([
   ['nothing', ['', ''], 0, []],
   ['the version of the CNI', ['1.19.6', '1.20.0'], 2, ['install-addon/cni', 'try-addon/cni']],
   ['the path in Git', ['path: a', 'path: b'], 2, ['install-addon/gitops']],
-])('add-ons that run are planned only where they change: %s', async (_, [from = '', to = ''], code, steps) => {
+])('installed add-ons get steps only if they change: %s', async (_, [from = '', to = ''], code, steps) => {
   const more = 'gitops: { flux: { repo: "https://git.lan/ops", path: a } }\n';
   const before = homeCluster({ workers: 1, more }).replace(
     'nameservers:',
@@ -162,7 +162,7 @@ test.each([
   expect(JSON.parse(plan.stdout).plan.steps.map(({ id }: { id: string }) => id)).toEqual(steps);
 });
 
-test("A plan has outcomes and counts the file's warnings; --verbose has its steps and prints them", async () => {
+test('a plan shows outcomes and a warning count, and --verbose shows the steps and the warnings', async () => {
   write('patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\nimage: { extensions: [qemu-guest-agent] }\n');
 
   const brief = await ichor('plan', '--offline', '--since', 'HEAD');

@@ -1,4 +1,4 @@
-/** `ichor plan --offline`: without network and secrets, from what `ichor status` has seen or from an earlier revision of the file. */
+/** `ichor plan --offline`: plans without network or secrets, from a saved `ichor status` observation or an earlier revision of the file. */
 import { spawnSync } from 'node:child_process';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 import { sampleFeatures } from '../../app/project/features.ts';

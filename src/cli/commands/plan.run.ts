@@ -101,7 +101,7 @@ function notComparedText(places: readonly string[]): string {
   return `Not compared, because they may be secret: ${places.map((place) => `\`${place}\``).join(', ')}.`;
 }
 
-/** Chooses the exit code. An empty plan is not a success if no node answered or errors excluded nodes. */
+/** Chooses the exit code. An empty plan is not a success if no node answered, or if nodes were left out because of errors. */
 function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
   const isStarted = ({ node }: NodeObservation): boolean =>
     powerOnStep.among(plan.steps).some((step) => step.node === node);

@@ -1,4 +1,4 @@
-/** `ichor power`: a machine's power and next boot, by its BMC, a plug, Wake-on-LAN, a command or a person. */
+/** `ichor power`: controls a machine's power and next boot through its BMC, a smart plug, Wake-on-LAN, a command or a person. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import type { BootSource } from '../../providers/power/port.ts';
 import { BRIEFS } from '../commands.ts';

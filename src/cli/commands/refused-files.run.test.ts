@@ -1,4 +1,4 @@
-/** Mistakes in a file that end a command before anything reaches a machine, and where secrets come from. */
+/** Tests cluster file errors that stop a command before it contacts a machine, and the resolution of secret references. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
@@ -7,7 +7,7 @@ import { generateIdentity } from '../../secrets/age.ts';
 
 const one = (more: string): string => homeCluster({ controlPlanes: 1, more });
 
-describe('what is wrong in a file', () => {
+describe('mistakes in a cluster file', () => {
   const folder = new CommandFolder();
   beforeAll(() => folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']));
   afterAll(() => folder.remove());
@@ -29,7 +29,7 @@ describe('what is wrong in a file', () => {
   };
 
   // @proves F1-1
-  it('etcd on the tailnet’s range is a warning of check: clusters run so until the tailnet stops', async () => {
+  it("etcd on the tailnet's range is only a warning, since it works while Tailscale runs", async () => {
     const file = write('tailnet.yaml', one('patches: [{ cluster: { etcd: { advertisedSubnets: [100.64.0.0/10] } } }]'));
     const check = await folder.run(['check', file]);
 
@@ -38,34 +38,34 @@ describe('what is wrong in a file', () => {
   });
 
   // @proves F1-18
-  it('two files at one path, out of two patches, are an error of check, and apply does not begin', () =>
+  it('check and apply refuse two patches that write a file to the same path', () =>
     expectRefused(
       'patches: [{ machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: a }] } }, { machine: { files: [{ path: /etc/cri/conf.d/20-customization.part, op: create, content: b }] } }]',
       /written twice on `cp-1`.*duplicate-file/,
     ));
 
   // @proves F4-2
-  it('a JSON patch that meets a config of several documents is an error of check, and apply does not begin', () =>
+  it('check and apply refuse a JSON patch on a multi-document config', () =>
     expectRefused(
       'patches: [[{ op: replace, path: /machine/install/wipe, value: true }]]',
       /accepts a JSON patch \(RFC 6902\) only for a single-document config.*HostnameConfig.* from Talos itself.*strategic merge/s,
     ));
 
   // @proves F0-27
-  it('a value that was handed over empty is an error of check, and apply does not begin', () =>
+  it('check and apply refuse an environment variable with an empty value', () =>
     expectRefused(
       'image: { extensions: [tailscale] }\npatches: [{ apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: ["TS_AUTHKEY="] }]',
       /`TS_AUTHKEY=` has no value.*empty-value/s,
     ));
 
   // @proves S4-66
-  it('what Talos itself would refuse is an error of check, and apply does not begin', () =>
+  it('check and apply refuse a config that Talos would reject', () =>
     expectRefused(
       'patches: [{ machine: { features: { kubernetesTalosAPIAccess: { enabled: true, allowedRoles: [os:nope], allowedKubernetesNamespaces: [a] } } } }]',
       /kubernetesTalosAPIAccess.*not a role.*talos-refuses/s,
     ));
 
-  it('what Talos would refuse is not rendered either; it can be left with, and is said', async () => {
+  it('render refuses a config that Talos would reject, but export writes it and reports the error', async () => {
     const patches = 'patches: [{ machine: { kubelet: { nodeIP: { validSubnets: [nonsense] } } } }]';
     const file = write('nonsense.yaml', one(patches));
 
@@ -81,7 +81,7 @@ describe('what is wrong in a file', () => {
   });
 
   // @proves S1-28 S1-29
-  it('volumes that do not fit on the disk which the file declares are refused, with what is missing in GB and GiB', async () => {
+  it('volumes that do not fit on the declared disk are refused, with the shortfall in GB and GiB', async () => {
     const text = one('').replace(
       'install: {',
       'proxmox: { disk: 40GB }, volumes: { EPHEMERAL: { size: 20GB, disk: { type: virtio } }, data: { size: 39GB, disk: { type: virtio } } }, install: {',
@@ -94,7 +94,7 @@ describe('what is wrong in a file', () => {
   });
 
   // @proves S2-31
-  it('a secret that is missing ends the run with the name of its reference, and no value of what was read is shown', async () => {
+  it('a missing secret ends the run with an error that names its reference and shows no secret values', async () => {
     const byEnv = write(
       'env.yaml',
       one(

@@ -7,7 +7,7 @@ function condition(stage: Condition['stage'], state: Condition['state']): Condit
   return { name: 'x', title: 'x', stage, state, message: '', evidence: [] };
 }
 
-test('a rehearsal waits for what a CNI brings, and not for a device plugin that nothing here installs', async () => {
+test('a rehearsal waits for conditions that need a CNI, but not for a device plugin that it never installs', async () => {
   const none = await loadSound(spoiled(['  vip: 10.0.4.100', '  vip: 10.0.4.100\n  cni: none']));
   const flannel = await loadSound(SOUND);
 
@@ -16,7 +16,7 @@ test('a rehearsal waits for what a CNI brings, and not for a device plugin that 
   expect(lacksCni(flannel, [condition('ready', 'waiting')])).toBe(false);
 });
 
-test('a rehearsal that ends with a failed condition says which, and is no success', () => {
+test('a rehearsal that ends with a failed condition fails and names the condition', () => {
   expect(outcomeOf(0, [condition('ready', 'succeeded'), condition('parts', 'waiting')])).toEqual({ exit: 0 });
   expect(outcomeOf(0, [condition('ready', 'failed')])).toEqual({ exit: 3, message: 'not done: x (the lines with ✗)' });
   expect(outcomeOf(130, [condition('ready', 'failed')])).toEqual({ exit: 130 });

@@ -19,7 +19,7 @@ const ichor = (...args: readonly string[]): Promise<CommandResult> => runInProce
 interface Configs {
   readonly stderr: string;
   text(node: string): string;
-  /** The document of that kind; without a kind, the one that has none. */
+  /** Returns the node's document of that kind. Without `kind`, returns the v1alpha1 document. */
   document(node: string, kind?: string): unknown;
 }
 
@@ -115,7 +115,7 @@ patches:
   });
 
   // @proves S0-21 S0-24
-  it('a virtual and a metal node have the same secrets, ranges and endpoint, and another installer', () => {
+  it('a VM and a metal node share secrets, subnets and endpoint, but have different installers', () => {
     const shared = {
       machine: { token: bundle.trustdinfo.token, ca: { crt: bundle.certs.os.crt } },
       cluster: {
@@ -144,7 +144,7 @@ patches:
   });
 
   // @proves S1-5
-  it('the config names the installer of the schematic that the extensions of the node make', async () => {
+  it("the config uses the installer whose schematic has the node's extensions", async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'w-1', '--output', 'json');
     const [{ schematicId, extensions, installer }] = JSON.parse(stdout).nodes;
 
@@ -154,7 +154,7 @@ patches:
   });
 
   // @proves S1-10 S2-34 S2-44
-  it('Tailscale has its variables, for a server of one’s own, in a document of the same config', () => {
+  it("Tailscale's variables, including a custom login server, are rendered as an ExtensionServiceConfig", () => {
     expect(configs.document('vm-1', 'ExtensionServiceConfig')).toMatchObject({
       name: 'tailscale',
       environment: [
@@ -169,11 +169,11 @@ patches:
   });
 
   // @proves S1-16
-  it('a key that soon ends is said', () => {
+  it('a Tailscale key that expires soon causes a warning', () => {
     expect(configs.stderr).toMatch(/^warning: .*Tailscale key .*[45] days/m);
   });
 
-  it('the snapshotter is held back until it is asked for', async () => {
+  it('the snapshotter config is rendered only with --held-back', async () => {
     const released = await render('--node', 'vm-1', '--held-back');
 
     expect(configs.text('vm-1')).not.toContain('blockfile');
@@ -190,14 +190,14 @@ patches:
   });
 
   // @proves S3-13
-  it('the label that keeps load balancers away stays, or goes where a patch deletes it', () => {
+  it('the exclude-from-external-load-balancers label stays unless a patch deletes it', () => {
     const label = 'node.kubernetes.io/exclude-from-external-load-balancers';
 
     expect([configs.text('cp-1').includes(label), configs.text('cp-2').includes(label)]).toEqual([false, true]);
   });
 
   // @proves S3-14
-  it('a GPU worker has NVIDIA’s driver and toolkit of one branch, the four modules and its runtime as default', async () => {
+  it("a GPU worker gets NVIDIA's driver and toolkit from one branch, four kernel modules, and nvidia as default runtime", async () => {
     const { stdout } = await ichor('image', 'list', '--node', 'gpu-1', '--output', 'json');
 
     expect(JSON.parse(stdout).nodes[0].extensions).toEqual([
@@ -213,7 +213,7 @@ patches:
   });
 
   // @proves S3-17
-  it('another worker has the mounts of Longhorn and the usual runtime', () => {
+  it("a worker without a GPU has Longhorn's mounts and keeps the default runtime", () => {
     expect(configs.document('w-2')).toMatchObject({
       machine: { kubelet: { extraMounts: [{ destination: '/var/lib/longhorn' }] } },
     });
@@ -221,7 +221,7 @@ patches:
   });
 
   // @proves F3-20
-  it('Longhorn has a volume, and the one annotation that names it', () => {
+  it('Longhorn gets a volume, and a node annotation that points to the volume', () => {
     expect(configs.document('w-1', 'UserVolumeConfig')).toMatchObject({ name: 'longhorn' });
     expect(configs.document('w-1')).toMatchObject({
       machine: {
@@ -265,7 +265,7 @@ patches:
 });
 
 // @proves S4-65
-it('production and staging have a base file in common, and each its own patches', async () => {
+it('production and staging share a base file, and each adds its own patches', async () => {
   const environment = (name: string, third: number, swappiness: number): string => `extends: base.yaml
 name: ${name}
 endpoint: https://10.0.${third}.101:6443
@@ -297,7 +297,7 @@ patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]
   ]);
 });
 
-it('redacts a password that a patch has as plain text, also in an unknown kind', async () => {
+it('a plaintext password in a patch is redacted, even in a document of unknown kind', async () => {
   const patch = '{ apiVersion: v1alpha1, kind: FutureConfig, password: hush-hush }';
   const text = `${fileOf({ controlPlanes: 1, talos: 'v1.15.0' })}patches: [${patch}]\n`;
   writeFileSync(join(folder, 'future.yaml'), text);

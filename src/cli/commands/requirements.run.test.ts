@@ -1,4 +1,4 @@
-/** What operators asked for, seen by the commands that need no machine. */
+/** Tests operators' requirements through the commands that need no machine. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
@@ -23,7 +23,7 @@ const SERVER = '--server http://10.0.4.2:8080';
 
 test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
   // @proves F0-14
-  ['judges a config by its exact patch release', 'check', OOM, { talos: 'v1.12.1' }, /from 1\.12\.2 on/],
+  ['validates a config against its exact patch release', 'check', OOM, { talos: 'v1.12.1' }, /from 1\.12\.2 on/],
   // @proves F1-45
   ["reports a file that replaces containerd's config", 'check', CRI, {}, /cri\.toml/],
   // @proves F3-6
@@ -54,14 +54,14 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
   ['warns of an install disk that is named /dev/sdX', 'check', '', {}, /install-disk-by-name/],
   // @proves S1-1 S1-53
   [
-    'tells the parts and checks of a feature',
+    'lists the components and checks of a feature',
     'explain longhorn',
     '',
     {},
     /Extensions: .*Check: ext-iscsid.*Check: pods/,
   ],
   // @proves S1-3
-  ['names the page of an extension', 'explain iscsi-tools', '', {}, /https:\/\//],
+  ["links to an extension's documentation", 'explain iscsi-tools', '', {}, /https:\/\//],
   // @proves S1-14
   [
     "gives nodes the tailnet's name server",
@@ -91,7 +91,7 @@ test.each<readonly [string, string, string, Partial<Shape>, RegExp]>([
 });
 
 // @proves S4-18 S4-34 S4-69
-test("an export for matchbox has its folders, chooses by MAC, and has the version in the boot files' paths", async () => {
+test('a matchbox export has groups and profiles, selects by MAC, and puts the version in the boot file paths', async () => {
   await ichor(`export netboot --to data ${SERVER} --for matchbox`, 'boot: { primary: pxe }');
   const read = (...path: readonly string[]) => JSON.parse(readFileSync(folder.path('data', ...path), 'utf8'));
   const group = read('groups', 'cp-1.json');
@@ -111,7 +111,7 @@ test('an import from matchbox names a group whose profile is missing', async () 
 });
 
 // @proves F4-27
-test('the exported Application tries a revision five times, and no more', async () => {
+test('the exported Argo CD Application has a retry limit of five', async () => {
   await ichor('export gitops --to git', 'gitops: { argocd: { repo: https://git.example/ops } }');
   const files = readdirSync(folder.path('git'), { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.yaml'),

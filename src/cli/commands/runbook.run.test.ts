@@ -17,7 +17,7 @@ async function run(keys: string, ...args: string[]) {
 const METAL = 'mac: "00:23:24:00:00:30", install: { disk: { serial: S30 } }';
 
 // @proves S0-29 S0-50 S0-54 S0-55 S0-56 S0-57 S0-59
-test('the page of a server has its facts, its notes and the steps to maintenance mode', async () => {
+test("a server's runbook has its details, its notes and the steps to reach maintenance mode", async () => {
   const keys = `${METAL}, boot: { primary: usb, backup: pxe, server: "http://10.0.4.2:8080" },
     power: { redfish: { address: 10.0.9.20, credentials: { username: admin, password: { env: BMC } } }, manual: { bootMenu: F11 }, offTime: 30s },
     notes: { description: Dell R630, location: "basement, rack 2", firmware: ["AC recovery: on", "photos in docs/bios"], spareMedia: red USB drive in the drawer, lastDrill: "2026-03-01" }`;
@@ -25,7 +25,7 @@ test('the page of a server has its facts, its notes and the steps to maintenance
   await expect(await run(keys, 'runbook', 'box')).toMatchFileSnapshot('../../../test/golden/runbook.md');
 });
 
-test('the page of a VM links its console, and has no firmware or USB drive', async () => {
+test("a VM's runbook links to its console, and mentions no firmware or USB drive", async () => {
   const vm = 'url: "https://atlas:8006", token: { env: T }, node: atlas, vmid: 330, memory: 4GiB, disk: 32GiB';
   const page = await run(`platform: nocloud, proxmox: { ${vm} }`, 'runbook', 'box');
 
@@ -34,14 +34,14 @@ test('the page of a VM links its console, and has no firmware or USB drive', asy
   expect(page).not.toMatch(/Firmware settings|USB/);
 });
 
-test('the page of the only control plane warns of the last copy of etcd, and ends with a restore', async () => {
+test('the runbook of a sole control plane warns that it holds the only copy of etcd, and ends with a restore', async () => {
   const page = await run(METAL, 'runbook', 'cp-1');
 
   expect(page).toMatch(/only copy of etcd[^]*`ichor restore`/);
   expect(page).not.toContain('--node cp-1` waits');
 });
 
-test('notes stay text, and a login in the console address is left out', async () => {
+test('markup in notes is escaped, and credentials are stripped from the console URL', async () => {
   const notes = 'notes: { location: "a | b\\n# <img src=x> [l](u)", firmware: ["1. first"] }';
   const page = await run(`${METAL}, ${notes}, power: { console: "https://me:hunter2@kvm.lan/" }`, 'runbook', 'box');
 
@@ -52,7 +52,7 @@ test('notes stay text, and a login in the console address is left out', async ()
 
 // @proves S0-49
 test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
-  'check and the page say that a USB drive must be behind the disk%s',
+  'check and the runbook say that a USB drive must follow the disk in the boot order%s',
   async (image) => {
     for (const args of [['check'], ['runbook', 'box']])
       expect(await run(`${METAL}, boot: { primary: usb }${image}`, ...args)).toContain(
@@ -61,7 +61,7 @@ test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
   },
 );
 
-test("the page says that a boot order in the notes may differ from Ichor's", async () => {
+test("the runbook says that a boot order in the notes may differ from Ichor's", async () => {
   const page = await run(`${METAL}, boot: { primary: usb }, notes: { firmware: [USB first] }`, 'runbook', 'box');
 
   expect(page).toContain('Recommended boot order: disk, then USB. Where a note below differs');

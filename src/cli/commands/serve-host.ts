@@ -37,7 +37,7 @@ export function openServerHost(
           : sampleFeatures(context, cluster)
         ).features,
       async checkReinstall(cluster, nodes) {
-        // Without the secrets no node can be asked.
+        // Nodes cannot be queried without the secrets bundle.
         if (!hasBundle(context, cluster))
           return say(
             context,

@@ -1,4 +1,4 @@
-/** `ichor serve netboot … --recipe`: the same command as a service. */
+/** `ichor serve netboot … --recipe`: prints how to run the same command as a service. */
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { resolve } from 'node:path';

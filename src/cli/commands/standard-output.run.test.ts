@@ -24,14 +24,14 @@ test.each([
   ['export instructions --to -', 'Talos'],
   ['import nodes nodes.json --to -', 'ichor: 1'],
   ['config patch configs/worker.yaml --patch {"debug":true} --output -', 'debug: true'],
-])('`ichor %s` prints, and writes no file of that name', async (line, expected) => {
+])('`ichor %s` prints to stdout, and creates no file named -', async (line, expected) => {
   const { stdout, stderr } = await ichor(...line.split(' '));
 
   expect(stdout, stderr).toContain(expected);
   expect(existsSync(join(folder, '-'))).toBe(false);
 });
 
-test('an invisible character is named where a patch with it is refused', async () => {
+test('the error for a refused patch points out an invisible character in the patch', async () => {
   writeFileSync(join(folder, 'patch.yaml'), 'machine:\n  sysctls:\n    a.b:\u00A0"1"\n');
   const { stderr } = await ichor('config', 'patch', 'configs/worker.yaml', '--patch', '@patch.yaml');
 

@@ -112,7 +112,7 @@ async function show(
 /** Older network boots are not shown. */
 const RECENT_MS = 24 * 3_600_000;
 
-/** Machines that asked a boot server lately and do not answer as nodes of the cluster. */
+/** Machines that recently contacted a boot server, but do not answer as nodes of the cluster. */
 function unfinishedBoots(boots: Timelines, { nodes }: Observation): Timelines {
   const configured = new Set(nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [node] : [])));
   return new Map(

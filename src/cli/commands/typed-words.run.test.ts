@@ -1,10 +1,10 @@
-/** What people type at the command line, with files alone: errors tell what to do, and correct commands work in every form. */
+/** Tests command lines that need only files: errors say what to do, and valid commands work in every form. */
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
 
-/** Words that a stranger types, the exit code, and what must be said. */
+/** The arguments that a new user might type, the expected exit code, and texts that the output must contain. */
 type Case = readonly [words: readonly string[], code: number, said: readonly string[]];
 
 const WRONG: readonly Case[] = [
@@ -57,7 +57,7 @@ const WRONG: readonly Case[] = [
   [['check', 'patch.yaml'], 1, ['  > ', 'no key `machine.sysctl`', 'Did you mean sysctls?']],
 ];
 
-describe('words at the command line', () => {
+describe('the command line', () => {
   const folder = new CommandFolder();
   beforeAll(() => {
     const sound = homeCluster();
@@ -89,7 +89,7 @@ describe('words at the command line', () => {
     expect(readdirSync(folder.path())).toEqual(before);
   });
 
-  it('takes the file by --file and as an argument alike, and Windows line ends with a byte order mark', async () => {
+  it('accepts the file with --file or as an argument, even with CRLF line endings and a byte order mark', async () => {
     for (const words of [
       ['check', 'windows.yaml'],
       ['check', '--file', 'windows.yaml'],
@@ -119,7 +119,7 @@ describe('words at the command line', () => {
     expect(readFileSync(folder.path('roles', 'worker', 'w-1.yaml'), 'utf8')).toContain('type: worker');
   });
 
-  it('every command that ends by itself has --output json, and prints one document with its version', async () => {
+  it('every one-shot command supports --output json, and prints one versioned document', async () => {
     const commands: readonly (readonly string[])[] = [
       ['check'],
       ['render'],
@@ -149,7 +149,7 @@ describe('words at the command line', () => {
     expect(readFileSync(folder.path('secrets.yaml'), 'utf8')).toContain('cluster:');
   });
 
-  it('makes secrets under the name that the cluster file gives them, so that `apply` finds them', async () => {
+  it('generates secrets at the path in the cluster file, so that `apply` finds them', async () => {
     const own = new CommandFolder();
     writeFileSync(own.path('cluster.yaml'), homeCluster({ controlPlanes: 1, secrets: 'talsecret.yaml' }));
 

@@ -22,7 +22,7 @@ export async function openWatch(
     allowsExec: flags.allowExec,
     paths: (flags.allowPath ?? []).map((path) => resolve(host.cwd, path)),
   };
-  // Hide webhook variables from files in Git, since a webhook's URL is often a secret.
+  // Files in Git must not be able to read the webhooks' environment variables, since a webhook's URL is often a secret.
   const hidden = (flags.webhook ?? []).map((word) => /(?:^|=)env:(.*)$/.exec(word)?.[1]);
   const env = Object.fromEntries(Object.entries(host.env).filter(([name]) => !hidden.includes(name)));
   const { stateFolder } = options.environment;

@@ -10,7 +10,7 @@ describe('the commands without a cluster file', () => {
   afterAll(() => folder.remove());
 
   // @proves S4-4
-  it('makes the configs of control planes and workers and a talosconfig from name and endpoint, with patches for all, for one role and for the other', async () => {
+  it("`config generate` writes both roles' configs and a talosconfig, with shared and per-role patches", async () => {
     const { code, stderr } = await folder.run([
       'config',
       'generate',
@@ -50,7 +50,7 @@ describe('the commands without a cluster file', () => {
   });
 
   // @proves F4-11
-  it('a fragment offered as a whole config is refused, with what is missing', async () => {
+  it('a config fragment fails validation, and the errors list the missing fields', async () => {
     writeFileSync(folder.path('cp.yaml'), 'machine:\n  certSANs: [10.0.4.100]\n');
 
     const { code, stdout } = await folder.run(['config', 'validate', 'cp.yaml']);
@@ -60,7 +60,7 @@ describe('the commands without a cluster file', () => {
     expect(stdout).toMatch(/machine\.ca/);
   });
 
-  it('a patch that was applied before is noticed by what it doubles', async () => {
+  it('applying a patch twice reports the duplicated list entries', async () => {
     writeFileSync(folder.path('san.yaml'), 'machine:\n  certSANs: [10.0.4.199]\n');
     const first = await folder.run([
       'config',
@@ -78,7 +78,7 @@ describe('the commands without a cluster file', () => {
   });
 
   // @proves F0-10
-  it('a context of the same name that belongs to another cluster is not overwritten, and the refusal says whose authority it has', async () => {
+  it("another cluster's context with the same name is not overwritten, and the error says why", async () => {
     for (const name of ['first', 'second']) {
       await folder.run(['secrets', 'generate', '--plaintext', '--to', `${name}.secrets.yaml`]);
       writeFileSync(folder.path(`${name}.yaml`), homeCluster({ controlPlanes: 1, secrets: `${name}.secrets.yaml` }));

@@ -1,4 +1,4 @@
-/** Writes a new cluster file, with the schema that its first line names. */
+/** Writes a new cluster file, and the JSON Schema file that its first line refers to. */
 import { dirname, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { createFile, replaceFile } from '../../base/written-file.ts';

@@ -19,7 +19,7 @@ function play(events: readonly RunEvent[]) {
 const start = event(1000, { kind: 'run-started', cluster: 'home', command: 'apply' });
 
 describe('progress of a run', () => {
-  it('A row says what its node waits for, with a clock that runs from the first step of the node', () => {
+  it("a row shows what its node is waiting for, and the time since the node's first step", () => {
     const progress = play([
       start,
       event(2000, { kind: 'step-started', description: 'apply the machine config', expectedMs: 5000 }, 'cp-1'),
@@ -42,7 +42,7 @@ describe('progress of a run', () => {
     expect(lines[0]).toMatch(/^● cp-1  waiting for Talos to be installed +12 s$/);
   });
 
-  it('keeps within the width and the height of the terminal, failures first', () => {
+  it('fits the width and height of the terminal, and lists failures first', () => {
     const working = Array.from({ length: 20 }, (_, index) =>
       event(2000, { kind: 'step-started', description: `${index}`.repeat(30), expectedMs: 1 }, `worker-${index}`),
     );
@@ -56,7 +56,7 @@ describe('progress of a run', () => {
     expect(lines.at(-2)).toBe('… and 15 more');
   });
 
-  it('draws no line that wraps, for any width and texts', () => {
+  it('never draws a line wider than the terminal', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 20, max: 200 }),
@@ -76,7 +76,7 @@ describe('progress of a run', () => {
     );
   });
 
-  it('No reason is cut off, on any width', () => {
+  it('never truncates the reason for a wait, at any width', () => {
     const what = 'etcd on tiles-cp-3 to join, after tiles-cp-2: etcd takes one learner at a time';
     const waiting = { kind: 'step-waiting', what, since: 0, sinceMs: 0, expectedMs: 1, deadlineMs: 1 } as const;
     const progress = play([start, event(2000, waiting, 'cp-3')]);
@@ -87,7 +87,7 @@ describe('progress of a run', () => {
     }
   });
 
-  it('Nodes that do the same share a row where the terminal is too low for all', () => {
+  it('nodes with the same activity share a row if the terminal has too few rows', () => {
     const started = Array.from({ length: 100 }, (_, index) =>
       event(2000, { kind: 'step-started', description: `upgrade w-${index + 1}`, expectedMs: 1 }, `w-${index + 1}`),
     );
@@ -97,7 +97,7 @@ describe('progress of a run', () => {
     expect(lines.map((line) => line.replaceAll(/ +/g, ' '))).toEqual(['● w-[1-100] upgrade 2 s', '0/0 steps, 2 s']);
   });
 
-  it('A log line has the name of its node once, and an accepted call has no line', () => {
+  it('a log line names its node once, and an accepted call is not logged', () => {
     const lineOf = (message: string) =>
       renderEventLine(event(1000, { kind: 'step-progress', message }, 'w-1'), play([start]));
 
@@ -105,7 +105,7 @@ describe('progress of a run', () => {
     expect(lineOf('accepted')).toBeUndefined();
   });
 
-  it('counts what was done in earlier rounds when a later one has nothing left to plan', () => {
+  it('still counts the steps of earlier rounds when a later round has an empty plan', () => {
     const plan = {
       v: 1,
       cluster: 'home',

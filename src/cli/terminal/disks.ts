@@ -13,7 +13,7 @@ const WIDTH = 60;
 interface DiskViewInput {
   readonly observation: Observation;
   readonly plan: Plan;
-  /** Only disks with a finding. */
+  /** If true, shows only disks that have a finding or are too small for their volumes. */
   readonly isBrief?: boolean;
 }
 

@@ -6,7 +6,7 @@ import { renderFindings } from './findings.ts';
 test.each([
   ['warning', 'warning: `a` is slow (also on b) [x]\n'],
   ['error', 'error: `a` is slow [x]\n\nerror: `b` is slow [x]\n'],
-] as const)('the same %s for two nodes is folded unless it is an error', (severity, text) => {
+] as const)('the same %s on two nodes is merged, unless it is an error', (severity, text) => {
   const findings = ['a', 'b'].map((node) => ({ severity, rule: 'x' as never, node, message: `\`${node}\` is slow` }));
 
   expect(renderFindings(findings, createColors(false))).toBe(text);

@@ -9,7 +9,7 @@ export function renderFindings(findings: readonly Finding[], colours: Colours): 
     .join('\n');
 }
 
-/** Shows a warning or notice that differs only in its node once, with the names of the other nodes. */
+/** Merges warnings or notices that differ only in their node. The merged finding lists the other nodes. */
 function folded(findings: readonly Finding[]): readonly Finding[] {
   const groups = new Map<unknown, { readonly first: Finding; readonly others: string[] }>();
   for (const finding of findings) {
@@ -30,7 +30,7 @@ function folded(findings: readonly Finding[]): readonly Finding[] {
   });
 }
 
-/** Formats warnings without source excerpts, and prints a hint shared by consecutive warnings once. Errors are shown in full. */
+/** Formats warnings without source excerpts. If consecutive warnings share a hint, it is printed once. Errors are shown in full. */
 export function renderShortFindings(findings: readonly Finding[], colours: Colours): string {
   return findings
     .map((finding, index) => {

@@ -6,7 +6,7 @@ import { renderFirstBoot } from './first-boot.ts';
 const COLOURS = pc.createColors(false);
 
 // @proves S0-44
-test('a plan tells of machines that it waits for how they get their first boot, those that boot alike together', async () => {
+test('a plan explains how to boot the machines it waits for, and groups machines that boot the same way', async () => {
   const { nodes } = await loadSound(
     spoiled(
       ['cp-1: {', 'cp-1: { boot: { primary: usb, backup: pxe },'],

@@ -1,4 +1,4 @@
-/** A fleet on one screen: a line for each cluster, made from the JSON that the command prints for it. */
+/** Formats a fleet summary: one line per cluster, built from the command's JSON output for that cluster. */
 import { counted } from '../../base/plural.ts';
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import { visibleText } from '../../base/visible-text.ts';

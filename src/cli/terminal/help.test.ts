@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fitHelp } from './help.ts';
 
-test('help fits 80 columns, each part at its own indentation', () => {
+test('help is wrapped to 80 columns, and each section keeps its indentation', () => {
   const help = [
     'USAGE',
     `  ichor plan [-f cluster.yaml] ${Array(6).fill('[--long NAME]...').join(' ')}`,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { renderEvent } from './node-events.ts';
 
 test('an event is shown with the time that is in its id', () => {
-  // The example of github.com/rs/xid: made at 1300816219 seconds.
+  // The example id from github.com/rs/xid, with the timestamp 1300816219 (in seconds).
   const payload = {
     kind: 'service',
     service: 'etcd',
@@ -16,7 +16,7 @@ test('an event is shown with the time that is in its id', () => {
   );
 });
 
-test('why a sequence has failed is shown', () => {
+test('a failed sequence is shown with its error', () => {
   const payload = {
     kind: 'sequence',
     sequence: 'reset',

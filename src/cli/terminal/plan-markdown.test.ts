@@ -32,7 +32,7 @@ const plan: Plan = {
   estimateMs: 120_000,
 };
 
-test('a plan is a table in which no text of a machine is more than text', () => {
+test('a plan is rendered as a table, and text from machines cannot inject Markdown', () => {
   expect(renderPlanMarkdown(plan, ({ id }) => `do ${id}`)).toBe(`### Plan for \`home\`: 2 steps, about 2 min 00 s
 
 | # | step | impact | after | because |
@@ -43,7 +43,7 @@ test('a plan is a table in which no text of a machine is more than text', () => 
 - **warning** \`look\``);
 });
 
-test('what differs and is left alone is listed without its values', () => {
+test('differences that the plan leaves alone are listed without their values', () => {
   const difference = { document: 'v1alpha1', path: 'machine.token', change: 'changed', from: 'a', to: 'b' } as const;
   const text = renderPlanMarkdown(
     { ...plan, steps: [], findings: [], differences: [{ node: 'w-1', differences: [difference], why: 'it runs' }] },

@@ -46,7 +46,7 @@ test('the disk that Talos will be installed on is shown under the steps, with it
   expect(rendered({})).not.toContain('Talos will be installed on');
 });
 
-test('an empty plan is praise only when no node was left out or unread', () => {
+test('an empty plan is reported as a success only if no node was left out or unread', () => {
   const empty = {
     v: 1,
     cluster: 'home',
@@ -67,7 +67,7 @@ test('an empty plan is praise only when no node was left out or unread', () => {
   expect(text(about('warning', 'config-unread'))).toContain('the config of cp-1 could not be read');
 });
 
-test('what nodes had before the file is listed once for all that have the same, below an empty plan', () => {
+test('settings that predate the file are listed below an empty plan, once for all nodes that share them', () => {
   const differences = [
     { document: 'v1alpha1', path: 'machine.sysctls.a', change: 'removed', from: '1', wasFound: true },
     { document: 'v1alpha1', path: 'cluster.network.podSubnets[0]', change: 'added', isDefault: true, wasFound: true },
@@ -101,7 +101,7 @@ test.each([
   ['remove the etcd member w-1', 'remove the etcd member w-1'],
   ['delete the Node w-1', 'delete the Node w-1'],
   ['move the VIP to w-10', 'move the VIP to w-10'],
-])('The default outcome of "%s" leaves the name of the node out', (text, phrase) => {
+])('the default outcome of "%s" omits the node name where possible', (text, phrase) => {
   expect(withoutNodeName(text, 'w-1')).toBe(phrase);
 });
 
@@ -110,6 +110,6 @@ test.each([
   ['controlplane1 controlplane2 controlplane3', 'controlplane[1-3]'],
   ['w-01 w-02 w-03 w-05 w-09 w-10 nas', 'w-[01-03,05,09-10] nas'],
   ['atlas bronze crete delos europa falcon gaia', 'atlas bronze crete and 4 more'],
-])('The nodes %s are named in little room', (names, text) => {
+])('the node list %s is formatted compactly', (names, text) => {
   expect(nodeNames(names.split(' '))).toBe(text);
 });

@@ -42,7 +42,7 @@ const RUN: readonly RunEvent[] = [
 ];
 
 describe('views of a run', () => {
-  it.each(['json', 'text'] as const)('show nothing after they were closed (%s)', (output) => {
+  it.each(['json', 'text'] as const)('print nothing after they are closed (%s)', (output) => {
     const { context, written } = listener();
     const view = createRunView(context, createVirtualClock(), { output });
 
@@ -55,7 +55,7 @@ describe('views of a run', () => {
     expect(written).toEqual(before);
   });
 
-  it('draws whole lines on a terminal that does not know its size', async () => {
+  it('draw whole lines on a terminal of unknown size', async () => {
     const { context, written } = listener({ isTTY: true, columns: 0, rows: 0 });
     const view = createRunView(context, createVirtualClock(), { output: 'text' });
 

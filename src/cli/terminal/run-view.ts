@@ -22,7 +22,7 @@ export interface RunView {
 
 export interface RunViewOptions {
   readonly output: OutputFormat;
-  /** A line for every event, also on a terminal. */
+  /** Prints a line for every event, even on a terminal. */
   readonly verbose?: boolean | undefined;
 }
 

@@ -9,12 +9,12 @@ test.each([
   ['good\rbad', 'good\\x0dbad'],
   ['abc\u202Egnp.exe', 'abc\\u202egnp.exe'],
   ['a\r\n\tGröße 日本\n', 'a\r\n\tGröße 日本\n'],
-])('%j reaches no terminal as anything but text', (text, shown) => {
+])('%j reaches the terminal only as plain text', (text, shown) => {
   expect(safeText(text, true)).toBe(shown);
   expect(safeText(text, false)).toBe(shown);
 });
 
-test('colours pass where they are wanted, and hidden text never does', () => {
+test('colour codes pass if colour is enabled, but the code that hides text never does', () => {
   const coloured = `${ESCAPE}[31mred${ESCAPE}[39m`;
 
   expect(safeText(coloured, true)).toBe(coloured);

@@ -17,7 +17,7 @@ const recipe = {
   ageKeyFile: '/keys/age',
 };
 
-it('units open the ports and run the command without any right, its words as systemd reads them', () => {
+it('the units open the ports and run the command unprivileged, with arguments quoted for systemd', () => {
   const lines = renderUnits(recipe).split('\n');
 
   expect(lines).toContain('ExecStart=/usr/bin/node /opt/ichor/bin/ichor.js serve netboot --file "my 100%%.yaml"');
@@ -34,7 +34,7 @@ it('units open the ports and run the command without any right, its words as sys
   );
 });
 
-it('a container is in the host’s network, and finds everything where it lies', () => {
+it('the container uses the host network, and mounts files at their host paths', () => {
   const command = renderContainer(recipe);
 
   for (const part of ['--network host', '--volume /opt/ichor:/opt/ichor:ro', "--file 'my 100%.yaml'"])
@@ -47,7 +47,7 @@ it.each([
   { folder: '/srv/lab\\' },
   { home: '/home/a\rb' },
   { command: [...recipe.command, 'a\nEND_OF_UNIT'] },
-])('a text that would begin or swallow a line of a unit is refused: %j', (changes) => {
+])('text that would inject or swallow a line in a unit file is refused: %j', (changes) => {
   expect(() => renderUnits({ ...recipe, ...changes })).toThrow('cannot be written into a systemd unit');
 });
 
@@ -55,7 +55,7 @@ const canChangeUser = process.getuid?.() === 0 && spawnSync('setpriv', ['--versi
 if (!canChangeUser) noteSkip('the container recipe needs root and setpriv');
 
 it.skipIf(!canChangeUser)(
-  'with the container’s capabilities, the server runs as the user and keeps only that for low ports',
+  'in the container, the server runs as the user and keeps only the capability to bind low ports',
   () => {
     const words = renderContainer(recipe).split(/[\s\\]+/);
     const granted = words.flatMap((word, at) => (words[at - 1] === '--cap-add' ? `+${word.toLowerCase()}` : []));

@@ -165,11 +165,11 @@ export interface ContainerRecipe extends ServiceRecipe {
 }
 
 /**
- * The container uses the host's network, to receive broadcasts, and the host's paths. The server runs as the user, who owns the private
- * files. `docker run --user` would drop the capability for ports 67 and 69, so setpriv changes the user and keeps only that one.
+ * The container uses the host's paths, and the host's network to receive broadcasts. The server runs as the user, who owns the private
+ * files. `docker run --user` would drop the capability for ports 67 and 69, so setpriv changes the user and keeps just that capability.
  */
 export function renderContainer({ command, folder, home, uid, gid, ageKeyFile }: ContainerRecipe): string {
-  // A single executable has no script between itself and `serve`.
+  // A single executable's command line has no script path before `serve`.
   const isSingle = command[1] === 'serve';
   const [program = '', ...words] = command.slice(isSingle ? 0 : 1);
   const readOnly = [isSingle ? program : program.replace(/\/(?:bin|dist)\/.*$/, ''), ageKeyFile ?? []].flat();

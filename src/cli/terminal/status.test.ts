@@ -8,7 +8,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 
 const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
 
-test('evidence that is alike on several nodes is one line', () => {
+test('identical evidence from several nodes is merged into one line', () => {
   expect(
     renderEvidence(
       [
@@ -22,11 +22,11 @@ test('evidence that is alike on several nodes is one line', () => {
   ).toEqual(['cp-1, w-2: ext-tailscale is Running', 'w-1: ext-tailscale is Waiting: for cri', '3 voters']);
 });
 
-test('evidence that is alike on every node names them together', () => {
+test('identical evidence from every node is labelled "all nodes"', () => {
   expect(renderEvidence(['a: OK', 'b: OK'], 2)).toEqual(['all nodes: OK']);
 });
 
-test('evidence is shown when it is asked for, below its condition', () => {
+test('evidence is shown on request, below its condition', () => {
   const colours = pc.createColors(false);
   const conditions = [
     {
@@ -45,7 +45,7 @@ test('evidence is shown when it is asked for, below its condition', () => {
   );
 });
 
-test('good conditions become a number, those that depend on another one share a line, and each wrong one has its own', () => {
+test('passed conditions are counted, dependent conditions share a line, and each failure gets its own line', () => {
   const colours = pc.createColors(false);
   const condition = (name: string, state: Condition['state'], message = 'fine'): Condition => {
     return { name, title: name, stage: 'ready', state, message, evidence: [] };
@@ -66,7 +66,7 @@ test('good conditions become a number, those that depend on another one share a 
   ).toEqual(['✗ c: w-1: no answer', '● 2 checks cannot run until that is fixed', '✓ 2 checks passed']);
 });
 
-test('what could not be read says so', () => {
+test('facts that could not be read are shown as "unread"', () => {
   const node = {
     node: 'cp-1',
     reached: { kind: 'secure', address: '10.0.4.101' },

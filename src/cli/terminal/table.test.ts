@@ -3,7 +3,7 @@ import { renderDuration } from '../../base/duration.ts';
 import { renderProseTable, renderTable } from './table.ts';
 
 describe('tables and durations', () => {
-  it('lines columns up, with any colours in the cells', () => {
+  it('aligns columns, even if cells contain colour codes', () => {
     const text = renderTable(
       ['NODE', 'STAGE'],
       [
@@ -36,7 +36,7 @@ describe('tables and durations', () => {
     [60_000, '1 min 00 s'],
     [125_000, '2 min 05 s'],
     [4_200_000, '1 h 10 min'],
-  ])('says %d ms as %s', (ms, text) => {
+  ])('formats %d ms as %s', (ms, text) => {
     expect(renderDuration(ms)).toBe(text);
   });
 });

@@ -15,7 +15,7 @@ export function renderTable(header: readonly string[], rows: readonly (readonly 
     .join('\n');
 }
 
-/** Longer cells are wrapped: one of them would push the last columns of every row off the screen. */
+/** Longer cells are wrapped, since a single long cell would push the last columns of every row off the screen. */
 const LONGEST_CELL = 100;
 const MIN_WRAPPED_WIDTH = 60;
 

@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { textWidth } from './safe-text.ts';
 import { wrapText } from './wrap.ts';
 
-test('lines that fit, and all where the width is not known, stay as they are', () => {
+test('lines are unchanged if they fit, or if the width is unknown', () => {
   const text = 'short\n  and another\n';
 
   expect(wrapText(text, 80)).toBe(text);
   expect(wrapText('long '.repeat(40), undefined)).toBe('long '.repeat(40));
 });
 
-test('a long line is broken between words and goes on two further in', () => {
+test('a long line wraps between words, and the continuation is indented by two more spaces', () => {
   expect(wrapText('  hint: put the disk before the stick in the firmware, or take it out', 40)).toBe(
     '  hint: put the disk before the stick in\n    the firmware, or take it out',
   );
@@ -23,13 +23,13 @@ test('a command in backticks is not broken, so that it can be copied', () => {
   );
 });
 
-test('the last column of a table goes on below itself', () => {
+test('the last column of a table wraps within that column', () => {
   expect(wrapText('1   cp-1   because the machine is in maintenance and waits', 40)).toBe(
     '1   cp-1   because the machine is in\n           maintenance and waits',
   );
 });
 
-test('no word is lost, no line of short words is too long, and colours take no room', () => {
+test('wrapping loses no words, keeps lines of short words within the width, and does not count colour codes', () => {
   const { red } = pc.createColors(true);
   const words = fc.array(fc.stringMatching(/^[a-z]{1,12}$/), { minLength: 1, maxLength: 60 });
   fc.assert(

@@ -5,7 +5,7 @@ import { CommandFolder } from '../../../../test/support/cli-in-process.ts';
 const folder = new CommandFolder();
 afterAll(() => folder.remove());
 
-test('no file is written where one of them exists: they share their secrets', async () => {
+test('nothing is written if any output file exists, since the files must share their secrets', async () => {
   writeFileSync(folder.path('worker.yaml'), 'of another cluster');
 
   const { stderr } = await folder.run(['config', 'generate', 'home', 'https://10.0.4.100:6443']);

@@ -12,7 +12,7 @@ const bundle: SecretsBundle = parse(
   readFileSync(new URL('../../../../test/fixtures/secrets/a-contract-1.11.yaml', import.meta.url), 'utf8'),
 );
 
-/** As people give it to all their machines. */
+/** A typical patch that users apply to all their machines. */
 const FOR_ALL = `machine:
   sysctls: { vm.max_map_count: "262144" }
 cluster:
@@ -39,7 +39,7 @@ function fileIn(name: string): string {
   return readFileSync(join(folder, name), 'utf8');
 }
 
-/** The errors that Talos has for the configs of both roles with these patches. */
+/** Returns Talos' validation errors for the configs of both roles with these patches. */
 function refusals(patches: Readonly<Record<'controlplane' | 'worker', readonly string[]>>): readonly string[] {
   const options = { installDisk: '/dev/sda' };
   const configs = generateConfig({
@@ -56,7 +56,7 @@ function refusals(patches: Readonly<Record<'controlplane' | 'worker', readonly s
   });
 }
 
-test('a patch for all nodes stays one that workers take; what is for control planes goes into a file beside', async () => {
+test('a patch for all nodes stays valid for workers, and its control plane settings move to a separate file', async () => {
   const { code, stderr } = await migrate(FOR_ALL, '--write');
 
   expect(code).toBe(0);
@@ -67,7 +67,7 @@ test('a patch for all nodes stays one that workers take; what is for control pla
   expect(refusals({ controlplane: [], worker: [own] })).not.toEqual([]);
 });
 
-test('a patch of the control planes is kept together, and a file that is there is not written over', async () => {
+test('a control plane patch is not split, and an existing file is not overwritten', async () => {
   writeFileSync(join(folder, 'all.controlplane.yaml'), 'mine');
 
   const refused = await migrate(FOR_ALL, '--write');
@@ -78,7 +78,7 @@ test('a patch of the control planes is kept together, and a file that is there i
   expect(refusals({ controlplane: [fileIn('all.yaml')], worker: [] })).toEqual([]);
 });
 
-test('a JSON patch becomes a merge in the documents of the new Talos', async () => {
+test('a JSON patch becomes a strategic merge that uses the documents of the new Talos version', async () => {
   const { code } = await migrate(
     '[{"op": "replace", "path": "/machine/kubelet/registerWithFQDN", "value": true}]',
     '--write',
@@ -88,7 +88,7 @@ test('a JSON patch becomes a merge in the documents of the new Talos', async () 
   expect(parse(fileIn('all.yaml'))).toEqual({ apiVersion: 'v1alpha1', kind: 'KubeNodeConfig', registerWithFQDN: true });
 });
 
-test('one that no merge can say is refused by its operation, and left as it is', async () => {
+test('a JSON patch that no merge can express is left unchanged, and the error names the operation', async () => {
   const text = '[{"op": "remove", "path": "/machine/certSANs/0"}]';
   const { code, stderr } = await migrate(text, '--write');
 

@@ -49,7 +49,7 @@ describe('ichor image and ichor explain', () => {
   });
 
   // @proves S1-9 S1-46 S1-48
-  it('lists what hardware and features come to, and the arguments are in the schematic', async () => {
+  it('lists the extensions and kernel arguments that hardware and features add to the schematic', async () => {
     const { code, stdout } = await folder.run(['image', 'list', '--output', 'json']);
 
     expect(code).toBe(0);
@@ -63,7 +63,7 @@ describe('ichor image and ichor explain', () => {
   });
 
   // @proves S0-61
-  it('prints every address as JSON for other tools', async () => {
+  it('prints every URL as JSON for other tools', async () => {
     const { stdout } = await folder.run(['image', 'urls', '--node', 'w-1', '--output', 'json']);
     const [{ schematicId, urls }] = JSON.parse(stdout).nodes;
 
@@ -82,7 +82,7 @@ describe('ichor image and ichor explain', () => {
     expect(urls.iso).toBe(`${base}/image/${schematicId}/v1.13.9/metal-amd64.iso`);
   });
 
-  it('computes the id of a schematic from a file, as the list has it', async () => {
+  it('computes the same id for a schematic file as `image schematic` prints', async () => {
     const text = (await folder.run(['image', 'schematic', '--node', 'w-1'])).stdout;
     writeFileSync(folder.path('s.yaml'), text);
     const id = (await folder.run(['image', 'id', 's.yaml'])).stdout.trim();
@@ -91,7 +91,7 @@ describe('ichor image and ichor explain', () => {
     expect((await folder.run(['image', 'id', 'nowhere.yaml'])).code).toBe(1);
   });
 
-  it('says of each part which hardware or feature asked for it', async () => {
+  it('names the hardware or feature that requires each extension and kernel argument', async () => {
     const { stdout } = await folder.run(['image', 'explain', '--node', 'w-1']);
 
     expect(stdout).toMatch(/extension tailscale: .*\(feature tailscale\)/);
@@ -99,7 +99,7 @@ describe('ichor image and ichor explain', () => {
   });
 
   // @proves S0-7 S1-19
-  it('gives the schematic to the factory, downloads the ISO of its id once, and has it from then on', async () => {
+  it('submits the schematic to the factory, downloads its ISO once, and then uses the cache', async () => {
     const first = await folder.run(['image', 'download', 'w-1', '--output', 'json']);
     expect(first.stderr + first.stdout).toContain('sha256');
     const { path, sha256 } = JSON.parse(first.stdout);
@@ -139,14 +139,14 @@ describe('ichor image and ichor explain', () => {
     ['UserVolumConfig', 'Similar: UserVolumeConfig'],
     ['KernelModuleConfig', 'This document exists in Talos 1.14 and later'],
     ['rtl8125', 'Similar: realtek-nic'],
-  ])('explains the word %s', async (term, expected) => {
+  ])('explains the term %s', async (term, expected) => {
     const { code, stdout } = await folder.run(['explain', term]);
 
     expect(code).toBe(0);
     expect(stdout).toContain(expected);
   });
 
-  it('an unknown word is an error', async () => {
+  it('an unknown term is an error', async () => {
     expect(await folder.run(['explain', 'qqqqqqqqqqqq'])).toMatchObject({ code: 1, stdout: '' });
   });
 
@@ -161,7 +161,7 @@ describe('ichor image and ichor explain', () => {
   });
 
   // @proves S1-13 S1-15
-  it('a key that nobody filled in, or of the wrong kind, ends the run and is not shown', async () => {
+  it('a Tailscale key that is a placeholder or of the wrong kind ends the run, and is not printed', async () => {
     await folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
     writeFileSync(folder.path('keyed.yaml'), `${spec(base)}secrets: secrets.yaml\n`);
     const render = (key: string) =>

@@ -1,4 +1,4 @@
-/** The output of `ichor image` for the nodes of one file: each command once, all nodes together. */
+/** The output of `ichor image` for one cluster file. Each command runs once, for all nodes. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -91,12 +91,12 @@ it('an extension with and without its prefix makes the same schematic', () => {
 });
 
 // @proves S0-11
-it('two AMD chips have the same extensions, each by the name of its profile', () => {
+it('the hardware profiles of two AMD chips give the same extensions', () => {
   expect(listed.get('amd-2')?.extensions).toEqual(listed.get('amd-1')?.extensions);
 });
 
 // @proves S0-14
-it('an argument of the cluster is in the schematic of every node', () => {
+it("a cluster-wide kernel argument is in every node's schematic", () => {
   for (const { kernelArgs } of listed.values()) expect(kernelArgs).toContain('net.ifnames=0');
 });
 
@@ -112,7 +112,7 @@ it('a node may have a Talos version of its own', () => {
 });
 
 // @proves S0-17 S0-18 S0-19 S0-20
-it('every address has the schematic, the version and the platform of its node', async () => {
+it('every URL has the schematic, the version and the platform of its node', async () => {
   const nodes = await nodesOf<{ readonly urls: Readonly<Record<string, string>> }>('urls', '-n', 'cp-1,intel-1');
   const [vm, metal] = ['cp-1', 'intel-1'].map((name) => listed.get(name)?.schematicId);
 
@@ -132,7 +132,7 @@ it('every address has the schematic, the version and the platform of its node', 
 });
 
 // @proves S3-5
-it('the installer of one named node, also where a patch sets it', async () => {
+it("`image urls --node` prints that node's installer, even if a patch sets it", async () => {
   const installers = await Promise.all(
     ['amd-1', 'own-1'].map((name) =>
       nodesOf<{ readonly node: string; readonly urls: { readonly installer: string } }>('urls', '--node', name),
@@ -146,7 +146,7 @@ it('the installer of one named node, also where a patch sets it', async () => {
 });
 
 // @proves S0-15 S0-44 S0-45
-it('explain shows the final command line, and how the first boot goes', async () => {
+it('explain shows the final kernel command line, and describes the first boot', async () => {
   const [explained] = await nodesOf<{
     readonly commandLine: readonly string[];
     readonly parts: readonly { readonly text: string }[];

@@ -1,4 +1,4 @@
-/** A static address in a node's boot media, as the commands on files see it. */
+/** How the offline commands handle a static address in a node's boot media. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -49,7 +49,7 @@ test('the schematic of the boot media has address, route, hostname and resolvers
 });
 
 // @proves S2-2 S2-50
-test('another address gives other boot media and the same installer', async () => {
+test('changing the address changes the boot media, but not the installer', async () => {
   const urlsOf = async (keys: string) =>
     JSON.parse((await run(keys, 'image', 'urls', '--output', 'json')).stdout).nodes[0].urls;
 
@@ -105,7 +105,7 @@ test.each([
   [`${STATIC}, gateway: 10.5.0.1`, ['meta-gateway-unreachable']],
   [`${STATIC}, platform: nocloud`, ['meta-platform']],
   [`${STATIC}, address: dhcp`, ['meta-no-address']],
-])('`check` judges %s as %j', async (keys, rules) => {
+])('for %s, `check` reports %j', async (keys, rules) => {
   const { findings } = JSON.parse((await run(keys, 'check', '--output', 'json')).stdout);
 
   expect(findings.map(({ rule }: { rule: string }) => rule).filter((rule: string) => rule.startsWith('meta-'))).toEqual(
@@ -114,7 +114,7 @@ test.each([
 });
 
 // @proves S2-11
-test('`check` says that Proxmox takes kernel arguments from no token, and where they go', async () => {
+test('`check` reports that a Proxmox token cannot set kernel arguments, and points to kernelArgs', async () => {
   const { code, stdout, stderr } = await run('proxmox: { args: "-append x" }', 'check');
 
   expect(code).toBe(1);

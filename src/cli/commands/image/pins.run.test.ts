@@ -1,4 +1,4 @@
-/** Extensions by digest, against a simulated factory on loopback. */
+/** Extensions pinned by digest, against a simulated factory on loopback. */
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
@@ -11,7 +11,7 @@ import { createSimFactory } from '../../../sim/factory/factory.ts';
 
 const clock = wallClock;
 const listener = getRequestListener(createSimFactory({ clock }).app.fetch);
-// Client and server share this process: a busy one would close an idle socket just as it is used again.
+// Client and server share this process. Under load, a short timeout would close an idle socket just as the client reuses it.
 const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => void listener(request, response));
 const base = `http://127.0.0.1:${await listenOnLoopback(server)}`;
 const offered = await createFactoryClient({ base, fetch, clock }).extensions('v1.13.9');
@@ -52,7 +52,7 @@ it.each([
 });
 
 // @proves S1-49
-it('a pin of another Talos version is refused, with the digest that the factory has', async () => {
+it("a pin from another Talos version is refused, and the error gives the factory's digest", async () => {
   const { code, stderr } = await run('image submit', [`iscsi-tools@${digest}`], { talos: 'v1.13.8' });
 
   expect(code).toBe(4);
@@ -61,7 +61,7 @@ it('a pin of another Talos version is refused, with the digest that the factory 
   );
 });
 
-it('a broken pin is an error, and one that cannot be verified a warning', async () => {
+it('a malformed pin is an error, and an unverifiable pin is a warning', async () => {
   const more = ', installer: "registry.example/own:v1.13.9"';
   const own = await run('check', [`iscsi-tools@${digest}`], { more });
 

@@ -1,4 +1,4 @@
-/** Downloads behind a proxy. Only the proxy knows the factory's name. */
+/** Downloads behind a proxy. Only the proxy can resolve the factory's host name. */
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
@@ -9,7 +9,7 @@ import { wallClock } from '../../../base/system.ts';
 import { createSimFactory } from '../../../sim/factory/factory.ts';
 
 const listener = getRequestListener(createSimFactory({ clock: wallClock }).app.fetch);
-// Client and server share this process: a busy one would close an idle socket just as it is used again.
+// Client and server share this process. Under load, a short timeout would close an idle socket just as the client reuses it.
 const server = createServer({ keepAliveTimeout: 600_000 }, (request, response) => void listener(request, response));
 const port = await listenOnLoopback(server);
 const proxy = await startProxy({ 'factory.invalid': port }, 'me:secret');
@@ -42,14 +42,14 @@ nodes:
   return folder.run(['image', 'submit'], env);
 }
 
-it('a factory is reached through HTTP_PROXY, with its login', async () => {
+it("a factory is reached through HTTP_PROXY, with the proxy's credentials", async () => {
   const result = await submit('http://factory.invalid', { HTTP_PROXY: address });
 
   expect(result, result.stderr).toMatchObject({ code: 0 });
   expect(proxy.asked).toContain('POST http://factory.invalid/schematics');
 });
 
-it('HTTPS asks HTTPS_PROXY for a tunnel, and a refusal names the proxy without its login', async () => {
+it('HTTPS is tunnelled through HTTPS_PROXY, and a refusal names the proxy without its credentials', async () => {
   const { stderr } = await submit('https://factory.invalid', { HTTPS_PROXY: address });
 
   expect(proxy.asked).toContain('CONNECT factory.invalid:443');

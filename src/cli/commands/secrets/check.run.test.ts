@@ -1,4 +1,4 @@
-/** Secrets by the command line: kept out of Git, made once, and good for new client configs. */
+/** Tests that the CLI keeps plaintext secrets out of Git, never regenerates secrets, and creates client configs from them. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 
 // @proves S3-9
-it('secrets that a commit would take in the clear are refused, and pass once they are encrypted', async () => {
+it('staged plaintext secrets fail the check, and pass once they are encrypted', async () => {
   const { recipient } = await generateIdentity();
   writeFileSync(at('.sops.yaml'), `creation_rules:\n  - age: ${recipient}\n`);
   git('add', '.');
@@ -49,7 +49,7 @@ it('secrets that a commit would take in the clear are refused, and pass once the
 });
 
 // @proves S3-29
-it('new secrets are not written in the clear unless that is asked for', async () => {
+it('new secrets are not written unencrypted without --plaintext', async () => {
   rmSync(at('.sops.yaml'), { force: true });
 
   const { code, stderr } = await ichor('secrets', 'generate', '--to', 'new.yaml');
@@ -60,14 +60,14 @@ it('new secrets are not written in the clear unless that is asked for', async ()
 });
 
 // @proves S3-10 S4-60
-it('secrets that exist are not made again', async () => {
+it('existing secrets are not regenerated', async () => {
   const { code } = await ichor('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
 
   expect(code).toBe(4);
   expect(readFileSync(at('secrets.yaml'), 'utf8')).toBe(renderBundle(bundle));
 });
 
-it('a lost talosconfig is made again from the secrets', async () => {
+it('a lost talosconfig is recreated from the secrets', async () => {
   const { code, stdout, stderr } = await ichor('talosconfig', '--print');
   const { contexts } = parse(stdout);
 
