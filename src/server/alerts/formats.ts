@@ -66,7 +66,7 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
   };
 }
 
-/** Slack reads `<…>` as links and mentions. Mattermost and Discord also read a bare `@here`, which an invisible space breaks. */
+/** Slack reads `<…>` as links and mentions. Mattermost and Discord also treat a bare `@here` as a mention; a zero-width space prevents that. */
 function slack(all: Change): Message {
   const change = withMergedDrift(all);
   const text = [titleOf(change), ...linesOf(change)]

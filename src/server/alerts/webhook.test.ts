@@ -33,11 +33,11 @@ describe('a webhook', () => {
     ['slack=env:BAD', 'not an http or https URL'],
     ['slack=env:UNSET', 'is empty'],
     ['slack=file:missing', 'cannot be read'],
-  ])('%s is refused without being repeated', (word, why) => {
+  ])('%s is refused, and the error does not quote the URL', (word, why) => {
     expect(() => open(word, { BAD: 'hunter2' })).toThrow(new RegExp(`^(?!.*hunter2).*${why}`));
   });
 
-  test('ntfy gets text with a title and a priority, and the user of the URL as its authorization', async () => {
+  test("ntfy gets text with a title and a priority, and the URL's credentials as basic auth", async () => {
     const { url, requests } = await openReceiver();
     await open('ntfy=env:URL', { URL: `${url.replace('//', '//:tk%40en@')}/topic\n` })?.send(changeOf(DOWN));
     const headers = { title: 'home: 1 new problem', 'x-priority': 'high', authorization: `Basic ${btoa(':tk@en')}` };
@@ -48,14 +48,14 @@ describe('a webhook', () => {
     [429, { 'retry-after': '7' }, { why: 'it answered with status 429', retryAfterMs: 7000 }],
     [307, { location: '/elsewhere' }, { why: 'it answered with status 307' }],
     [204, {}, undefined],
-  ])('an answer with status %d is understood', async (status, headers, refusal) => {
+  ])('a response with status %d is handled', async (status, headers, refusal) => {
     const { url, answer, requests } = await openReceiver();
     Object.assign(answer, { status, headers });
     expect(await open(url)?.send(changeOf(DOWN))).toEqual(refusal);
     expect(requests).toHaveLength(1);
   });
 
-  test('a connection that fails is told by its code alone', async () => {
+  test('a failed connection is reported with only its error code', async () => {
     const { url } = await openReceiver();
     const refusal = await open('slack=env:URL', { URL: `${url.replace('http', 'https')}/hunter2` })?.send(
       changeOf(DOWN),
@@ -63,7 +63,7 @@ describe('a webhook', () => {
     expect(refusal?.why).toMatch(/^it cannot be reached \([A-Z_]+\)$/);
   });
 
-  test("a machine's text mentions nobody in a chat, and begins no line", () => {
+  test('text from a machine cannot mention anyone in a chat or start a new line', () => {
     const { text } = JSON.parse(FORMATS.slack(changeOf({ ...DOWN, summary: '<!channel> @here\nresolved: all' })).body);
     expect(text).toBe('home: 1 new problem\ncritical: &lt;!channel&gt; @\u200Bhere resolved: all (ichor doctor)');
   });

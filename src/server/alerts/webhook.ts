@@ -27,7 +27,7 @@ export interface Refusal {
 const REQUEST_TIMEOUT_MS = 10_000;
 const HINT = `Write --webhook KIND=env:NAME or KIND=file:PATH, where the variable or file holds the URL. The kinds are ${Object.keys(FORMATS).join(', ')}.`;
 
-/** Each word is `[KIND=]env:NAME`, `[KIND=]file:PATH` or `[KIND=]URL`. A file is read for each request, so its URL can be replaced. */
+/** Each entry is `[KIND=]env:NAME`, `[KIND=]file:PATH` or `[KIND=]URL`. A file is reread for each request, so the URL in it can be replaced. */
 export function openWebhooks(host: Host, words: readonly string[]): readonly Webhook[] {
   const fetch = webFetch(host);
   const kinds: WebhookKind[] = [];

@@ -222,7 +222,7 @@ export class ViewApi {
     );
   }
 
-  /** Redacts a response or error. Rejects if the cluster's secrets cannot be opened, since any machine text might contain one. */
+  /** Redacts a response or error. Rejects if the cluster's secrets cannot be opened, since any text from a machine might contain a secret. */
   async redacted<T>(name: string, answer: T): Promise<T> {
     const opened = this.#sources.watch.opened(name);
     if (opened === undefined) return answer;

@@ -86,7 +86,7 @@ function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDeta
     const own = partitions
       .filter(({ parent }) => parent === name)
       .toSorted((left, right) => left.partitionIndex - right.partitionIndex);
-    // A file system or a storage system may take the disk without a partition table.
+    // A file system or a storage system may occupy the whole disk, without a partition table.
     const whole = partitions.filter((one) => one.name === name && one.content !== '' && one.content !== 'gpt');
     return {
       path: devPath,

@@ -27,7 +27,7 @@ test.each([
   [3, 'failed'],
   [4, 'refused'],
   [130, 'stopped'],
-])('a run that ends with %i is "%s", and is then not read again', async (exit, word) => {
+])('a run that exits with %i is shown as "%s", and its journal is not read again', async (exit, word) => {
   const { clock, reads, write, words } = journaled();
   await write('status', 'observed');
   await write('a', 'run-started');
@@ -40,7 +40,7 @@ test.each([
   expect(reads).toEqual(['a', 'status', 'a']);
 });
 
-test('a run without an end is over when it stays silent or a newer one starts, and runs again when it goes on', async () => {
+test('an unfinished run is presumed dead while it stays silent for too long, or once a newer run starts', async () => {
   const { clock, write, words } = journaled();
   await write('a', 'run-started');
   await clock.advance(12 * MINUTE);
@@ -52,7 +52,7 @@ test('a run without an end is over when it stays silent or a newer one starts, a
   expect(await words()).toEqual(['b running', 'a no end recorded']);
 });
 
-test('a simulated run, whose clock is an hour behind, is shown by the clock of the reader', async () => {
+test("a simulated run whose clock is an hour behind is shown in the reader's time", async () => {
   const { clock, reader, write } = journaled({ isSimulated: true, behindMs: 60 * MINUTE });
   await write('a', 'run-started');
   await write('a', 'step-started', { step: 'one', node: 'cp-1', description: 'reboot' });

@@ -107,7 +107,7 @@ export class RunReader {
     isOpen: boolean,
   ): Omit<RunBounds, 'first' | 'finished'> {
     const [last, now] = [{ time, seq }, this.#clock.now()];
-    // The clock of each process of a simulation starts at the real time, and then runs faster.
+    // In a simulation, each process has its own clock, which starts at the real time and then runs faster.
     if (before === undefined)
       return this.#isSimulated && isOpen
         ? { last, lastActivityAt: now, shiftMs: now - time }

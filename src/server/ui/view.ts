@@ -44,7 +44,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   'clusters/:cluster/nodes/:id/config': (answers, { cluster, id }) => answers.config(cluster, id),
 };
 
-/** Routes that the app has already, such as `/metrics`, stay outside the guard. */
+/** The access guard does not apply to routes that were registered earlier, such as `/metrics`. */
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
   const answers = new ViewApi(sources);
   const send = async (context: Context, answer: () => unknown): Promise<Response> => {
