@@ -6,10 +6,10 @@ import { writeCredentialsFile } from './credentials-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
-/** No process ever has it: Linux counts to 4,194,304 at most. */
+/** A pid that no process can have: the limit on Linux is 4,194,304. */
 const GONE = 99_999_999;
 
-test('credentials lie in a file that only its owner can read, and go with it', () => {
+test('credentials are written to an owner-only file, and removing the file also removes its folder', () => {
   const file = writeCredentialsFile('secret', { env: {}, folders: [folder] });
   const { mode } = statSync(file.path);
   const around = statSync(dirname(file.path)).mode;
@@ -20,7 +20,7 @@ test('credentials lie in a file that only its owner can read, and go with it', (
   expect(existsSync(dirname(file.path))).toBe(false);
 });
 
-test('what a killed run has left is removed by the next one; a run that goes on keeps its own', () => {
+test("the next run removes a killed run's credentials, but not those of a live run", () => {
   const left = join(folder, `ichor-credentials-${GONE}-abcdef`);
   const other = join(folder, 'something-else');
   for (const path of [left, other]) mkdirSync(path);

@@ -1,4 +1,4 @@
-/** The store in a folder of this computer: the default. */
+/** The default store, in a local folder. */
 import { readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';

@@ -12,7 +12,7 @@ export interface HeldLock {
 
 export type LockAttempt =
   | { readonly kind: 'held'; readonly lock: HeldLock }
-  /** `path` names the lock's file if this computer cannot tell whether its owner still runs. */
+  /** `path` is the lock file. It is set if this computer cannot determine whether the owner is still running. */
   | { readonly kind: 'taken'; readonly owner: LockOwner; readonly path?: string };
 
 export interface LockStore {

@@ -20,7 +20,7 @@ export interface Store {
 
 export interface DivisionOptions {
   readonly clusters: readonly string[];
-  /** A busy cluster is not handed to another replica, nor is one whose lock this process holds. */
+  /** A cluster is not handed to another replica while this returns true, or while this process holds the cluster's lock. */
   isBusyWith(cluster: string): boolean;
   /**
    * Called with the reason when the store fails, and with undefined when it recovers. Meanwhile the replica keeps its clusters and takes no

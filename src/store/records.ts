@@ -1,9 +1,9 @@
-/** Small values that processes share and change in turn: "this commit failed", "this webhook was sent". */
+/** Small values that processes share and update atomically: "this commit failed", "this webhook was sent". */
 import { IchorError } from '../base/errors.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';
 import { isRecord } from '../base/record.ts';
 
-/** Values are JSON data; whoever reads one checks its shape. Both calls reject when the store cannot be reached. */
+/** Values are JSON data, and the caller must validate what it reads. Both methods reject if the store is unreachable. */
 export interface Records {
   /** Returns undefined if the record does not exist. */
   read(cluster: string, name: string): Promise<unknown>;

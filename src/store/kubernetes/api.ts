@@ -24,8 +24,8 @@ export interface StoreApi extends LeaseServer {
   readonly place: string;
   readonly exchange: Exchange;
   /**
-   * Builds a valid object name from the first word, for readability, and a digest of all words. Without words, returns the prefix for that
-   * kind.
+   * Builds a valid object name from the first of `words`, for readability, and a digest of all of them.
+   * If `words` is empty, returns the name prefix for that kind.
    */
   nameOf(kind: string, ...words: readonly string[]): string;
   /** A consistent snapshot of all Leases, by name. */

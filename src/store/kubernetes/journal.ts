@@ -17,7 +17,7 @@ import type { SecretTextStore } from './texts.ts';
  */
 const CHUNK_LENGTH = 96 * 1024;
 const KEPT_RUNS = 20;
-/** Matches the ids of runs, which expire. Boot servers' journals have names instead, and are kept. */
+/** Matches run ids. The journals of runs expire, while boot servers' journals have names instead of ids and are kept. */
 const ID_OF_RUN = /^[0-9a-f]{16}$/;
 
 const runIndex = z.array(z.object({ runId: z.string(), startedAt: z.number() }));
@@ -131,7 +131,7 @@ class ClusterJournal {
     }
   }
 
-  /** Indexes a run before its first chunk is written, and unlists an old run only after deleting its chunks, so that no chunk is orphaned. */
+  /** Adds a run to the index before its first chunk is written. An old run stays listed until its chunks are deleted, so none is orphaned. */
   async #indexRun(run: RunSummary): Promise<void> {
     const runs = await this.#changeIndex((all) => (all.some(({ runId }) => runId === run.runId) ? all : [...all, run]));
     this.#ends.set(run.runId, 0);

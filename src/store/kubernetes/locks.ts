@@ -77,14 +77,14 @@ export class KubernetesLocks implements LockStore {
       const attempt = await lease.take(signal);
       if (attempt.kind === 'held') return undefined;
       if (attempt.kind === 'unread') fence.throwFailure();
-      // The holder's timestamp is trusted only to refuse early, never to take over.
+      // The holder's timestamp may make us give up early, but it never justifies a takeover.
       else if (attempt.isAlive || fence.isRecentlyRenewed()) return attempt.holder;
       else await sleep(clock, Math.min(attempt.freeInMs, 1_000), signal);
     }
   }
 }
 
-/** Wraps a lock's Lease calls to track how long the lock stays safe, and aborts `lost` when it no longer is. */
+/** Wraps a lock's Lease calls to track how long the lock is safe to rely on. Aborts `lost` when that time runs out. */
 class Fence implements LeaseServer {
   readonly #deps: LeaseContext;
   readonly #cluster: string;

@@ -13,7 +13,7 @@ import type { StoreApi } from './api.ts';
 export interface SecretTextStore {
   /** Returns undefined if nothing is stored under this name. */
   read(name: string): Promise<string | undefined>;
-  /** Updates the text and resolves with the result; returning undefined deletes it. `change` is called again after a write conflict. */
+  /** Stores and resolves with the result of `change`; undefined deletes the text. `change` is called again after a write conflict. */
   change(name: string, change: (before: string | undefined) => string | undefined): Promise<string | undefined>;
 }
 
