@@ -1,10 +1,10 @@
-/** Keeps an answer of the server up to date. It asks again while the tab is visible; an unchanged answer has no body. */
+/** Keeps an API response up to date by polling while the tab is visible. If nothing has changed, the server sends no body. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Note } from '../src/server/ui/model.ts';
 import { setToken, token } from './token.ts';
 
 export interface Live<T> {
-  /** The last answer, also while there is a problem. */
+  /** The last successful response. It stays available while `problem` is set. */
   readonly data?: T | undefined;
   readonly problem?: Note | undefined;
   readonly isOffline?: boolean;
@@ -13,7 +13,7 @@ export interface Live<T> {
 const OFFLINE: Note = { tone: 'bad', text: 'Ichor does not answer.', hint: 'This page reconnects automatically.' };
 let serverTime = Date.now();
 
-/** By the server's clock at its last answer: a simulation runs faster than this computer, and a phone's clock may be wrong. */
+/** The server's time at its last response. The local clock is not used: a simulation runs faster, and a phone's clock may be wrong. */
 export function now(): number {
   return serverTime;
 }

@@ -1,4 +1,4 @@
-/** Starts the page: the view where this tab has a token, else a form for it. */
+/** The page's entry point. Shows the view if this tab has a token, and otherwise a form to enter the token. */
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Shell } from './shell.tsx';
@@ -14,7 +14,7 @@ function SignIn({ wasRefused }: { readonly wasRefused: boolean }) {
   const [text, setText] = useState('');
   const submit = (event: Event): void => {
     event.preventDefault();
-    // Other characters cannot stand in a header.
+    // The token is sent in an HTTP header, so it must be printable ASCII.
     setToken(/^[!-~]+$/.test(tokenIn(text)) ? tokenIn(text) : undefined);
   };
   return (

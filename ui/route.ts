@@ -1,4 +1,4 @@
-/** The page is named in the fragment, `#/clusters/home/nodes/cp-1`, and its data has the same path below `api/`. */
+/** The URL fragment selects the page: `#/clusters/home/nodes/cp-1`. The page's data has the same path under `api/`. */
 import { useEffect, useState } from 'preact/hooks';
 
 export function pathOf(...parts: readonly string[]): string {

@@ -1,4 +1,4 @@
-/** The frame of all pages: navigation, the choice of colours, and what the keyboard needs. */
+/** The layout of all pages: navigation, the theme selector and keyboard support. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { FleetView } from '../src/server/ui/model.ts';
 import { useLive } from './api.ts';
@@ -24,7 +24,7 @@ export function Shell() {
     addEventListener('keydown', focusFilter);
     return () => removeEventListener('keydown', focusFilter);
   }, []);
-  // A fleet of one starts at that cluster.
+  // If there is only one cluster, start on its page.
   useLayoutEffect(() => {
     const [only, other] = live.data?.clusters ?? [];
     if (page === '' && only !== undefined && other === undefined) location.replace(clusterLink(only.name));

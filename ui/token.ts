@@ -1,9 +1,9 @@
 /**
- * The token of this tab. It comes in the fragment of the printed link, which a browser sends to nobody, and leaves the address bar at once. It is no
- * cookie, because every other port of the same host would get that.
+ * This tab's token. It arrives in the fragment of the printed link, since browsers never send fragments, and is removed from the address bar
+ * at once. It is not stored in a cookie, because browsers send cookies to every port of the same host.
  */
 const KEY = 'ichor-token';
-/** A link that is opened in a new tab asks the other tabs of this origin. */
+/** Lets a newly opened tab request the token from other tabs of this origin. */
 const tabs = new BroadcastChannel(KEY);
 const listeners = new Set<() => void>();
 
@@ -22,7 +22,7 @@ export function onToken(listener: () => void): () => void {
   return () => void listeners.delete(listener);
 }
 
-/** From a link or a pasted token. */
+/** Extracts the token from a pasted link. Also accepts a bare token. */
 export function tokenIn(text: string): string {
   return text.trim().replace(/^.*#token=/, '');
 }

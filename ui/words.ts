@@ -1,4 +1,4 @@
-/** Numbers and times in words. */
+/** Formats numbers and times for display. */
 import { now } from './api.ts';
 
 export { renderDuration as duration } from '../src/base/duration.ts';

@@ -1,4 +1,4 @@
-/** All clusters, a line each; and all their nodes. */
+/** The fleet pages: a list of all clusters, and a list of all their nodes. */
 import type { ClusterSummary, FleetView, NodesView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { Figures, Loaded, Notes, Prose, Rollout, State, When } from '../parts/basics.tsx';

@@ -1,4 +1,4 @@
-/** The long texts of a node: a log, and the machine config with the origin of each value. */
+/** A node's logs, and its machine config with the origin of each value. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ConfigView, LogView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
@@ -16,7 +16,7 @@ interface LogsProps {
 export function Logs({ path, link, log }: LogsProps) {
   const live = useLive<LogView>(`${path}/logs${log === undefined ? '' : `?name=${pathOf(log)}`}`, 3_000);
   const [filter, setFilter] = useState('');
-  // The choice stays, and keeps the focus, while another log loads.
+  // Remember the list of logs, so that the dropdown stays visible and keeps the focus while another log loads.
   const logs = useRef<LogView['logs']>([]);
   logs.current = live.data?.logs ?? logs.current;
   const choice = (
@@ -45,7 +45,7 @@ export function Logs({ path, link, log }: LogsProps) {
   );
 }
 
-/** It follows the end, unless the reader has scrolled away from it. */
+/** Scrolls to follow new lines, unless the user has scrolled up. */
 function Tail({ lines }: Pick<LogView, 'lines'>) {
   const box = useRef<HTMLPreElement>(null);
   const isAtEnd = useRef(true);

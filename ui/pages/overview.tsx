@@ -1,4 +1,4 @@
-/** A cluster as a picture, with what is wrong and why. */
+/** The cluster overview: a diagram of the nodes, the problems and their causes. */
 import { useState } from 'preact/hooks';
 import type { ClusterSummary, ClusterView, DoctorView, NodeSummary } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
@@ -10,7 +10,7 @@ import { Alerts } from '../parts/alerts.tsx';
 import { Table } from '../parts/list.tsx';
 import { Usage } from '../parts/usage.tsx';
 
-/** More workers than these are drawn as squares. */
+/** Above this count, workers are drawn as squares instead of boxes. */
 const MAX_BOXES = 18;
 
 export function Overview({ summary }: { readonly summary: ClusterSummary }) {
@@ -114,7 +114,7 @@ function NodeBox({ node }: { readonly node: NodeSummary }) {
   );
 }
 
-/** It reads the logs of every node, so a cluster without a failure is examined only on request. */
+/** The doctor reads the logs of every node, so it runs automatically only if the cluster has a failure. */
 function Doctor({ name, isNeeded }: { readonly name: string; readonly isNeeded: boolean }) {
   const [isAsked, setAsked] = useState(false);
   if (isNeeded || isAsked) return <Diagnosis name={name} />;

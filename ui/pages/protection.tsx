@@ -1,4 +1,4 @@
-/** Backups and certificates: what a cluster needs on its worst day. */
+/** The pages for a cluster's backups and certificates. */
 import type { ProtectionView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { Loaded, Notes, Prose, State, When } from '../parts/basics.tsx';

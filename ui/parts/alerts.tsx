@@ -1,4 +1,4 @@
-/** What is wrong and since when, and what was wrong earlier. */
+/** Lists active alerts with their start times, and resolved alerts. */
 import type { AlertsView, AlertView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { pathOf } from '../route.ts';

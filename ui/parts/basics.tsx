@@ -1,4 +1,4 @@
-/** The small parts of every page. All text goes into text nodes; nothing here or elsewhere makes markup of it. */
+/** Small components shared by all pages. Text always goes into text nodes, and is never parsed as markup anywhere in the UI. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Badge, ClusterSummary, Facts, Note, Tone } from '../../src/server/ui/model.ts';
@@ -50,7 +50,7 @@ export function Tags({ words }: { readonly words: readonly string[] }) {
   );
 }
 
-/** One of Ichor's own sentences: commands stand in backticks, or alone. */
+/** Renders a message from Ichor. Text in backticks is shown as code, as is a message that is just a command. */
 export function Prose({ text }: { readonly text: string }) {
   if (/^ichor [^`]*[^.]$/.test(text)) return <code>{text}</code>;
   return <>{text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))}</>;
@@ -86,7 +86,7 @@ export function Empty({ text }: { readonly text: string }) {
   );
 }
 
-/** A large cluster can have a note for each node. */
+/** The number of notes shown at first. A large cluster can have a note for each node. */
 const MAX_NOTES = 6;
 
 export function Notes({ notes }: { readonly notes: readonly Note[] }) {
@@ -155,7 +155,7 @@ interface LoadedProps<T> {
   readonly children: (data: T) => ComponentChildren;
 }
 
-/** The last answer stays below a problem. That the server is away is said once, above the page. */
+/** Shows any error above the last data received. An unreachable server is not reported here, but once at the top of the page. */
 export function Loaded<T>({ live: { data, problem, isOffline }, children }: LoadedProps<T>) {
   return (
     <>

@@ -1,4 +1,4 @@
-/** Settings that differ: the running value, and the wanted one below it. */
+/** Lists differing settings, each with the running value above the desired value. */
 import type { Difference } from '../../src/server/ui/model.ts';
 
 export function Differences({ settings }: { readonly settings: readonly Difference[] }) {

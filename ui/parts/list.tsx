@@ -1,4 +1,4 @@
-/** Lists of any length: filtered by words, and shown a page at a time. */
+/** Lists with a text filter and pagination. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Empty } from './basics.tsx';
@@ -10,13 +10,13 @@ const FEW = 8;
 interface ListProps<T> {
   readonly title: string;
   readonly items: readonly T[];
-  /** What the filter searches. */
+  /** Returns the text that the filter searches. */
   readonly textOf: (item: T) => string;
   readonly empty: string;
   readonly aside?: ComponentChildren;
 }
 
-/** Every word must occur; one that begins with `-` must not. */
+/** A text matches if it contains every word of the filter. A leading `-` excludes a word instead. */
 export function matcher(filter: string): (text: string) => boolean {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
   return (text) => {

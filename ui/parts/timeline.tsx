@@ -1,4 +1,4 @@
-/** Lanes of spans on one time axis. A lane opens to a list of its steps, which says in words what the bars show. */
+/** Draws lanes of spans on one time axis. A lane expands to a list of its steps, which is a text version of the bars. */
 import type { Lane, Span } from '../../src/server/ui/model.ts';
 import { now } from '../api.ts';
 import { dateTime, duration, percent } from '../words.ts';
@@ -9,13 +9,13 @@ interface TimelineProps {
   readonly title: string;
   readonly lanes: readonly Lane[];
   readonly empty: string;
-  /** The start of all lanes. Without it, each is drawn from its own. */
+  /** The common start time of all lanes. If absent, each lane starts at its first span. */
   readonly from?: number;
 }
 
 const TICKS = 4;
 const HOUR_MS = 3_600_000;
-/** Round distances between two ticks. */
+/** The round intervals that may be used between axis ticks. */
 const STEPS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 300, 600, 900, 1_800].map((seconds) => seconds * 1000);
 
 export function Timeline({ title, lanes, empty, from }: TimelineProps) {

@@ -1,4 +1,4 @@
-/** How busy and how full the nodes are. */
+/** Shows the nodes' resource usage. */
 import type { NodeUsage, Share, UsageView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { clusterLink, pathOf } from '../route.ts';
