@@ -21,7 +21,7 @@ export interface HealthInput {
   readonly readBalancer?: (addresses: ReadonlyMap<string, string>) => Promise<BalancerReport | undefined>;
   /** The desired image, keyed by node name. */
   readonly images: ReadonlyMap<string, WantedImage>;
-  /** Check the `parts` stage even if an earlier stage fails. Meant for one-off checks that no run waits on. */
+  /** Check the `parts` stage even if an earlier stage fails. Meant for one-off checks, not for a run that polls until the cluster is healthy. */
   readonly isThorough?: boolean;
   readonly signal: AbortSignal;
 }

@@ -40,7 +40,7 @@ export function unreachableNames(nodes: readonly HealthNode[]): readonly string[
   return nodes.flatMap(({ kind, spec }) => (kind === 'closed' ? spec.name : []));
 }
 
-/** Returns an undecided verdict if unreachable nodes could account for all of a workload's `lacking` pods. */
+/** Returns an undecided verdict if unreachable nodes could explain all of a workload's missing pods. `lacking` is the number of those pods. */
 export function undecidedIfUnreachable({ nodes }: HealthInput, lacking: number): Verdict | undefined {
   const silent = unreachableNames(nodes);
   return lacking > 0 && lacking <= silent.length ? undecided(silent, nodes.length, []) : undefined;

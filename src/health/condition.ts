@@ -23,7 +23,7 @@ export interface Condition {
   readonly hint?: string;
   /** True if the failure is permanent. */
   readonly isLasting?: true;
-  /** Present if the check has called an address as a client, and failed. */
+  /** Set if the check made a client call to an address, and the call failed. */
   readonly failure?: ClientFailure;
 }
 

@@ -24,7 +24,7 @@ const outline = (...changes: readonly Change[]) =>
 const notReady = inside('facts.kubernetesNode', { ready: false });
 const noDns = (name = 'w-1') => node({ dnsError: 'server misbehaving' }, name);
 
-test('consequences are folded under their first cause, over several steps', () => {
+test('a chain of consequences is grouped under its root cause', () => {
   const pull = problem('pull', 'a.test/b cannot be pulled: failed to do request: lookup a.test: i/o timeout');
 
   expect(outline(node({ silentNeighbours: ['10.0.4.1'] }), noDns(), pull, notReady)).toEqual([
@@ -32,11 +32,11 @@ test('consequences are folded under their first cause, over several steps', () =
   ]);
 });
 
-test('a fault of one node explains nothing on another, and the earlier part comes first', () => {
+test('a fault on one node does not explain a fault on another, and causes are listed in boot order', () => {
   expect(outline(notReady, noDns('cp-2'))).toEqual([['dns-fails cp-2'], ['node-not-ready w-1']]);
 });
 
-test('two faults of one node stay apart when neither follows from the other', () => {
+test('two faults on one node are reported separately if neither causes the other', () => {
   const crash = problem('crash', 'kubelet keeps crashing: failed to parse kubelet flag', 'kubelet');
 
   expect(outline(crash, noDns())).toEqual([['dns-fails w-1'], ['kubelet-bad-setting w-1']]);
@@ -46,7 +46,7 @@ test('the same fault on several nodes is one cause', () => {
   expect(outline(planes(noDns))).toEqual([['dns-fails cp-1 cp-2 cp-3']]);
 });
 
-test('control planes that are off explain the lost quorum and the API', () => {
+test('powered-off control planes explain the lost quorum and the unreachable API server', () => {
   const alone = all(facts({ etcd: { kind: 'silent' } }, 'cp-1'), problem('etcd-majority', '', 'etcd', 'cp-1'));
   const noApi = cluster({ kubernetes: undefined, unread: ['Kubernetes: no answer'] });
 
@@ -55,11 +55,11 @@ test('control planes that are off explain the lost quorum and the API', () => {
   ]);
 });
 
-test('the pods of a node that is down are no fault of their own', () => {
+test('pods on a node that is down are not reported as separate faults', () => {
   expect(outline(port('no-host'), pod('kube-system/kube-flannel-x7k2p', 'Running'))).toEqual([['node-down w-1']]);
 });
 
-test('a warning comes after errors, and explains none', () => {
+test('warnings are listed after errors, and are never the cause of an error', () => {
   expect(outline(inside('memory', { availableBytes: 1 }), notReady, pod('a/b', 'OOMKilled'))).toEqual([
     ['node-not-ready w-1'],
     ['out-of-memory w-1'],
@@ -75,7 +75,7 @@ test('a pod that a taint keeps pending is reported with that taint', () => {
   expect(cause?.evidence).toContain('w-1 has the taint repair');
 });
 
-describe('in a transition', () => {
+describe('during a boot or a run', () => {
   const booting = (upMs: number) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } });
   const run = (nodes: unknown) => cluster({ run: { holder: 'apply', nodes } });
   const cordoned = (cordonedBy?: string) => inside('facts.kubernetesNode', { schedulable: false, cordonedBy });
@@ -101,7 +101,7 @@ describe('in a transition', () => {
       'volume-fails',
     ],
     ['a booting node', booting(60_000), all(booting(60_000), run('any'), noDns()), 'dns-fails'],
-  ])('%s is normal only where the transition explains it', (_, normal, faulty, rule) => {
+  ])('%s is an error unless the boot or run explains it', (_, normal, faulty, rule) => {
     const errors = (change: Change) =>
       diagnose(evidenceWith(change)).flatMap((one) => (one.severity === 'error' ? one.rule : []));
 
@@ -110,7 +110,7 @@ describe('in a transition', () => {
   });
 });
 
-/** Rules that only explain a message: the message, and one that is close to it. */
+/** For each rule that only explains error messages: a message that matches, and a similar message that must not. */
 const MESSAGES: Readonly<Record<string, readonly string[]>> = {
   'cpu-too-old': ['Fatal glibc error: CPU does not support x86-64-v2', 'CPU does not support AVX'],
   'client-certificate-usage': [
@@ -174,10 +174,10 @@ describe.each(RULES.filter(({ find }) => find === undefined))('the rule $id', ({
   const [message = '', other = ''] = MESSAGES[id] ?? [];
 
   test('explains its message', () => expect(explain(message).map((rule) => rule.id)).toContain(id));
-  test('is quiet on one that is close to it', () => expect(explain(other).map((rule) => rule.id)).not.toContain(id));
+  test('does not match a similar message', () => expect(explain(other).map((rule) => rule.id)).not.toContain(id));
 });
 
-test('the exact rule for a message comes before the general one', () => {
+test('the specific rule for a message is listed before the general rule', () => {
   const message = 'failed to pull image "a.test/b": 429 Too Many Requests';
 
   expect(explain(message).map(({ id }) => id)).toEqual(['registry-rate-limit', 'image-pull-fails']);

@@ -21,7 +21,7 @@ export interface Cause extends Fault {
   readonly severity: Severity;
   /** One sentence with the nodes and the main evidence. */
   readonly summary: string;
-  /** What this cause makes fail. Absent if the cause is only advisory. */
+  /** Which commands fail because of this cause. Absent if the cause is only advisory. */
   readonly fails?: FailureScope;
   /** True if the fault often clears within seconds. */
   readonly mayPass?: true;
@@ -85,7 +85,7 @@ export function explain(text: string, rules: readonly Rule[] = RULES): readonly 
 
 const RULE_BY_ID = new Map(RULES.map((rule) => [rule.id, rule]));
 
-/** The names of the checks whose failure one of these causes already states. */
+/** The names of the failed checks that only repeat one of these causes. */
 export function restatedChecks(causes: readonly Cause[], conditions: readonly Condition[]): ReadonlySet<string> {
   const isRestated = ({ name, evidence }: Condition): boolean => {
     const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));

@@ -23,7 +23,7 @@ export interface Evidence {
   readonly vip?: string;
   /** The sources that were read. Reports of earlier releases lack the list. */
   readonly sources?: readonly Source[];
-  /** The run that changes the cluster now. */
+  /** The run that is currently changing the cluster. */
   readonly run?: ActiveRun | undefined;
   /** Unfinished work of earlier runs, as clauses. */
   readonly leftovers?: readonly string[];
@@ -151,7 +151,7 @@ export interface StuckConnection {
   readonly retransmits: number;
 }
 
-/** How often the node's connections to an address lost packets, and recovered, while the doctor watched. */
+/** How often the node's connections to an address lost packets and recovered during sampling. */
 export interface PacketLoss {
   readonly peer: string;
   readonly setbacks: number;

@@ -19,7 +19,7 @@ function registered(name: string, ip: string): KubernetesNode {
   };
 }
 
-test('one Node too many fails alone: what comes after it is asked all the same', async () => {
+test('an extra Node fails one condition, and later conditions are still checked', async () => {
   const cluster = await loadSound(SOUND);
   const own = cluster.nodes.map(({ name }, index) => registered(name, `10.0.4.${index + 1}`));
   const session: KubernetesSession = {

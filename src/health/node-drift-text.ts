@@ -1,4 +1,4 @@
-/** Explains a drift of a Node: the difference, who wrote it, what will happen to it, and where it belongs in the cluster file. */
+/** Describes drift on a Node: the differing value, who wrote it, what will happen to it, and where to set it in the cluster file. */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Cluster, NodeSpec } from '../spec/model.ts';
 import type { NodeDrift } from '../observe/facts/node-keys.ts';

@@ -5,12 +5,12 @@ import type { LogLine } from './evidence.ts';
 export interface ObjectReadings {
   /** The Services of kube-system, of webhooks and of APIServices, and `default/kubernetes`. */
   readonly services: readonly ServiceEvidence[];
-  /** Admission webhooks that call a Service, and whose failure refuses the request. */
+  /** Admission webhooks that call a Service and fail closed. */
   readonly webhooks: readonly { readonly name: string; readonly configuration: string; readonly service: string }[];
   readonly refusals: readonly Refusal[];
   /** Permissions that system components need but lack. */
   readonly denials: readonly string[];
-  /** How long the control plane's pods have run without a restart. Leases and logs say little right after one. */
+  /** How long the control plane's pods have run without a restart. Leases and logs are unreliable right after a restart. */
   readonly settledMs: number;
   /** The Leases of the kubelets, the scheduler and the controller manager. */
   readonly leases: readonly { readonly name: string; readonly holder: string; readonly ageMs: number }[];
@@ -23,7 +23,7 @@ export interface ObjectReadings {
   readonly kubeletErrors: readonly { readonly node: string; readonly error: string }[];
   /** The NetworkPolicies that together cut CoreDNS off. */
   readonly dnsPolicies: readonly string[];
-  /** The zones of CoreDNS' plugin `kubernetes`. Absent if the Corefile alone does not tell. */
+  /** The zones of CoreDNS' `kubernetes` plugin. Absent if they cannot be determined from the Corefile. */
   readonly dnsZones: readonly string[];
   /** The last errors of kube-proxy, CoreDNS and the CNI's agents. */
   readonly podLogs: readonly { readonly pod: string; readonly node: string; readonly lines: readonly LogLine[] }[];
@@ -41,7 +41,7 @@ export interface ServiceEvidence {
   readonly podNodes: readonly string[];
   /** True if one of these pods has only just been started. */
   readonly isStarting: boolean;
-  /** `isDeclared` is false if the pods declare ports, and the target is none of them. */
+  /** `isDeclared` is false if the pods declare ports, but not the target port. */
   readonly ports: readonly { readonly port: string; readonly target: string; readonly isDeclared: boolean }[];
 }
 

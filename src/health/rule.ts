@@ -2,7 +2,7 @@
 import type { Evidence } from './evidence.ts';
 import type { Source } from './sources.ts';
 
-/** The cluster's components in start-up order. A fault can only be caused by one in an earlier component. */
+/** The cluster's components in start-up order. The cause of a fault is always in an earlier component. */
 export const COMPONENTS = [
   'bundle',
   'machine',
@@ -43,8 +43,8 @@ export const COMPONENTS = [
 export type Component = (typeof COMPONENTS)[number];
 
 /**
- * The program that prints an error text. A test verifies that the program contains the text, except for `other` (the kernel, add-ons, Proxmox
- * VE).
+ * The program that prints an error text. A test verifies that the program contains the text. It skips `other`, which covers the kernel, add-ons
+ * and Proxmox VE.
  */
 export type MessageSource = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
 

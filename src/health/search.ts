@@ -51,7 +51,7 @@ export function ipsOf({ addresses = [] }: NodeEvidence): readonly string[] {
   return addresses.map(({ address }) => address.replace(/\/.*/, ''));
 }
 
-/** The node that answers and has this address. */
+/** The reachable node with this address. */
 export function nodeAt({ nodes }: Evidence, ip: string): NodeEvidence | undefined {
   return nodes.find((node) => isUp(node) && ipsOf(node).includes(ip));
 }

@@ -3,7 +3,7 @@ import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { coreDns } from './coredns.ts';
 
-test('CoreDNS without any replica is not ready', async () => {
+test('CoreDNS with zero replicas is not ready', async () => {
   const session = {
     ...EMPTY_KUBERNETES,
     deployments: async () => [{ name: 'coredns', labels: {}, desired: 0, ready: 0 }],

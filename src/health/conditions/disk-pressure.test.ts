@@ -39,7 +39,7 @@ async function judge(events: readonly KubernetesEvent[]): Promise<Verdict> {
 const DISK = event('Node', 'EvictionThresholdMet', 'Attempting to reclaim ephemeral-storage', 2);
 
 // @proves F0-19
-test('what was evicted within the last hour is told after the pressure has gone, and is no failure', async () => {
+test('evictions in the last hour are still reported after the disk pressure ends, but not as a failure', async () => {
   expect(await judge([DISK, event('Pod', 'Pulling', 'Pulling image "big:1"', 4)])).toMatchObject({
     state: 'waiting',
     message: expect.stringMatching(
@@ -48,7 +48,7 @@ test('what was evicted within the last hour is told after the pressure has gone,
   });
 });
 
-test('a container that crashes pulls its image again and again as well: it is not blamed', async () => {
+test('the repeated image pulls of a crashing container are not blamed for disk pressure', async () => {
   const crashing = [
     event('Pod', 'Pulling', 'Pulling image "small:1"', 40),
     event(
@@ -64,7 +64,7 @@ test('a container that crashes pulls its image again and again as well: it is no
   );
 });
 
-test('evictions for want of memory are none of the disk’s', async () => {
+test('evictions under memory pressure do not count as disk pressure', async () => {
   expect(await judge([event('Node', 'EvictionThresholdMet', 'Attempting to reclaim memory')])).toMatchObject({
     state: 'succeeded',
   });

@@ -1,5 +1,5 @@
 /**
- * No node is out of disk, or was within the last hour. Otherwise reports the fix and the chain of events: the image pull, the kubelet's
+ * Checks for disk pressure on any node, now or within the last hour. Reports the fix and the chain of events: the image pull, the kubelet's
  * evictions, and Longhorn dropping the node's disks.
  */
 import { decimalAndBinarySize } from '../../base/byte-size.ts';

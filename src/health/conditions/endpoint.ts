@@ -1,6 +1,6 @@
 /**
- * Checks who holds the Kubernetes API endpoint, and whether it answers. Silence does not fail a run, since the endpoint may be
- * unreachable only from this computer. The exception is the VIP with a port other than the API server's.
+ * Checks which node holds the Kubernetes API endpoint, and whether the endpoint answers. An unreachable endpoint does not fail a run, since other
+ * computers may still reach it. It does fail the run if it is the VIP and its port is not the API server's.
  */
 import { messageOf } from '../../base/errors.ts';
 import { BALANCER_HINT, balancerProblems, type BalancerReport } from '../../kubernetes/inspect-balancer.ts';

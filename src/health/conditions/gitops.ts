@@ -1,4 +1,4 @@
-/** The sync status reported by Argo CD and Flux. Problems are theirs to repair, so they are reported but fail no run. */
+/** The sync status reported by Argo CD and Flux. Sync problems are reported but do not fail a run, since fixing them is up to those tools. */
 import { objectText } from '../../kubernetes/addons/manifests.ts';
 import { stateOf } from '../../kubernetes/addons/state.ts';
 import type { LiveObject, ObjectSelection } from '../../kubernetes/port.ts';

@@ -35,7 +35,7 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
 function problemOf({ extensions, schematic }: BootedImage, wanted: WantedImage | undefined): string | undefined {
   if (wanted === undefined) return undefined;
   if (wanted.extensions === undefined) {
-    // Only a schematic's id is known: its content is not checked.
+    // The schematic's content is unknown, so compare only its id.
     const ids = [wanted.schematicId, wanted.schematicIdOlder];
     if (!isFactoryImage(wanted) || schematic === undefined || ids.includes(schematic.id)) return undefined;
     return `runs schematic ${schematic.id.slice(0, 12)}…, not ${wanted.schematicId.slice(0, 12)}…`;

@@ -1,4 +1,4 @@
-/** Every machine has at least the memory that Talos asks for. In containers the number is the host's and says nothing. */
+/** Every machine has the minimum memory that Talos requires. A container reports its host's memory, so that number is meaningless. */
 import { MEMORY_MIN_BYTES } from '../../catalog/disks.ts';
 import { skipped, type HealthCheck } from '../check.ts';
 import { everyNode } from '../every-node.ts';

@@ -1,4 +1,4 @@
-/** No node reports a problem itself. This names the cause where other conditions only see its effects. */
+/** Checks for problems that the nodes themselves report. These name the cause, while other conditions show only the effects. */
 import { failed, failedPermanently, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
 import { askEach } from '../every-node.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
@@ -41,7 +41,7 @@ interface Found {
   readonly problem: NodeProblem;
 }
 
-/** Reports each cause once for all its nodes. A label problem fails no run, and no run waits for an etcd alarm to clear. */
+/** Reports each cause once, with all affected nodes. A label problem does not fail a run, and runs do not wait for an etcd alarm to clear. */
 function verdictOf({ node, problem }: Found, all: readonly Found[], evidence: readonly string[]): Verdict {
   const alike = all.filter((other) => other.problem.message === problem.message).map((other) => other.node);
   const nodes = alike.length > 3 ? `${node} and ${alike.length - 1} other nodes` : alike.join(', ');

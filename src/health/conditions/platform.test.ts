@@ -87,6 +87,6 @@ test.each([
     'waiting',
     'Application x/home: sync Unknown, health Healthy: repository not found',
   ],
-])('$name tells the state from live objects', async (...[check, found, state, words]) => {
+])('$name derives its state from live objects', async (...[check, found, state, words]) => {
   expect(await judge(check, found)).toMatchObject({ state, message: expect.stringContaining(words) });
 });

@@ -77,7 +77,7 @@ export function capabilityCheck(
 export interface ClusterFacts {
   /** The Node object of a node of the spec, or why there is none. */
   nodeOf(node: HealthNode): Promise<KubernetesNode | string>;
-  /** Read once, for any number of nodes. Rejects when Kubernetes does not answer. */
+  /** Reads a ConfigMap once and shares the result between nodes. Rejects if Kubernetes does not answer. */
   configMap(place: NamespacedName): Promise<ConfigMap | undefined>;
 }
 
@@ -131,7 +131,7 @@ function verdictOf(answers: readonly Answered[], nodeCount: number, silent: read
   const [later] = pending;
   if (later !== undefined) return waiting(withMore(later, pending.length), evidence);
   const whole = `${nodeCount} of ${nodeCount} nodes`;
-  // Facts that cannot be seen are reported, and do not count as proved.
+  // Probes that Ichor cannot verify are reported, but do not count as passed.
   if (of('holds').length === 0)
     return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
   return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot see all of it`, evidence);

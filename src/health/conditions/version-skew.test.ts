@@ -10,21 +10,24 @@ test.each([
   [['v1.35.4', 'v1.36.3', 'v1.13.9'], 'waiting', 'is newer than the API server'],
   [['v1.37.0', 'v1.37.0', 'v1.13.9'], 'waiting', 'w-1: Talos v1.13.9 runs Kubernetes 1.31 to 1.36, not v1.37.0'],
   [['v1.37.0', 'v1.37.0', 'v1.99.0'], 'succeeded', 'v1.37.0'],
-])('API server, kubelet and Talos %s: %s', async ([gitVersion = '', kubeletVersion, talos], state, text) => {
-  const nodeInfo = { kubeletVersion, osImage: `Talos (${talos})` };
-  const session = {
-    ...EMPTY_KUBERNETES,
-    version: async () => gitVersion,
-    nodes: async () => [nodeOf({ metadata: { name: 'w-1' }, status: { nodeInfo } })],
-  };
+])(
+  'the API server, kubelet and Talos versions %s give the state %s',
+  async ([gitVersion = '', kubeletVersion, talos], state, text) => {
+    const nodeInfo = { kubeletVersion, osImage: `Talos (${talos})` };
+    const session = {
+      ...EMPTY_KUBERNETES,
+      version: async () => gitVersion,
+      nodes: async () => [nodeOf({ metadata: { name: 'w-1' }, status: { nodeInfo } })],
+    };
 
-  const verdict = await versionSkew.check({
-    cluster: smallCluster({ controlPlanes: 1 }),
-    nodes: [],
-    images: new Map(),
-    kubernetes: { kind: 'open', session },
-    signal: new AbortController().signal,
-  });
+    const verdict = await versionSkew.check({
+      cluster: smallCluster({ controlPlanes: 1 }),
+      nodes: [],
+      images: new Map(),
+      kubernetes: { kind: 'open', session },
+      signal: new AbortController().signal,
+    });
 
-  expect(verdict).toMatchObject({ state, message: expect.stringContaining(text) });
-});
+    expect(verdict).toMatchObject({ state, message: expect.stringContaining(text) });
+  },
+);

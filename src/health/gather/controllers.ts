@@ -1,4 +1,4 @@
-/** Reads whether the scheduler, the controllers and the kubelets do their work, which a ready pod does not prove. */
+/** Checks that the scheduler, the controllers and the kubelets are actually working. A ready pod does not prove that. */
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';

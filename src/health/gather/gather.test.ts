@@ -18,10 +18,10 @@ test('connections with retransmits are read from both TCP tables', () => {
 });
 
 test.each([
-  ['recovers again and again is lossy', '0/10 1/1 0/3 0/2 0/5 2/1', [3], 0],
+  ['recovers repeatedly is lossy', '0/10 1/1 0/3 0/2 0/5 2/1', [3], 0],
   ['never recovers is stuck', '0/10 1/1 2/1 3/1', [], 1],
-  ['recovers from an earlier fault is neither', '5/1 0/2 0/3 0/9', [], 0],
-  ['shrinks its window while idle is neither', '0/40 0/10 0/4 0/20', [], 0],
+  ['recovers from an earlier fault is neither lossy nor stuck', '5/1 0/2 0/3 0/9', [], 0],
+  ['shrinks its window while idle is neither lossy nor stuck', '0/40 0/10 0/4 0/20', [], 0],
 ])('a connection that %s', (_, states, setbacks, stuck) => {
   const tables = states
     .split(' ')
@@ -35,7 +35,7 @@ test.each([
   expect(stuckThroughout(tables)).toHaveLength(stuck);
 });
 
-test('the ARP table and the counters give silent neighbours and checksum errors', () => {
+test('silent neighbours are read from the ARP table, and checksum errors from the TCP counters', () => {
   expect(silentNeighbours('IP address HW type Flags\n10.5.0.9 0x1 0x0\n10.5.0.1 0x1 0x2\n')).toEqual(['10.5.0.9']);
   expect(tcpCounter('Tcp: InErrs InCsumErrors\nTcp: 9 7\nUdp: InCsumErrors\nUdp: 3\n', 'InCsumErrors')).toBe(7);
 });
@@ -46,7 +46,7 @@ test.each([
   '{"level":"warn","ts":"2026-06-01T12:00:00.1Z"}',
   '{"ts":1780315200000.27,"err":"no"}',
   'kern: warning: [2026-06-01T12:00:00.5Z]: r8169',
-])('the line %j has its time, and so has the line after it', (line) => {
+])('the timestamp of the line %j is parsed, and the next line inherits it', (line) => {
   expect(notable('any', withTimestamps([line, 'more'])).map(({ at }) => new Date(at).toISOString())).toEqual(
     Array(2).fill('2026-06-01T12:00:00.000Z'),
   );
@@ -74,7 +74,7 @@ const killed = {
 
 test.each([
   ['has just been created', 10, waiting('ContainerCreating'), undefined],
-  ['does not start for long', 600, waiting('ContainerCreating'), 'ContainerCreating'],
+  ['has not started after ten minutes', 600, waiting('ContainerCreating'), 'ContainerCreating'],
   ['cannot pull its image', 10, waiting('ErrImagePull'), 'ErrImagePull'],
   ['has completed', 600, { phase: 'Succeeded' }, undefined],
   ['is ready', 600, { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }, undefined],
@@ -94,7 +94,7 @@ test.each([
   ['has not restarted yet', ['failed'], 60_000, 1],
   ['has only just restarted', ['failed', 'starting'], 1_000, 1],
   ['has failed again', ['failed', 'starting', 'failed'], 60_000, 2],
-  ['has run since', ['failed', 'starting'], 60_000, 0],
+  ['has recovered', ['failed', 'starting'], 60_000, 0],
 ])('the failures of a controller that %s are kept or dropped', (_, events, now, kept) => {
   const lines = events.map((event) => ({
     at: 0,

@@ -11,7 +11,7 @@ import { orNone, type KubernetesReading } from './system-workloads.ts';
 export interface KubernetesSource extends KubernetesReading {
   readonly now: number;
   readonly list: List;
-  /** The end of a pod's log, read from its node: that works also when the API server cannot reach the kubelet. */
+  /** Reads the tail of a pod's log from its node, which works even if the API server cannot reach the kubelet. */
   readonly podLog: (node: string, pod: string) => Promise<readonly LogLine[]>;
 }
 

@@ -22,7 +22,7 @@ const API_VERSIONS = {
 
 export type Plural = keyof typeof API_VERSIONS;
 
-/** The objects of all these kinds, without those of the doctor's own probes. */
+/** Lists the objects of these kinds, except objects that the doctor's own probes created. */
 export type List = (...plurals: readonly Plural[]) => Promise<readonly LiveObject[]>;
 
 export function createLists(objects: ObjectServer, options: KubernetesCallOptions): List {

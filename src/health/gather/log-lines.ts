@@ -41,7 +41,7 @@ const CONTROLLER = /controller (starting|failed)\b.*"controller": ?"([^"]+)"/;
  */
 const RETRY_MS = 5_000;
 
-/** Drops the failures of Talos' controllers that have restarted since, and have not failed again. */
+/** Drops the failure lines of each Talos controller that has since restarted without failing again. */
 export function withoutRecovered(lines: readonly LogLine[], now = 0): readonly LogLine[] {
   const isRecovered = new Map<string, boolean>();
   for (const { at, text } of lines) {

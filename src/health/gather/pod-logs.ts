@@ -1,4 +1,4 @@
-/** Reads the logs of pods from their nodes, which works also when the API server cannot reach a kubelet. */
+/** Reads pod logs from the nodes, which works even if the API server cannot reach a kubelet. */
 import { readLog } from '../../observe/symptoms/problem.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';

@@ -66,7 +66,7 @@ function changesOf(history: readonly Socket[]): Omit<PacketLoss, 'peer'> {
   };
 }
 
-/** The connections that the kernel retransmits on, and that never recovered while they were watched. */
+/** The connections that were retransmitting and never recovered during sampling. */
 export function stuckThroughout(tables: readonly string[]): readonly StuckConnection[] {
   return historiesOf(tables).flatMap((history) => {
     const { local, remote, isOpen, unsentBytes, retransmits } = history.at(-1) ?? history[0];
@@ -82,7 +82,7 @@ export function stuckThroughout(tables: readonly string[]): readonly StuckConnec
   });
 }
 
-/** Counts only connections that lost packets and recovered. With a firewall or a wrong MTU they never recover. */
+/** Counts only connections that lost packets and recovered. Connections blocked by a firewall or a wrong MTU never recover. */
 export function lossesIn(tables: readonly string[]): readonly PacketLoss[] {
   const lossy = historiesOf(tables)
     .map((history) => ({ remote: history[0].remote, ...changesOf(history) }))
@@ -100,7 +100,7 @@ function ipOf(socket: string): string {
   return ipaddr.process(ipaddr.fromByteArray([...Buffer.from(hex, 'hex').swap32()]).toString()).toString();
 }
 
-/** Reads a counter of /proc/net/snmp, which counts since the boot. */
+/** Reads a counter from /proc/net/snmp. Counters are cumulative since boot. */
 export function tcpCounter(table: string, name: string): number {
   const [names = [], values = []] = table
     .split('\n')

@@ -25,7 +25,7 @@ export function openPolicy({ name }: ProbeSpec): Manifest {
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name }, spec };
 }
 
-/** A new Service shows that each node's proxy still follows changes. Only the servers have the named port. */
+/** A new Service tests that each node's proxy still picks up changes. It targets a named port that only the server pods have. */
 export function serverService({ name }: ProbeSpec): Manifest {
   const spec = { selector: { [RECORDS.probe.name]: name }, ports: [{ port: PORT, targetPort: 'probe' }] };
   return { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec };
@@ -88,8 +88,8 @@ const CONTAINER = {
 export const SERVER_SCRIPT: string = `echo ok > small && head -c 65536 /dev/zero > large && exec httpd -f -p ${PORT}`;
 
 /**
- * Runs all tests at once, each up to four times. It prints those that fail and exits with 1, so the kubelet copies them into the pod's
- * status. Any answer about a name that does not exist shows that the upstream resolver works.
+ * Runs all tests in parallel, each up to four times. The script prints the failed tests and exits with 1, so the kubelet copies them into the
+ * pod's status. To test the upstream resolver it looks up a nonexistent name; any answer passes.
  */
 export const CLIENT_SCRIPT: string = `set -f
 for tool in timeout wget nc nslookup; do command -v $tool > /dev/null || { echo "the image has no $tool"; exit 2; }; done

@@ -7,7 +7,7 @@ import { LIFETIME_MS } from './manifests.ts';
 
 const LABEL = RECORDS.probe.name;
 const PODS = { apiVersion: 'v1', plural: 'pods', namespace };
-/** The Job is removed last: as long as it exists, the others expire with it. */
+/** The Job is removed last, so that any objects left behind still expire with it. */
 const KINDS: Readonly<Record<string, ObjectSelection>> = {
   Pod: PODS,
   Service: { apiVersion: 'v1', plural: 'services', namespace },
@@ -63,7 +63,7 @@ export class ProbeObjects {
     );
   }
 
-  /** Removes this probe's objects, even after Ctrl-C, and those of expired probes. Other probes may still be running and are kept. */
+  /** Removes this probe's objects, even after Ctrl-C. Also removes expired probes, but keeps other probes, which may still be running. */
   async remove(): Promise<void> {
     const expired = timeAt(this.#owner?.metadata, 'creationTimestamp') - LIFETIME_MS;
     for (const kind of Object.values(KINDS)) {

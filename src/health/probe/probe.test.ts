@@ -7,7 +7,7 @@ import { peersOf, runProbe } from './probe.ts';
 const RUNNING = { phase: 'Running', podIP: '10.244.0.2', containerStatuses: [{ state: { running: {} } }] };
 const usual = ({ metadata }: Manifest): object => (metadata.name.includes('server') ? RUNNING : { phase: 'Succeeded' });
 
-/** Probes two nodes in a store that gives each object this status. It holds an expired probe and a running one already. */
+/** Probes two nodes against a fake object store, which starts with an expired probe and a running probe. `statusOf` sets each object's status. */
 async function probeWith(statusOf: (object: Manifest) => object, { signal } = new AbortController()) {
   let now = 3_600_000;
   const clock: Clock = {
@@ -67,7 +67,7 @@ test.each([
   expect(left).toEqual(['pods/running']);
 });
 
-test('a probe that is stopped cleans up', async () => {
+test('an aborted probe cleans up', async () => {
   const stop = new AbortController();
 
   expect(await probeWith(({ kind }) => (kind === 'Pod' && stop.abort(), {}), stop)).toEqual({

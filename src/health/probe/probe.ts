@@ -18,7 +18,7 @@ export interface Probe extends ProbeSpec {
   readonly onLeftover: (reason: unknown) => void;
 }
 
-/** Returns a result for each node, and rejects only when it is stopped. */
+/** Returns a result for each node. Rejects only when aborted. */
 export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
   const objects = new ProbeObjects(probe.server, probe.name, probe.signal);
   try {

@@ -1,4 +1,4 @@
-/** Each kind of probe that needs a cluster's objects, both ways: what is there, what others are still to put there, what cannot be asked. */
+/** Tests each kind of probe that reads Kubernetes objects: when the object exists, is not installed yet, or cannot be read. */
 import { describe, expect, test } from 'vitest';
 import type { ClusterProbe, NodeProbe } from '../../catalog/probes/probe.ts';
 import type { KubernetesNode, KubernetesSession } from '../../kubernetes/port.ts';
@@ -31,7 +31,7 @@ const NODE: KubernetesNode = {
 
 const configMap = async (): Promise<undefined> => undefined;
 
-describe('at the Node object', () => {
+describe('a probe of the Node object', () => {
   // @proves S3-16
   test.each<[string, NodeProbe, string]>([
     ['holds', { kind: 'allocatable', resource: 'nvidia.com/gpu' }, 'the Node offers 2 nvidia.com/gpu'],
@@ -47,19 +47,19 @@ describe('at the Node object', () => {
     ['waits', { kind: 'node-label', anyOf: ['a.b/c'] }, 'has no label a.b/c'],
     ['holds', { kind: 'node-address', range: '10.0.4.0/24' }, 'is in 10.0.4.0/24'],
     ['fails', { kind: 'node-address', range: '10.0.5.0/24' }, 'by 10.0.4.111, which is not in 10.0.5.0/24'],
-  ])('it %s', async (kind, probe, text) => {
+  ])('returns `%s`', async (kind, probe, text) => {
     const answer = await askNode(probe, { reader, configMap, kubernetesNode: async () => NODE }, signal);
     expect(answer).toMatchObject({ kind, text: expect.stringContaining(text) });
   });
 
-  test('without one it could not be checked, and does not hold', async () => {
+  test('fails as unchecked if the Node does not exist', async () => {
     const asked = { reader, configMap, kubernetesNode: async () => 'Kubernetes has no such node' };
     const answer = await askNode({ kind: 'allocatable', resource: 'nvidia.com/gpu' }, asked, signal);
     expect(answer).toMatchObject({ kind: 'fails', text: expect.stringContaining('could not be checked') });
   });
 });
 
-test('a call that the node refuses is an answer with its reason', async () => {
+test('a probe fails with the reason if the node refuses the call', async () => {
   const asked = { reader, configMap, kubernetesNode: async () => NODE };
   expect(await askNode({ kind: 'service', id: 'ext-iscsid' }, asked, signal)).toMatchObject({
     kind: 'fails',
@@ -67,7 +67,7 @@ test('a call that the node refuses is an answer with its reason', async () => {
   });
 });
 
-describe('in the cluster', () => {
+describe('a cluster probe', () => {
   // @proves S1-36
   test.each<[string, ClusterProbe, string]>([
     ['holds', { kind: 'runtime-class', handler: 'runsc' }, 'RuntimeClass gvisor has the handler runsc'],
@@ -77,14 +77,14 @@ describe('in the cluster', () => {
     ['holds', { kind: 'pods', namespace: 'local-path-storage', selector: 'app=ready' }, '1 of 1 pods'],
     ['waits', { kind: 'pods', namespace: 'local-path-storage', selector: 'app=pending' }, '0 of 1 pods'],
     ['waits', { kind: 'pods', namespace: 'elsewhere', selector: 'app=ready' }, 'there are no pods'],
-  ])('it %s', async (kind, probe, text) => {
+  ])('returns `%s`', async (kind, probe, text) => {
     expect(await askCluster(probe, await inputWith({ kind: 'open', session: SESSION }))).toMatchObject({
       kind,
       text: expect.stringContaining(text),
     });
   });
 
-  test('an API that does not answer is no missing object', async () => {
+  test('does not mistake an unreachable API for a missing object', async () => {
     const input = await inputWith({ kind: 'closed', why: 'no control plane answered' });
     expect(await askCluster({ kind: 'runtime-class', handler: 'kata' }, input)).toMatchObject({
       kind: 'fails',

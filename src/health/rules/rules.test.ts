@@ -31,7 +31,7 @@ import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cas
 const HOUR = 3_600_000;
 type Pair = readonly [fires: Change, quiet: Change];
 const both = <T>(make: (value: T) => Change, fires: T, quiet: T): Pair => [make(fires), make(quiet)];
-/** The same line an hour ago is over. */
+/** The rule must fire on a recent log line, but not on the same line from an hour ago. */
 const logged = (source: string, text: string): Pair => [log(source, text), log(source, text, HOUR)];
 const kernel = (fires: string, quiet: string): Pair => both((text) => log('kernel', text, HOUR), fires, quiet);
 const podSays = (text: string): Pair =>
@@ -349,12 +349,12 @@ describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (r
 
   const find = (evidence: Draft) => rule.find?.(evidence, matcherOf(rule));
 
-  test('fires on its fault, from the sources that it names', () => {
+  test('detects its fault using only the sources that it declares', () => {
     expect(rule.reads).not.toHaveLength(0);
     expect(find(evidenceWith(fires, onlyFrom(rule.reads ?? [])))).not.toEqual([]);
   });
 
-  test('is quiet on cases that are close to it', () => {
+  test('does not fire on similar cases', () => {
     expect(new Set(quiet.map((change) => find(evidenceWith(change))?.length))).toEqual(new Set([0]));
   });
 });
@@ -363,7 +363,7 @@ test('no rule fires on a healthy cluster', () => {
   expect(diagnose(evidenceWith())).toEqual([]);
 });
 
-test('every file is a rule of its name, and is listed', () => {
+test('every rule file is listed in RULES, with its file name as the id', () => {
   const files = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' });
 
   expect(RULES.map(({ id }) => id).toSorted()).toEqual(
@@ -371,7 +371,7 @@ test('every file is a rule of its name, and is listed', () => {
   );
 });
 
-test('no rule follows a later part, so consequences cannot form a circle', () => {
+test('no rule lists a later component in `follows`, so causes cannot form a cycle', () => {
   expect(
     RULES.filter(({ component, follows = [] }) =>
       follows.some((one) => COMPONENTS.indexOf(one) > COMPONENTS.indexOf(component)),

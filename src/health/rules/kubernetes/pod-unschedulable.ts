@@ -19,7 +19,7 @@ export const podUnschedulable: Rule = {
     ),
 };
 
-/** The scheduler counts untolerated taints, and does not name them. */
+/** Adds the taints' names to the evidence, since the scheduler's message gives only a count. */
 function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {
   const tainted = nodes.flatMap(({ name, isControlPlane, facts }) =>
     isControlPlane ? [] : (facts.kubernetesNode?.taints ?? []).map((key) => `${name} has the taint ${key}`),

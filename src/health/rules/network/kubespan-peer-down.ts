@@ -14,7 +14,7 @@ export const kubespanPeerDown: Rule = {
     'Allow UDP port 51820 to at least one of the two nodes. `ichor talosctl NODE -- get kubespanpeerstatuses` shows the endpoints.',
   fails: 'status',
   find: (evidence) => {
-    // Discovery lists a removed machine for another 30 minutes, and a reinstalled one twice.
+    // Ignore stale peers: discovery keeps a removed machine for 30 minutes, and lists a reinstalled machine twice.
     const down = evidence.nodes.flatMap(({ name: from, kubeSpanPeers = [] }) =>
       kubeSpanPeers.flatMap(({ name, state, endpoint }) => {
         if (state !== 'down' || kubeSpanPeers.some((twin) => twin.name === name && twin.state === 'up')) return [];

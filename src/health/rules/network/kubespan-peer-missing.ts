@@ -17,7 +17,7 @@ export const kubespanPeerMissing: Rule = {
     const meshed = evidence.nodes.filter(({ kubeSpanPeers }) => kubeSpanPeers !== undefined);
     const gaps = meshed.flatMap(({ name: from, kubeSpanPeers = [] }) => {
       const peers = kubeSpanPeers.map((peer) => ({ ...peer, name: nodeNamed(evidence, peer.name) }));
-      // Talos calls a peer without an endpoint "unknown", never "down".
+      // Talos reports the state of a peer without an endpoint as "unknown", never as "down".
       const tried = new Set(
         peers.flatMap(({ name, state, endpoint }) => (state === 'unknown' && endpoint === '' ? [] : name)),
       );

@@ -6,7 +6,7 @@ import type { Rule } from '../../rule.ts';
 const FAILURE =
   /failed to (list|watch|retrieve node)|sync failed|failed to execute iptables|plugin\/errors(?!.*HINFO).*(timeout|refused|unreachable|no route)/i;
 const RECENT_MS = 45_000;
-/** Errors must span this long to count as repeated, since one broken connection fails all its watches at once. */
+/** Errors must span this long to count as repeated, since one broken connection makes all its watches fail at once. */
 const REPEATED_MS = 5_000;
 
 export const systemPodErrors: Rule = {

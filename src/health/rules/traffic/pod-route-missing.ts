@@ -19,7 +19,7 @@ export const podRouteMissing: Rule = {
         ? { owner, range, gateways: [range.replace(/\/.*/, ''), ...ipsOf(owner)] }
         : [];
     });
-    // flannel's WireGuard backend has no route for each node.
+    // flannel's WireGuard backend does not create per-node routes.
     const hasRoutes = evidence.nodes.some(({ routes }) =>
       routes?.some(({ destination }) => ranges.some(({ range }) => range === destination)),
     );
