@@ -5,7 +5,7 @@ import type { ServerSideApplyOptions, LiveObject, Manifest, ObjectServer } from 
 
 type Server = Pick<ObjectServer, 'get' | 'kinds' | 'apply'>;
 
-/** One namespace in memory, with the simulator's rules of who owns a field. */
+/** An in-memory namespace that uses the simulator's field ownership rules. */
 function memory(): {
   readonly server: ObjectServer;
   readonly write: (object: Manifest, manager: string) => void;
@@ -47,7 +47,7 @@ function map(
 }
 
 // @proves F1-39
-test('only what is still in Talos’ hands is brought up to its manifest', async () => {
+test('an object is updated from its manifest only if Talos still owns it', async () => {
   const { server, write, image } = memory();
   write(map('behind', { version: '1' }), 'talos');
   write(map('same', { version: '2' }), 'talos');
@@ -80,7 +80,7 @@ test('only what is still in Talos’ hands is brought up to its manifest', async
 });
 
 // @proves F1-39
-test('an object that somebody has marked for Helm is left alone, but not one whose manifest has the mark', async () => {
+test('an object annotated for Helm is left alone, unless the annotation comes from its manifest', async () => {
   const { server, write } = memory();
   const mark = { 'meta.helm.sh/release-name': 'net' };
   write(map('marked', { version: '1' }), 'talos');

@@ -89,7 +89,7 @@ export async function findMissing(
   return (await Promise.all(answers)).flat();
 }
 
-/** Creates the named objects as Talos does, so that they count as Talos' again. An object that exists is left alone. */
+/** Creates the named objects the way Talos does, so that Talos owns them again. Existing objects are left alone. */
 export async function restoreObjects(
   server: ObjectServer,
   manifests: readonly Manifest[],
@@ -214,7 +214,7 @@ function withInventoryAnnotation(mark: string | undefined, manifest: Manifest, {
 const TALOS_INVENTORY = 'talos-bootstrap-manifests-inventory';
 const OWNING_INVENTORY = 'config.k8s.io/owning-inventory';
 
-/** Fields that others have set to another value than the manifest. */
+/** Fields that other managers have changed from the manifest's value. */
 async function editsOf(
   server: ObjectServer,
   place: ObjectAddress,

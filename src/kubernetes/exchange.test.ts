@@ -20,11 +20,11 @@ const later = (status: number, retryAfterMs?: number): KubernetesReply => ({
 });
 
 test.each([
-  ['429 is sent again after its pause', [later(429, 7_000), later(200)], 200, 7_000],
-  ['503 too', [later(503, 1_000), later(429, 0), later(200)], 200, 2_000],
-  ['429 without the header is not', [later(429), later(200)], 'unreachable', 0],
-  ['504 may have had its effect, and is not', [later(504, 1_000), later(200)], 'unreachable', 0],
-  ['the pauses end at twice the timeout', [later(429, 6_000), later(429, 6_000), later(200)], 'unreachable', 6_000],
+  ['429 is retried after the delay', [later(429, 7_000), later(200)], 200, 7_000],
+  ['503 is retried too', [later(503, 1_000), later(429, 0), later(200)], 200, 2_000],
+  ['429 without the header is not retried', [later(429), later(200)], 'unreachable', 0],
+  ['504 may have taken effect, so is not retried', [later(504, 1_000), later(200)], 'unreachable', 0],
+  ['retries stop at twice the timeout', [later(429, 6_000), later(429, 6_000), later(200)], 'unreachable', 6_000],
 ])('Retry-After: %s', async (_, replies, outcome, spentMs) => {
   const { clock, call } = served(async () => replies.shift() ?? later(500));
   const start = clock.now();
@@ -33,7 +33,7 @@ test.each([
   expect(clock.now() - start).toBe(spentMs);
 });
 
-test("a status that the caller expects is the caller's, and a stop ends a pause", async () => {
+test('an expected status is returned without a retry, and an abort ends the retry delay', async () => {
   const stop = new AbortController();
   const { clock, call } = served(async () => later(429, 8_000));
 
@@ -58,7 +58,7 @@ test.each([
   expect(await call().catch(({ code }: { code: string }) => code)).toBe(outcome);
 });
 
-test('a list whose token has expired is read again in one piece', async () => {
+test('a list whose continue token has expired is read again without paging', async () => {
   const page = (names: readonly string[], next?: string): KubernetesReply => ({
     status: 200,
     body: JSON.stringify({ kind: 'PodList', metadata: { continue: next }, items: names.map((name) => ({ name })) }),

@@ -8,7 +8,7 @@ import type { KubernetesCallOptions, LiveObject, Manifest, NamespacedName, Objec
 /** One revision of a release. Its values and manifest may hold secrets. */
 export interface HelmRelease {
   readonly name: string;
-  /** The namespace of the release's objects. Flux may keep `secret` in another one. */
+  /** The namespace of the release's objects. Flux may store the release's Secret in a different namespace. */
   readonly namespace: string;
   readonly revision: number;
   /** `deployed`, `failed`, `pending-upgrade` … */
@@ -30,7 +30,7 @@ const CURRENT =
   'owner=helm,status in (deployed,failed,pending-install,pending-upgrade,pending-rollback,uninstalling,uninstalled)';
 const MAX_RECORD_BYTES = 64 * 1024 * 1024;
 
-/** The revisions that are not superseded, oldest first. `namespace` is that of the Secrets. */
+/** The revisions that are not superseded, oldest first. `namespace` is where the release's Secrets are stored. */
 export async function readHelmHistory(
   server: ObjectServer,
   { namespace, name }: NamespacedName,

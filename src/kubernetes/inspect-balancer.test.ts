@@ -3,7 +3,7 @@ import { balancerProblems, inspectBalancer } from './inspect-balancer.ts';
 
 const PLANES = ['cp-1', 'cp-2', 'cp-3'].map((name, index) => ({ name, address: `10.0.4.10${index + 1}` }));
 
-/** A balancer that takes its backends in turn; `down` do not answer at all. */
+/** Inspects a fake round-robin balancer. The addresses in `down` never answer. */
 async function problemsWith(backends: readonly string[], down: readonly string[] = []): Promise<readonly string[]> {
   let turn = 0;
   const seen = await inspectBalancer(
@@ -26,10 +26,10 @@ const [ONE, TWO, THREE] = ['10.0.4.101', '10.0.4.102', '10.0.4.103'] as const;
 // @proves F1-4
 test.each([
   ['all control planes', [ONE, TWO, THREE], [], []],
-  ['one is left out', [ONE, TWO], [], ['it never reaches cp-3, which does answer']],
-  ['one is left out that does not answer', [ONE, TWO], [THREE], []],
+  ['a control plane is missing', [ONE, TWO], [], ['it never reaches cp-3, which does answer']],
+  ['an unreachable control plane is missing', [ONE, TWO], [THREE], []],
   [
-    'a backend is none',
+    'a backend is not a control plane',
     [ONE, TWO, THREE, '10.0.4.111'],
     [],
     ['it also forwards to a server named 10.0.4.111, which is not a control plane in the file'],
@@ -41,12 +41,12 @@ test.each([
     ['8 of 24 connections through it reach no API server: a backend is down, or is not an API server'],
   ],
   [
-    'every connection reaches the same',
+    'every connection reaches the same backend',
     [TWO],
     [],
     [expect.stringMatching(/^all 24 connections through it reach cp-2, and none reach cp-1 or cp-3/)],
   ],
-  ['it ends TLS itself', ['elsewhere'], [], ['nothing to say']],
+  ['the balancer terminates TLS', ['elsewhere'], [], ['nothing to say']],
 ])('behind the load balancer: %s', async (_, backends, down, expected) => {
   expect(await problemsWith(backends, down)).toEqual(expected);
 });

@@ -1,10 +1,10 @@
-/** Secrets that must outlive the cluster, such as sealing keys: read in a form that another cluster accepts, with their namespaces. */
+/** Reads Secrets that must outlive the cluster, such as sealing keys. Returns them and their namespaces in a form that another cluster accepts. */
 import { IchorError } from '../base/errors.ts';
 import { map, text } from './objects.ts';
 import type { LiveObject, Manifest, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
 
-/** `patterns`: NAMESPACE/NAME, where `*` matches anything. Rejects when one of them finds nothing. */
+/** Each pattern is NAMESPACE/NAME, where `*` matches anything. Rejects if a pattern matches no Secret. */
 export async function readKeptSecrets(
   server: ObjectServer,
   patterns: readonly string[],
@@ -35,7 +35,7 @@ function namespacedName({ metadata: { namespace = '', name } }: LiveObject): str
   return `${namespace}/${name}`;
 }
 
-/** Leaves out fields that only have a meaning in this cluster: ids, owners, finalizers, notes of kubectl. */
+/** Drops cluster-specific fields: ids, owners, finalizers and kubectl's annotations. */
 function portable(live: LiveObject): Manifest {
   const { name, namespace, labels, annotations = {} } = live.metadata;
   const { 'kubectl.kubernetes.io/last-applied-configuration': _, [RECORDS.addon.name]: __, ...notes } = annotations;

@@ -9,11 +9,11 @@ const place = { namespace: 'kube-system', name: 'ichor' };
 const { signal } = new AbortController();
 
 interface Bench {
-  /** The API server answers. */
+  /** Whether the API server answers. */
   isUp: boolean;
   lease: Lease | undefined;
   readonly clock: ManualClock;
-  /** A run on a computer whose clock is off by so much. */
+  /** Creates the lock of a run whose clock is off by `skewMs`. */
   readonly lockOf: (holder: string, skewMs?: number) => LeaseLock;
 }
 
@@ -55,7 +55,7 @@ function bench(): Bench {
   return on;
 }
 
-test('of two runs that look at the same moment one gets it, and the other learns who has it', async () => {
+test('when two runs race for the Lease, one wins and the other sees it as taken', async () => {
   const { lockOf } = bench();
   const [one, two] = [lockOf('one'), lockOf('two')];
 
@@ -66,22 +66,25 @@ test('of two runs that look at the same moment one gets it, and the other learns
   expect(await loser.take(signal)).toMatchObject({ kind: 'taken', isAlive: false, freeInMs: 30_000 });
 });
 
-test.each([-3_600_000, 0, 3_600_000])('a holder that renews keeps it, also with clocks %i ms apart', async (skewMs) => {
-  const { clock, lockOf } = bench();
-  const other = lockOf('two', skewMs);
-  await lockOf('one').take(signal);
+test.each([-3_600_000, 0, 3_600_000])(
+  'a holder keeps the Lease by renewing it, even with clocks %i ms apart',
+  async (skewMs) => {
+    const { clock, lockOf } = bench();
+    const other = lockOf('two', skewMs);
+    await lockOf('one').take(signal);
 
-  await other.take(signal);
-  await clock.advance(7_000);
-  const soon = await other.take(signal);
-  await clock.advance(120_000);
+    await other.take(signal);
+    await clock.advance(7_000);
+    const soon = await other.take(signal);
+    await clock.advance(120_000);
 
-  expect(soon).toMatchObject({ kind: 'taken', holder: 'one', isAlive: true });
-  expect(await other.take(signal)).toMatchObject({ kind: 'taken', holder: 'one' });
-});
+    expect(soon).toMatchObject({ kind: 'taken', holder: 'one', isAlive: true });
+    expect(await other.take(signal)).toMatchObject({ kind: 'taken', holder: 'one' });
+  },
+);
 
 test.each([-3_600_000, 3_600_000])(
-  'that of a killed run is free once it was seen unchanged for its time',
+  "a killed run's Lease is free once no renewal has been seen for its whole duration",
   async (skewMs) => {
     const on = bench();
     const other = on.lockOf('two', skewMs);
@@ -98,7 +101,7 @@ test.each([-3_600_000, 3_600_000])(
   },
 );
 
-test('it outlives a time without an API server, and a holder that was taken over learns it', async () => {
+test('the lock survives an API server outage, and its holder notices a takeover', async () => {
   const on = bench();
   const one = on.lockOf('one');
   await one.take(signal);
@@ -116,7 +119,7 @@ test('it outlives a time without an API server, and a holder that was taken over
   expect(await one.take(signal)).toMatchObject({ kind: 'taken', holder: 'two' });
 });
 
-test('at the end it is gone and nothing renews it; that of another run stays', async () => {
+test("releasing deletes the Lease and stops renewals, but leaves another run's Lease alone", async () => {
   const on = bench();
   const [one, two] = [on.lockOf('one'), on.lockOf('two')];
   await one.take(signal);

@@ -114,7 +114,7 @@ export class LeaseLock {
       if (obstacle !== undefined) return obstacle;
       this.#hasWritten = true;
       const own = await session.writeLease({ place, before, terms: this.#termsAfter(before) }, options);
-      // Another run was faster: the next attempt shows which one.
+      // Another run won the race. The next attempt reports the holder.
       return own === undefined ? { kind: 'unread', why: 'another run has just written it' } : { kind: 'held' };
     } catch (reason) {
       signal?.throwIfAborted();

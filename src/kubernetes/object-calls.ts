@@ -95,7 +95,7 @@ function writeCalls(exchange: Exchange, send: Send): Omit<ObjectServer, keyof Re
         propagationPolicy: 'Background',
         preconditions: { uid },
       });
-      // 409: another object has that name now, and it stays.
+      // 409 means that another object has that name now. That object is not deleted.
       return exchange(
         { method: 'DELETE', path: objectPath(place), body },
         { statuses: [200, 202, 404, 409], read: () => undefined },

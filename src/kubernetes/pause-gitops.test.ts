@@ -29,7 +29,7 @@ function merged(target: unknown, part: unknown): unknown {
   return Object.fromEntries(entries);
 }
 
-/** Every first write meets a change of the object's controller. */
+/** A fake API server on which every first write attempt conflicts with the object's controller. */
 function serverOf(all: readonly LiveObject[]): ObjectServer & { readonly present: Map<string, LiveObject> } {
   const present = new Map(all.map((one) => [one.metadata.name, one]));
   const refused = new Set<string>();
@@ -53,7 +53,7 @@ function serverOf(all: readonly LiveObject[]): ObjectServer & { readonly present
 }
 
 // @proves F1-35
-test('every level is paused from the top, and is as before afterwards; what somebody changed meanwhile stays', async () => {
+test('managers are paused from the top down and later restored, keeping any edit made in between', async () => {
   const automated = { prune: true };
   const root = object('Application', 'root', { syncPolicy: { automated, syncOptions: ['A=b'] } }, 'root');
   const child = object('Application', 'child', { syncPolicy: { automated } }, 'root');
@@ -89,7 +89,7 @@ test.each([
     { annotations: { 'argocd.argoproj.io/tracking-id': 'app:x/y:a/b' } },
     ['Application argocd/app'],
   ],
-])('what is paused for a budget with %s', async (_, manager, marks, paused) => {
+])('the managers to pause are determined for a budget with %s', async (_, manager, marks, paused) => {
   const server = serverOf([object('Application', 'app', { syncPolicy: { automated: {} } })]);
   const budget = object('X', 'budget', {});
   const metadata = { ...budget.metadata, ...marks, managedFields: [{ manager }] };

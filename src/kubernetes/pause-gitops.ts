@@ -1,6 +1,6 @@
 /**
- * Keeps Argo CD and Flux from restoring a suspended budget. Pauses the budget's manager and every manager above it, since each would undo the
- * pause below. The same call saves the old setting in an annotation, so any later run can resume them.
+ * Keeps Argo CD and Flux from restoring a suspended budget. Pauses the budget's manager and all its parents, since a parent would unpause its
+ * child. The same call saves the old setting in an annotation, so any later run can resume the managers.
  */
 import { isRecord } from '../base/record.ts';
 import { ownerOf } from './addons/owner.ts';

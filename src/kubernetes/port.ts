@@ -139,7 +139,7 @@ export interface KubernetesNode {
   /** Resources that pods may request: `{cpu: "4", "nvidia.com/gpu": "1"}`. */
   readonly allocatable: Readonly<Record<string, string>>;
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];
-  /** The last writer of each key, by `labels/KEY`, `annotations/KEY`, `taints` and `unschedulable`, as far as Kubernetes shows it. */
+  /** The last writer of each field, if Kubernetes records it. Keyed by `labels/KEY`, `annotations/KEY`, `taints` or `unschedulable`. */
   readonly writers: Readonly<Record<string, FieldWriter>>;
 }
 
@@ -209,13 +209,13 @@ export function isTrue(conditions: readonly KubernetesCondition[], type: string)
 export interface ObjectServer {
   /** All groups with their versions: `v1`, `monitoring.coreos.com/v1`. */
   apiVersions(options?: KubernetesCallOptions): Promise<readonly string[]>;
-  /** The kinds that the server has under `apps/v1`; empty for a group or version that it does not know (yet). */
+  /** The kinds served under an API version such as `apps/v1`. Empty if the server does not know that version (yet). */
   kinds(apiVersion: string, options?: KubernetesCallOptions): Promise<readonly ObjectKind[]>;
   get(place: ObjectAddress, options?: KubernetesCallOptions): Promise<LiveObject | undefined>;
   /** Lists objects in one or all namespaces. Empty for a kind that is not served. */
   list(of: ObjectSelection, options?: KubernetesCallOptions): Promise<readonly LiveObject[]>;
   /**
-   * Server-side apply; creates the object if needed. The field manager then owns the fields in `object`, and its earlier fields that `object`
+   * Server-side apply; creates the object if needed. The field manager then owns the fields in `object`. Fields that it applied earlier and now
    * omits are removed.
    */
   apply(
@@ -308,7 +308,7 @@ export interface ServerSideApplyOptions {
 
 export type ApplyAnswer =
   | { readonly kind: 'applied'; readonly object: LiveObject }
-  /** Nothing was changed: these fields have another value and another owner. */
+  /** Nothing was changed, because another manager owns these fields and has set different values. */
   | { readonly kind: 'conflict'; readonly fields: readonly FieldConflict[] };
 
 export interface FieldConflict {

@@ -1,4 +1,4 @@
-/** All that Ichor writes into a cluster for its own later use. `docs/reference/records.md` is generated from this list. */
+/** The records that Ichor stores in a cluster for its own later use. `docs/reference/records.md` is generated from this list. */
 import { refuseNewerFormat } from '../base/format-version.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
 import { optional } from '../base/record.ts';

@@ -4,7 +4,10 @@ import { map, objects, text, texts } from './objects.ts';
 
 const nodeAddress = (name: string) => ({ apiVersion: 'v1', plural: 'nodes', name });
 
-/** Copies the labels and taints that `to` lacks from `from`, then deletes `from`. Rejects with `world-moved` if `to` changes meanwhile. */
+/**
+ * Copies missing labels and taints from the old Node to the new Node, then deletes the old Node. Rejects with `world-moved` if the new Node
+ * changes meanwhile.
+ */
 export async function inheritNode(
   server: ObjectServer,
   from: string,
@@ -54,7 +57,7 @@ function taintsOf(node: LiveObject): ReturnType<typeof objects> {
   return objects(map(node, 'spec')['taints']);
 }
 
-/** Talos lists the keys that come from the config, which the new Node gets by itself (siderolabs/talos k8s/node_apply.go). */
+/** The keys that Talos lists as coming from the config. Talos writes them to the new Node itself (siderolabs/talos k8s/node_apply.go). */
 function keysOwnedByTalos({ metadata }: LiveObject, kind: 'labels' | 'taints'): ReadonlySet<string> {
   try {
     const keys: unknown = JSON.parse(metadata.annotations?.[`talos.dev/owned-${kind}`] ?? '[]');

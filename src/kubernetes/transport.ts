@@ -24,7 +24,10 @@ export interface Expected<T> {
 }
 
 export interface KubernetesTransport {
-  /** Rejects with Node's own errors, or with the signal's reason. `onProgress` restarts the deadline: the call has got its socket, or data has arrived. */
+  /**
+   * Rejects with a Node.js error, or with the signal's reason. Calls `onProgress`, which restarts the deadline, when the request gets its socket
+   * and whenever data arrives.
+   */
   send(request: KubernetesRequest, signal: AbortSignal, onProgress: () => void): Promise<KubernetesReply>;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** Keeps the plain manifests of an add-on in the cluster, as Helm keeps those of a chart, so that edits are found without a download. */
+/** Stores an add-on's plain manifests in the cluster, as Helm does for a chart, so that Ichor can detect edits without a download. */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { map, text } from '../objects.ts';
 import type { KubernetesCallOptions, Manifest, ObjectAddress, ObjectServer } from '../port.ts';
@@ -24,7 +24,7 @@ export async function readAppliedManifests(
   return manifestsIn(JSON.parse(gunzipSync(Buffer.from(packed, 'base64')).toString()), `the record of ${addon}`);
 }
 
-/** CRDs are left out because of their size. Without manifests the record is removed. */
+/** Omits CRDs because of their size. Deletes the record if there are no manifests to store. */
 export async function writeAppliedManifests(
   server: ObjectServer,
   addon: string,

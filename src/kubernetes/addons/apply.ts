@@ -1,6 +1,6 @@
 /**
- * Installs an add-on by server-side apply, and prunes its dropped objects. Safe to rerun after a kill at any point. Objects of other owners
- * are left alone.
+ * Installs an add-on by server-side apply, and prunes objects that the add-on no longer includes. Safe to rerun after a kill at any point.
+ * Objects with other owners are left alone.
  */
 import { catchCodes } from '../errors.ts';
 import type { ApplyAnswer, LiveObject, Manifest, NamespacedName, ObjectServer } from '../port.ts';
@@ -36,11 +36,11 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
   readonly defaultedBy?: string;
   /** Selects inventory objects that must not be pruned, even though they are not in `objects`. */
   readonly retains?: (object: ObjectReference) => boolean;
-  /** Selects the objects of other owners to adopt. */
+  /** Selects which objects to adopt from other owners. */
   readonly takes?: (live: LiveObject) => boolean;
   /** Runs after the chart's CRDs and Secrets are applied, and before custom resources. */
   readonly installRelease?: () => Promise<void>;
-  /** Removes a release of the inventory that `releases` lacks. */
+  /** Uninstalls a Helm release that is in the inventory but not in `releases`. */
   readonly removeRelease?: (place: NamespacedName) => Promise<void>;
   /** Runs last before the add-on counts as applied. */
   readonly record?: () => Promise<void>;
@@ -179,7 +179,7 @@ async function refuseConflicts(run: Run): Promise<void> {
     await catchCodes(['failed', 'unreachable', 'not-found'], applyObject(run, object, true), undefined);
 }
 
-/** Deletes dropped objects that Ichor still owns. Returns those kept because they hold data. */
+/** Deletes objects that the add-on no longer includes, if Ichor still owns them. Returns the objects that were kept because they hold data. */
 async function prune(run: Run, former: readonly ObjectReference[]): Promise<readonly ObjectReference[]> {
   const kept: ObjectReference[] = [];
   for (const object of former.toReversed()) {

@@ -28,8 +28,8 @@ export function markedRelease({ metadata: { annotations = {} } }: Manifest): Nam
 }
 
 /**
- * Gives the object to a Helm release, or to an add-on of plain manifests. The new owner inherits the former owner's fields, so its next apply
- * removes those that it does not want.
+ * Transfers the object to a Helm release, or to an add-on of plain manifests. The new owner inherits the former owner's fields, so its next apply
+ * removes any fields that its manifest omits.
  */
 export async function claimObject(
   server: ObjectServer,

@@ -45,7 +45,7 @@ function contentOf(manifest: Manifest): Fields {
 function editsAt(wanted: unknown, live: unknown, field: Field): readonly FieldConflict[] {
   const { path, owners } = field;
   const isSetting = path.startsWith('.data.') && wanted !== null;
-  // An empty value, such as `caBundle`, is a placeholder for a controller.
+  // An empty value, such as `caBundle`, is a placeholder that a controller fills in.
   if (isEmpty(wanted) && !isSetting) return [];
   if (live === undefined && path !== '.data')
     return (isSetting && wanted !== '') || path.endsWith(']') ? [{ field: path, manager: UNKNOWN_EDITOR }] : [];

@@ -1,6 +1,6 @@
 /**
- * The inventory: one ConfigMap per add-on that lists the objects Ichor has installed. An object is listed before it is created and until after
- * it is removed, so a killed run forgets nothing.
+ * The inventory: one ConfigMap per add-on that lists the objects Ichor has installed. An entry is added before its object is created, and dropped
+ * after the object is deleted, so a killed run never loses track of an object.
  */
 import type { KubernetesCallOptions, LiveObject, NamespacedName, ObjectServer } from '../port.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';

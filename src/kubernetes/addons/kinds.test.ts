@@ -4,7 +4,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { ObjectServer } from '../port.ts';
 import { servedApis } from './kinds.ts';
 
-test('a chart is told versions and kinds, also while an aggregated API has no backend', async () => {
+test('the API versions and kinds for a chart are listed even if an aggregated API has no backend', async () => {
   const server: ObjectServer = {
     ...EMPTY_KUBERNETES.objects,
     apiVersions: async () => ['gateway.networking.k8s.io/v1', 'metrics.k8s.io/v1beta1'],

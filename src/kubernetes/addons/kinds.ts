@@ -9,7 +9,7 @@ export async function servedApis(server: ObjectServer, options?: KubernetesCallO
   const names = new Set<string>();
   for (const version of await server.apiVersions(options)) {
     const asked = server.kinds(version, options);
-    // An aggregated API without a backend answers 503, as metrics do before there is a pod network.
+    // An aggregated API without a backend answers 503. The metrics API does so until the pod network is up.
     const kinds = await (isBuiltIn(version) ? asked : catchCodes(['unreachable', 'deadline'], asked, []));
     for (const name of [version, ...kinds.map(({ kind }) => `${version}/${kind}`)]) names.add(name);
   }
@@ -55,7 +55,7 @@ export class Kinds {
     if (known !== undefined) return known;
     const asked = this.#server.kinds(apiVersion, options);
     this.#known.set(apiVersion, asked);
-    // A failed request is tried again.
+    // Do not cache a failed request.
     asked.catch(() => this.#known.delete(apiVersion));
     return asked;
   }

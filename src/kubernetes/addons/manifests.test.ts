@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { objectKey, readManifests, stageOf } from './manifests.ts';
 
-test('objects of all documents and lists, without what only a server writes', () => {
+test('objects are read from all documents and Lists, without server-set fields', () => {
   const text = `---
 # a chart writes documents with nothing but a comment
 ---
@@ -18,7 +18,7 @@ items:
   ]);
 });
 
-test('numbers and switches are read as Helm and Kubernetes read them', () => {
+test('numbers and booleans are parsed as Helm and Kubernetes parse them', () => {
   const text =
     'apiVersion: v1\nkind: X\nmetadata: { name: a }\nspec: [0400, 0o400, 08, on, n, 22:22, 2026-01-01, "on"]';
   expect(readManifests(text, 'file')).toMatchObject([
@@ -31,17 +31,17 @@ test.each([
   ['apiVersion: v1\nkind: Secret', 'this Secret has no metadata.name'],
   ['just text', 'expected a Kubernetes object'],
   ['a: 1\na: 2', 'file: not YAML (line 2: DUPLICATE_KEY)'],
-])('what is no object is refused with its place: %s', (text, message) => {
+])('an invalid manifest is rejected with the reason: %s', (text, message) => {
   expect(() => readManifests(text, 'file')).toThrow(message);
 });
 
-test('what is no YAML is refused without its text, which may be a secret', () => {
+test('the error for invalid YAML does not quote the text, which may be secret', () => {
   expect(() => readManifests('kind: Secret\nstringData: { key: hunter2', 'file')).toThrow(
     /^(?!.*hunter2)file: not YAML/su,
   );
 });
 
-test('a key names an object for all versions of its group and fits into a ConfigMap', () => {
+test('an object key omits the API version and is a valid ConfigMap key', () => {
   const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', name: 'system:reader' };
   expect(objectKey(role)).toBe('_system__reader_rbac.authorization.k8s.io_ClusterRole');
   expect(objectKey({ ...role, name: 'x'.repeat(253) })).toMatch(/^[0-9a-f]{64}$/);
@@ -55,6 +55,6 @@ test.each([
   ['gateway.networking.k8s.io/v1', 'GatewayClass', 'custom'],
   ['cilium.io/v2', 'CiliumLoadBalancerIPPool', 'custom'],
   ['admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'webhooks'],
-])('%s %s is applied with the %s', (apiVersion, kind, stage) => {
+])('%s %s is applied in the stage `%s`', (apiVersion, kind, stage) => {
   expect(stageOf({ apiVersion, kind })).toBe(stage);
 });

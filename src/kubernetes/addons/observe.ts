@@ -31,7 +31,7 @@ export interface AddonObservation extends RunningAddon {
   /** The number of objects. */
   readonly size: number;
   readonly missing: readonly string[];
-  /** Objects that are not ready yet, each with the reason. Those that others depend on come first. */
+  /** Objects that are not ready yet, each with the reason. Dependencies come first. */
   readonly unready: readonly string[];
   /** Objects that others have taken over since, each with its owner. */
   readonly handedOver: readonly string[];
@@ -55,7 +55,7 @@ export interface AddonObservation extends RunningAddon {
 export interface ForeignAddon extends RunningAddon {
   /** `Flux (HelmRelease kube-system/cilium)` */
   readonly owner: string;
-  /** The settings of the cluster file that are known to differ from what runs. */
+  /** The cluster file's settings that are known to differ from the running add-on. */
   readonly ignored: readonly string[];
 }
 

@@ -17,7 +17,7 @@ function object(
 
 test.each([
   ['Ichor', object(['ichor', 'kube-controller-manager'], { 'ichor.dev/addon': 'cni' }), 'Ichor (cni)'],
-  ['Ichor with the marks that Helm will want', object(['ichor'], { 'ichor.dev/addon': 'cni', ...HELM }), 'Ichor (cni)'],
+  ["Ichor with Helm's adoption marks", object(['ichor'], { 'ichor.dev/addon': 'cni', ...HELM }), 'Ichor (cni)'],
   [
     'Helm after Ichor',
     object(['ichor', 'helm'], { 'ichor.dev/addon': 'cni', ...HELM }),
@@ -49,6 +49,6 @@ test.each([
   ],
   ['Talos', object(['talos']), 'Talos'],
   ['a person', object(['kubectl-create', 'kube-controller-manager']), 'somebody else (kubectl-create)'],
-])('the owner is told by mark and field manager: %s', (_, live, text) => {
+])('the owner is determined from the ownership mark and the field manager: %s', (_, live, text) => {
   expect(ownerText(ownerOf(live))).toBe(text);
 });

@@ -6,7 +6,7 @@ import { runProof, type ProofOutcome } from './proof.ts';
 const { signal } = new AbortController();
 const NODES = ['cp-1', 'w-1'];
 
-/** An API server that holds pods; `statusOf` plays the kubelet. */
+/** A fake API server that stores pods. `statusOf` stands in for the kubelet. */
 function clusterWith(
   statusOf: (pod: LiveObject) => unknown,
 ): ObjectServer & { readonly pods: Map<string, LiveObject> } {
@@ -47,7 +47,7 @@ async function proved(server: ObjectServer, nodes: readonly string[] = NODES): P
 }
 
 // @proves F3-14
-test('every node asks every other, and nothing is left behind', async () => {
+test('every node calls every other node, and the test pods are removed', async () => {
   const targets: unknown[] = [];
   const server = clusterWith((pod) => {
     if (!isClient(pod)) return SERVING;
@@ -61,7 +61,7 @@ test('every node asks every other, and nothing is left behind', async () => {
   expect([...server.pods]).toEqual([]);
 });
 
-test('what a pod says before it fails is the reason, and the pods go', async () => {
+test("a failed pod's output is reported as the reason, and the test pods are removed", async () => {
   const message = 'pods on w-1 do not answer on TCP\n';
   const failed = { phase: 'Failed', containerStatuses: [{ state: { terminated: { message } } }] };
   const server = clusterWith((pod) => (isClient(pod) ? failed : SERVING));
@@ -70,7 +70,7 @@ test('what a pod says before it fails is the reason, and the pods go', async () 
   expect([...server.pods]).toEqual([]);
 });
 
-test('a pod that does not start is waited for with its reason, and pods of a run for other nodes are made anew', async () => {
+test('the test waits for a pending pod and reports why, and recreates its pods if the nodes change', async () => {
   const waiting = { reason: 'ImagePullBackOff', message: 'no such image' };
   const stuck = { phase: 'Pending', containerStatuses: [{ state: { waiting } }] };
   let isStuck = true;

@@ -88,8 +88,8 @@ async function removeProof(
 }
 
 /**
- * Returns the live object, creating it if needed. Undefined while one from an earlier run is being deleted: pods are immutable, and an old
- * result is stale.
+ * Returns the live object, creating it if needed. Undefined while an earlier run's object is being deleted. That object cannot be reused: pods
+ * are immutable, and an old result is stale.
  */
 async function ensureTestObject(
   server: ObjectServer,

@@ -13,10 +13,10 @@ const object = (kind: string, metadata: object, rest: object = {}) => ({
 test.each([
   ['Ichor changed its config later', 'ichor', 'f:data', 1, true],
   ['a person changed its config later', 'kubectl-edit', 'f:data', 1, false],
-  ['its containers have started again since', 'helm', 'f:data', 3, false],
+  ['its containers have since restarted', 'helm', 'f:data', 3, false],
   ['the program changed its own config', 'argocd-server', 'f:data', 1, false],
   ['only a label changed', 'kubectl-label', 'f:metadata', 1, false],
-])('a pod is judged by its age when %s', async (...row) => {
+])('timestamps decide whether a pod is stale when %s', async (...row) => {
   const [, manager, field, started, expected] = row;
   const config = object('ConfigMap', { managedFields: [{ manager, time: at(2), fieldsV1: { [field]: {} } }] });
   const template = { spec: { containers: [{ envFrom: [{ configMapRef: { name: 'a' } }] }] } };

@@ -9,7 +9,7 @@ export interface ConfigReader {
   /** `DaemonSet kube-system/cilium` */
   readonly name: string;
   readonly workload: LiveObject;
-  /** The ConfigMaps and Secrets of the add-on that its pods mount or take variables from. */
+  /** The add-on's ConfigMaps and Secrets that the workload's pods mount or use for environment variables. */
   readonly configs: readonly LiveObject[];
 }
 

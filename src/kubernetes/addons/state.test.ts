@@ -11,7 +11,7 @@ const READY = {
 };
 const REPLICAS = { observedGeneration: 2, replicas: 2, updatedReplicas: 2, availableReplicas: 2, readyReplicas: 2 };
 
-/** Flux' status after a failure, which it has met at the generation `failedAt`. */
+/** The status of a Flux object that failed at generation `failedAt`. */
 const failing = (observedGeneration: number, failedAt: number) => ({
   observedGeneration,
   conditions: [

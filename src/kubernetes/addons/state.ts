@@ -12,8 +12,8 @@ type Json = Readonly<Record<string, unknown>>;
 const CURRENT: ObjectState = { kind: 'current' };
 
 /**
- * `why` is normalised to one line: controllers pass on multi-line reports, such as that of SOPS, and leave a trailing colon if a server gave
- * no reason.
+ * `why` is normalised to one line. Controllers pass on multi-line errors, for example from SOPS, and leave a trailing colon if a server gave no
+ * reason.
  */
 export function stateOf(object: LiveObject): ObjectState {
   const state = reportedState(object);
@@ -103,7 +103,7 @@ function replicas(status: Json, wanted: number, ready: number): ObjectState {
   return total > wanted ? progressing(`${total - wanted} old replicas are terminating`) : CURRENT;
 }
 
-/** Most operators' objects have a Ready condition; one without any condition has nothing to wait for. */
+/** Most operators' objects have a Ready condition. An object with no conditions counts as ready. */
 function byReadyCondition(_: LiveObject, status: Json): ObjectState {
   return conditionOf(status, 'Ready') === undefined ? CURRENT : byCondition(status, 'Ready');
 }

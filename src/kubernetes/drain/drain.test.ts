@@ -1,4 +1,4 @@
-/** Against a small API server in this file; `test/contract/drain.test.ts` tests the whole drain of a node. */
+/** Tests the drain against a small fake API server. `test/contract/drain.test.ts` tests a node's complete drain. */
 import { describe, expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -11,7 +11,7 @@ import { resumeBudget, suspendBudget, suspendedBudgets } from './suspend.ts';
 interface PodWish {
   readonly name: string;
   readonly stopsAfterMs?: number;
-  /** How far the clock of the API server is behind. */
+  /** How far the API server's clock lags behind the local clock. */
   readonly serverBehindMs?: number;
   readonly answer?: (now: number) => EvictionAnswer;
   readonly metadata?: Readonly<Record<string, unknown>>;
@@ -79,7 +79,7 @@ const HELD: EvictionAnswer = {
 };
 
 describe('a drain', () => {
-  test('ends when the pods are gone, each in its own time; static pods, those of DaemonSets and those without a controller stay', async () => {
+  test('waits until all evicted pods are gone, and skips static, DaemonSet and bare pods', async () => {
     const owner = { kind: 'DaemonSet', name: 'd', uid: 'd', controller: true };
     const on = bench(
       { name: 'quick' },
@@ -96,13 +96,13 @@ describe('a drain', () => {
     expect(on.told).toEqual(['w-1: 2 pods have to go', 'w-1: 1 pod has to go']);
   });
 
-  test('lets pods end in their time, however far apart the clocks are', async () => {
+  test('honours grace periods despite clock skew', async () => {
     const on = bench({ name: 'slow', stopsAfterMs: 25_000, serverBehindMs: 10 * 60_000 });
 
     expect(await on.drain()).toBe(1);
   });
 
-  test('asks again every five seconds while a budget is in the way, and says which one', async () => {
+  test('retries every five seconds while a budget blocks an eviction, and names the budget', async () => {
     const on = bench({ name: 'web', answer: (now) => (now - began < 21_000 ? HELD : { kind: 'accepted' }) });
     const began = on.clock.now();
 
@@ -111,7 +111,7 @@ describe('a drain', () => {
     expect(on.told).toContain(`w-1: 1 pod has to go; n/web: ${HELD.why}`);
   });
 
-  test('gives up when nothing moves for ten minutes', async () => {
+  test('gives up after ten minutes without progress', async () => {
     const on = bench({ name: 'web', answer: () => HELD }, { name: 'quick' });
     const began = on.clock.now();
 
@@ -119,7 +119,7 @@ describe('a drain', () => {
     expect(on.clock.now() - began).toBeGreaterThanOrEqual(DRAIN_STALL_TIMEOUT_MS);
   });
 
-  test('gives up sooner where no waiting helps: two budgets, a finalizer', async () => {
+  test('gives up early on a pod with two budgets or a stuck finalizer', async () => {
     const two = bench({ name: 'both', answer: () => ({ kind: 'refused', why: 'more than one PodDisruptionBudget' }) });
     const finalizers = ['example.org/wait'];
     const held = bench({ name: 'held', stopsAfterMs: Number.POSITIVE_INFINITY, metadata: { finalizers } });
@@ -132,7 +132,7 @@ describe('a drain', () => {
   });
 });
 
-/** One object that is read and merged into. */
+/** A fake API server with one object, which supports reads and merge patches. */
 function holding(spec: Readonly<Record<string, unknown>>): { readonly objects: ObjectServer; now(): LiveObject } {
   let object: LiveObject = {
     apiVersion: 'v1',
@@ -159,8 +159,8 @@ function holding(spec: Readonly<Record<string, unknown>>): { readonly objects: O
   return { objects, now: () => object };
 }
 
-describe('what is changed for a disruption is recorded with it, and put back', () => {
-  test('a cordon; one of somebody else stays', async () => {
+describe('changes for a disruption are recorded on the object, and reverted', () => {
+  test("Ichor removes its own cordon, but not somebody else's", async () => {
     const [own, foreign] = [holding({}), holding({ unschedulable: true })];
 
     await cordonNode(own.objects, 'x', 'me', {});
@@ -176,7 +176,7 @@ describe('what is changed for a disruption is recorded with it, and put back', (
   });
 
   // @proves S1-24
-  test('a budget: it allows everything meanwhile, and asks for the same afterwards', async () => {
+  test('a suspended budget allows all evictions, and gets its limits back afterwards', async () => {
     const spec = { maxUnavailable: '25%', selector: { matchLabels: { app: 'a' } } };
     const place = { namespace: 'n', name: 'x' };
     const { objects, now } = holding(spec);
@@ -192,7 +192,7 @@ describe('what is changed for a disruption is recorded with it, and put back', (
     expect(await suspendedBudgets(objects, {})).toEqual([]);
   });
 
-  test('a budget that somebody has changed while it was out keeps that', async () => {
+  test('an edit to a suspended budget is kept', async () => {
     const place = { namespace: 'n', name: 'x' };
     const { objects, now } = holding({ minAvailable: 1 });
 
@@ -207,7 +207,7 @@ describe('what is changed for a disruption is recorded with it, and put back', (
     expect(await suspendedBudgets(objects, {})).toEqual([]);
   });
 
-  test('a budget whose controller writes its state at the same moment', async () => {
+  test('a budget write is retried if it conflicts with a status update', async () => {
     const place = { namespace: 'n', name: 'x' };
     const { objects, now } = holding({ minAvailable: 1 });
     let writes = 0;

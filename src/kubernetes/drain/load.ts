@@ -1,4 +1,4 @@
-/** Reads what a preview of a drain needs: all pods, budgets and Nodes, and which volumes are on one node only. */
+/** Reads the input for a drain preview: all pods, budgets, Nodes and node-local volumes. */
 import { map, objects, text } from '../objects.ts';
 import { isTrue, type KubernetesCallOptions, type KubernetesSession, type LiveObject } from '../port.ts';
 import { budgetOf } from './budgets.ts';

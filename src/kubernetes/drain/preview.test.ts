@@ -71,7 +71,7 @@ const [here, there, third] = [pod('1'), pod('2', { node: 'b' }), pod('3', { node
 const full = { expectedPods: 3, desiredHealthy: 2, currentHealthy: 3, disruptionsAllowed: 1 };
 
 // @proves S1-23
-describe('what a budget does to the drain of a node', () => {
+describe('the effect of a budget on a drain', () => {
   test.each<readonly [string, Partial<ClusterLoad>, readonly string[]]>([
     ['3 of 3, minAvailable 2', { pods: [here, there, third], budgets: [budget(full)] }, []],
     [
@@ -91,12 +91,12 @@ describe('what a budget does to the drain of a node', () => {
       [],
     ],
     [
-      '2 pods here, one may go, and there is room for its replacement',
+      '2 pods here, one eviction allowed, and room for a replacement',
       { pods: [here, pod('4'), there, third], budgets: [budget({ ...full, expectedPods: 4, desiredHealthy: 3 })] },
       [],
     ],
     [
-      'the same without room',
+      '2 pods here, but no room for a replacement',
       {
         pods: [here, pod('4'), there, third],
         budgets: [budget({ ...full, expectedPods: 4, desiredHealthy: 3 })],
@@ -105,7 +105,7 @@ describe('what a budget does to the drain of a node', () => {
       ['the budget n/pdb allows evicting only 1 of n/1, n/4, and no other node can run a replacement'],
     ],
     [
-      'another pod is ill',
+      'another pod is unready',
       {
         pods: [here, there, pod('3', { node: 'c', ready: false })],
         budgets: [budget({ ...full, currentHealthy: 2, disruptionsAllowed: 0 })],
@@ -113,7 +113,7 @@ describe('what a budget does to the drain of a node', () => {
       ['the budget n/pdb allows no eviction now: 2 of 3 are healthy, and it needs 2; not ready: n/3'],
     ],
     [
-      'the ill pod is the one here, and the others are enough',
+      'the pod here is unready, and the others satisfy the budget',
       {
         pods: [pod('1', { ready: false }), there, third],
         budgets: [budget({ ...full, currentHealthy: 2, disruptionsAllowed: 0 })],
@@ -121,7 +121,7 @@ describe('what a budget does to the drain of a node', () => {
       [],
     ],
     [
-      'too many are ill, and the budget spares those',
+      'too many pods are unready, but the budget allows evicting unready pods',
       {
         pods: [pod('1', { ready: false }), there],
         budgets: [
@@ -136,16 +136,16 @@ describe('what a budget does to the drain of a node', () => {
       ['n/1 has 2 budgets (pdb, all), and Kubernetes does not evict a pod with several budgets'],
     ],
     [
-      'a pod that waits',
+      'a Pending pod',
       {
         pods: [pod('1', { phase: 'Pending', ready: false })],
         budgets: [budget({ expectedPods: 1, desiredHealthy: 1 })],
       },
       [],
     ],
-    ['a budget for no pod', { pods: [here], budgets: [budget(full, { selector: undefined })] }, []],
+    ['a budget that matches no pod', { pods: [here], budgets: [budget(full, { selector: undefined })] }, []],
     [
-      'not looked at yet',
+      'a budget not evaluated yet',
       { pods: [here], budgets: [budget({ observedGeneration: 0 })] },
       ['the budget n/pdb allows no eviction: its controller has not processed it yet'],
     ],
@@ -153,7 +153,7 @@ describe('what a budget does to the drain of a node', () => {
     expect(blocks(parts)).toEqual(expected);
   });
 
-  test('one that is taken out for that time does not count', () => {
+  test('a budget that is suspended during the drain is ignored', () => {
     const stuck = budget({ expectedPods: 2, desiredHealthy: 2, currentHealthy: 2, disruptionsAllowed: 0 });
 
     expect(previewDrain('a', load({ pods: [here, there], budgets: [stuck] }), { without: new Set(['n/pdb']) })).toEqual(
@@ -163,7 +163,7 @@ describe('what a budget does to the drain of a node', () => {
 });
 
 // @proves F4-24
-test('names what has no replica, no room, a finalizer or data on the node', () => {
+test('the preview lists pods that have no other replica, fit nowhere else, or have a finalizer or local data', () => {
   const ofHost = ['/var/mnt/data', '/var/log/pods', '/dev/dri'].map((path) => ({ hostPath: { path } }));
   const scratch = { volumes: [{ emptyDir: {} }, { emptyDir: { medium: 'Memory' } }, ...ofHost] };
   const claimed = { volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };
@@ -198,11 +198,11 @@ test.each([
   ['2e3', 2000],
   [undefined, 0],
   ['x', 0],
-])('%s is %s', (written, value) => {
+])('the quantity %s is parsed as %s', (written, value) => {
   expect(quantity(written)).toBe(value);
 });
 
-describe('budgets of operators', () => {
+describe('operator-managed budgets', () => {
   const NEVER = { expectedPods: 1, desiredHealthy: 1, currentHealthy: 1, disruptionsAllowed: 0 };
   const LONGHORN = { 'longhorn.io/component': 'instance-manager' };
   const postgres = (role: string, cluster = 'db') => ({ 'cnpg.io/cluster': cluster, 'cnpg.io/instanceRole': role });
@@ -246,7 +246,7 @@ describe('budgets of operators', () => {
     expect(JSON.stringify(remarks)).not.toContain('--confirm');
   });
 
-  test('a consent to suspend one is a warning', () => {
+  test("consenting to suspend an operator's budget produces a warning", () => {
     expect(previewDrain('a', loadOf(LONGHORN, {}), { without: new Set(['n/pdb']) })).toContainEqual(
       expect.objectContaining({
         blocks: true,

@@ -18,7 +18,7 @@ export interface ClusterLoad {
   readonly replicated?: readonly ReplicatedVolume[];
 }
 
-/** `namespace/claim` of the volumes that are on this node only. */
+/** The claims of this node's local volumes, as `namespace/claim`. */
 export function claimsOn(node: string | undefined, { localClaims }: ClusterLoad): readonly string[] {
   return [...localClaims].flatMap(([claim, host]) => (host === node ? claim : []));
 }
@@ -44,7 +44,7 @@ export interface DrainRemark {
 export interface DrainPreviewOptions {
   /** Budgets that are suspended during the drain. */
   readonly without?: ReadonlySet<string>;
-  /** The node does not come back. */
+  /** True if the node is being removed permanently. */
   readonly isForGood?: boolean;
 }
 

@@ -10,7 +10,7 @@ import { RECORDS } from '../records.ts';
 
 const SUSPENDED = RECORDS.suspended.name;
 const SUSPENDED_BY = RECORDS.suspendedBy.name;
-/** The fields that decide on evictions; the selector stays. */
+/** The fields that limit evictions. The selector is never changed. */
 const TERMS = ['minAvailable', 'maxUnavailable', 'unhealthyPodEvictionPolicy'] as const;
 
 const budgetAddress = (place: NamespacedName) => ({

@@ -147,10 +147,7 @@ function countOf(workload: LiveObject): readonly [number, number] {
     : [number(status, 'readyReplicas') ?? 0, number(spec, 'replicas') ?? 1];
 }
 
-/**
- * Describes what was healthy before and is not now. Ignores anything that was already unhealthy, and takes missing workloads as removed on
- * purpose.
- */
+/** Describes anything that was healthy before and is unhealthy now. A missing workload is assumed to have been removed on purpose. */
 export function describeRegression(before: WorkloadSnapshot, now: WorkloadSnapshot): string | undefined {
   for (const [name, count] of before.devices) {
     const found = now.devices.get(name) ?? 0;

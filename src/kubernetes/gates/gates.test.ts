@@ -23,7 +23,7 @@ const ceph = (health: string, ...codes: readonly string[]): LiveObject =>
   live({ status: { ceph: { health, details: Object.fromEntries(codes.map((code) => [code, {}])) } } });
 
 // @proves F1-34
-describe('storage that cannot do without a node', () => {
+describe('whether storage can tolerate losing a node', () => {
   test.each<readonly [string, Promise<string | undefined>, string | undefined]>([
     ['nothing is installed', why('none'), undefined],
     ['a volume that nobody uses', why('volumes', live({ status: { robustness: 'unknown' } })), undefined],
@@ -37,16 +37,16 @@ describe('storage that cannot do without a node', () => {
       why('volumes', live({ status: { robustness: 'degraded' } })),
       'the Longhorn volume x is degraded',
     ],
-    ['Ceph is well', why('cephclusters', ceph('HEALTH_OK')), undefined],
+    ['Ceph is healthy', why('cephclusters', ceph('HEALTH_OK')), undefined],
     ['a crash of last week', why('cephclusters', ceph('HEALTH_WARN', 'RECENT_CRASH', 'PG_NOT_SCRUBBED')), undefined],
     [
       'a forgotten noout',
       why('cephclusters', ceph('HEALTH_WARN', 'OSDMAP_FLAGS')),
       'the Ceph cluster x reports HEALTH_WARN OSDMAP_FLAGS',
     ],
-    ['Ceph does not say', why('cephclusters', live({})), 'Rook does not report the health of the Ceph cluster x'],
+    ['Ceph reports no health', why('cephclusters', live({})), 'Rook does not report the health of the Ceph cluster x'],
     [
-      'a database that lacks a copy',
+      'a database that lacks a replica',
       why('clusters', live({ spec: { instances: 3 }, status: { readyInstances: 2 } })),
       '2 of 3 instances of the PostgreSQL cluster n/x are ready',
     ],
@@ -61,7 +61,7 @@ describe('storage that cannot do without a node', () => {
 });
 
 // @proves F1-37
-test('after a node is back, its GPUs and all workloads are as before; what was ill may be ill', () => {
+test('GPUs and workloads must recover after a node is back, unless they were already unhealthy', () => {
   const shape = (gpus: number, web: readonly [number, number]): WorkloadSnapshot => ({
     devices: new Map([['nvidia.com/gpu', gpus]]),
     workloads: new Map<string, readonly [number, number]>([
