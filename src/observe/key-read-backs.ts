@@ -1,6 +1,6 @@
 /**
- * Maps each cluster file key to the live fact that shows it in effect, or to the reason why none can. `docs/reference/read-backs.md` is
- * generated from this table.
+ * Maps each cluster file key to the live fact that shows the key in effect, or to the reason why there is no such fact.
+ * `docs/reference/read-backs.md` is generated from this table.
  */
 import type { FactName } from './facts/observation.ts';
 import type { READ_BACKS } from './read-back/compare.ts';
@@ -175,7 +175,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   ),
 ];
 
-/** The entry that names the key, or else the nearest one above it with `.*`. */
+/** The entry for this key, or else the `.*` entry of its nearest ancestor. */
 export function readBackOfKey(key: string): KeyReadBack | undefined {
   const parts = key.replaceAll('[]', '').split('.');
   const names = [key, ...parts.map((_, index) => `${parts.slice(0, parts.length - index).join('.')}.*`)];

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { AbsenceLog } from './absence-log.ts';
 
-test('a way that is closed on this computer is told from a machine that is silent', () => {
+test('a connection blocked on this computer is distinguished from a machine that does not respond', () => {
   const log = new AbsenceLog();
 
   log.note('cp-1', ['no-route', 'barred'], 1);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createLimiter } from './concurrency-limit.ts';
 
-test('never more at once than allowed, in order, and a failure frees its place', async () => {
+test('tasks start in order and within the limit, and a failed task frees its slot', async () => {
   const limiter = createLimiter(2);
   const started: number[] = [];
   let running = 0;
@@ -28,7 +28,7 @@ test('never more at once than allowed, in order, and a failure frees its place',
   expect(most).toBe(2);
 });
 
-test('a place is had at once or not at all, and who gave up waiting is left out', async () => {
+test('tryEnter never waits for a slot, and an aborted waiter leaves the queue', async () => {
   const limiter = createLimiter(1);
   const place = limiter.tryEnter();
   expect(limiter.tryEnter()).toBeUndefined();

@@ -42,11 +42,11 @@ export interface ConnectRequest {
   readonly name: string;
   readonly address: string;
   readonly fingerprint?: string;
-  /** True for the second try at a machine that is slow. */
+  /** True when retrying a slow machine. */
   readonly isPatient?: boolean;
 }
 
-/** Rejects only when stopped. */
+/** Rejects only when aborted. */
 export async function connectToMachine(request: ConnectRequest, signal: AbortSignal): Promise<ConnectResult> {
   const { connector, credentials, fingerprint, name, address } = request;
   const target: TalosTarget = { node: name, host: address, port: TALOS_API_PORT };
@@ -76,7 +76,7 @@ async function identifyOrClose(session: TalosNodeSession, signal: AbortSignal): 
 
 async function identifyMachine(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
   const options = { signal, timeoutMs: FIRST_ANSWER_MS };
-  // One call finds out whether the machine answers; the others are made only then.
+  // Check with one call that the machine answers, before making the other calls.
   const status = await readOne(session, machineStatusKind, undefined, options);
   const [links, system, version] = await Promise.all([
     readLinks(session, options),

@@ -1,4 +1,4 @@
-/** Finds the machines that answer on Talos' port, and the node of the spec for each: the list that `ichor discover` prints. */
+/** Finds the machines that answer on the Talos port, and matches them to the spec's nodes. `ichor discover` prints the result. */
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { TALOS_API_PORT, type TalosConnector, type TalosCredentials } from '../../talos-api/port.ts';
 import { readDisks } from '../facts/disks.ts';
@@ -19,7 +19,7 @@ export interface DiscoverRequest {
   readonly probe: PortProbe;
   /** IPv4, at most a /22. */
   readonly subnet: string;
-  /** Further addresses to look at, such as those of other subnets. */
+  /** Extra addresses to probe, for example in other subnets. */
   readonly addresses?: readonly string[];
   /** Used to match machines to nodes. */
   readonly cluster?: Cluster;

@@ -55,7 +55,7 @@ export class Search {
     return this.#known;
   }
 
-  /** Starts a new search if it is time for one; `thorough` waits for its end. */
+  /** Starts a new search if one is due. With `thorough`, waits for the search to finish. */
   async scan(effort: Effort, signal: AbortSignal): Promise<readonly MachineAtAddress[]> {
     if (!this.#isPossible()) return [];
     if (this.#currentRound === undefined || monotonic(this.#options.clock) >= this.#currentRound.nextAt)

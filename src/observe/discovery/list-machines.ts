@@ -13,7 +13,7 @@ import { scanSubnet } from './subnet-scan.ts';
 export interface MachineScanRequest {
   readonly probe: PortProbe;
   readonly connect: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
-  /** Networks of a size that can be searched. */
+  /** Networks that are small enough to scan. */
   readonly ranges: readonly string[];
   /** Addresses outside the cluster file at which this cluster's machines answered before. */
   readonly hints: readonly string[];

@@ -36,16 +36,16 @@ export interface NodeSessionsOptions {
   readonly probe: PortProbe;
   /** `--at NODE=IP` */
   readonly at?: ReadonlyMap<string, string>;
-  /** Addresses outside of the file where machines of this cluster answered before: a search tries them as well. */
+  /** Extra addresses to search: they are not in the cluster file, but this cluster's machines have answered there before. */
   readonly hints?: readonly string[];
   /** Pinned keys of machines in maintenance, as their consoles show them. */
   readonly fingerprints?: ReadonlyMap<string, string>;
 }
 
-/** `thorough` waits for a search of the subnet; `quick` uses what the last one found and starts another in the background. */
+/** `thorough` waits for a subnet search. `quick` uses the last search's result, and starts a new search in the background. */
 export type Effort = 'quick' | 'thorough';
 
-/** A machine that a search found this recently needs no probe. */
+/** A machine needs no probe for this long after a search found it. */
 const RECENT_CONTACT_MS = 2_500;
 /** How long to wait before searching for a machine that went away. After a reboot it usually returns at the same address. */
 const LOST_AFTER_MS = 20_000;
@@ -72,7 +72,7 @@ export class NodeSessions {
   readonly #search: Search;
   readonly #kept = new Map<string, KeptSession>();
   readonly #lastAddress = new Map<string, string>();
-  /** Nodes that had their config when they answered last. */
+  /** Nodes that were configured when they last answered. */
   readonly #ranConfig = new Set<string>();
   readonly #lostSince = new Map<string, number>();
   readonly #recentContacts = new Map<string, RecentContact>();
@@ -134,7 +134,7 @@ export class NodeSessions {
     return bestOf(await this.#tryAll(this.#node(name), this.placesOf(name), signal));
   }
 
-  /** Tries once more, with longer deadlines, at an address whose port is open and that has not answered in time. */
+  /** Retries with longer deadlines, for an address that timed out although its port is open. */
   async reachPatiently(name: string, address: string, signal: AbortSignal): Promise<NodeConnection> {
     const connection = await this.#tryAddress(this.#node(name), address, signal, true);
     if (connection.kind === 'open') this.#keep(name, connection);
@@ -197,7 +197,7 @@ export class NodeSessions {
     return this.#open(kept, attempt.status, attempt.links);
   }
 
-  /** Searches the subnet before any node is asked for, and keeps the machines that it finds. Resolves also when it was stopped. */
+  /** Searches the subnet before any node is requested, and keeps the machines that it finds. Resolves even if aborted. */
   searchAhead(signal: AbortSignal): Promise<void> {
     return this.#search.scanAhead(signal);
   }
@@ -223,7 +223,7 @@ export class NodeSessions {
     return kept?.mode === 'secure' && kept.via === undefined ? kept.session : undefined;
   }
 
-  /** Addresses where the node is looked for, without a search of the subnet. */
+  /** The addresses to try for the node without scanning the subnet. */
   placesOf(name: string): readonly string[] {
     return this.#candidates(this.#node(name));
   }

@@ -1,4 +1,4 @@
-/** A session to a machine that answers slowly, or from a computer that is overloaded. */
+/** A session with longer timeouts, for when the machine is slow or this computer is overloaded. */
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
 const PATIENT_MS = 12_000;

@@ -3,7 +3,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { hostsOf, isScannable, scanSubnet, nearRanges, searchRanges } from './subnet-scan.ts';
 
 describe('scanSubnet', () => {
-  test('asks every host of the subnet once, and returns those that answer in order', async () => {
+  test('probes each host once, and returns the hosts with an open port in address order', async () => {
     const asked: string[] = [];
     const probe = {
       look: async (host: string) => {
@@ -19,7 +19,7 @@ describe('scanSubnet', () => {
     expect(asked).toHaveLength(254);
   });
 
-  test('stops with its signal', async () => {
+  test('stops when its signal aborts', async () => {
     const stop = new AbortController();
     const probe = {
       look: async () => {
@@ -36,7 +36,7 @@ describe('scanSubnet', () => {
     ['10.0.4.8/31', ['10.0.4.8', '10.0.4.9']],
     ['10.0.4.8/32', ['10.0.4.8']],
     ['10.0.4.200/30', ['10.0.4.201', '10.0.4.202']],
-  ])('%s', (subnet, hosts) => {
+  ])('lists the hosts of %s', (subnet, hosts) => {
     expect(hostsOf(subnet)).toEqual(hosts);
   });
 
@@ -47,7 +47,7 @@ describe('scanSubnet', () => {
     expect(() => hostsOf('10.0.0.0/8')).toThrow('too large');
   });
 
-  test.each(['10.0.4.0/33', '10.0.4', 'fd00::/120', 'nonsense'])('%s is no network that can be searched', (text) => {
+  test.each(['10.0.4.0/33', '10.0.4', 'fd00::/120', 'nonsense'])('%s is not a scannable network', (text) => {
     expect(() => hostsOf(text)).toThrow(`${text} is not an IPv4 network`);
   });
 });
@@ -61,14 +61,14 @@ describe('where to search', () => {
     ['10.0.0.0/8', ['10.0.4.101'], ['10.0.4.0/22'], 64],
     ['fd00::/64', [], [], 0],
     [undefined, ['10.0.4.101'], [], 0],
-  ])('%s with %j is searched from %j on', (subnet, known, first, count) => {
+  ])('the search of %s with known addresses %j starts with %j', (subnet, known, first, count) => {
     const ranges = searchRanges(subnet, known);
 
     expect(ranges.slice(0, first.length)).toEqual(first);
     expect(new Set(ranges).size).toBe(count);
   });
 
-  it('a run looks near the gateway and the VIP of a /16 whose nodes all have DHCP', () => {
+  it('in a /16 whose nodes all use DHCP, a run searches near the gateway and the VIP', () => {
     const small = smallCluster({ controlPlanes: 1, workers: 0 });
     const nodes = small.nodes.map((node) => ({ ...node, address: { kind: 'dhcp' } as const }));
     const network = { ...small.network, subnet: '10.2.0.0/16', gateway: '10.2.0.1', vip: '10.2.9.1' };

@@ -66,7 +66,7 @@ async function routedState(proxies: ProxyRoutes, address: SocketAddress, signal:
   }
 }
 
-/** connect(2). A firewall that rejects by ICMP shows as EHOSTUNREACH, one that rejects by TCP reset as ECONNREFUSED. */
+/** Maps connect(2) errors to port states. A firewall's ICMP rejection gives EHOSTUNREACH, and its TCP reset gives ECONNREFUSED. */
 const STATES: Readonly<Record<string, PortState>> = {
   ECONNREFUSED: 'refused',
   EHOSTUNREACH: 'no-host',

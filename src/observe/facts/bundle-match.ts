@@ -1,4 +1,4 @@
-/** Compares the secrets in one node's config with the bundle. The result names secrets, and holds none. */
+/** Compares the secrets in one node's config with the bundle. The result contains the secrets' names, never their values. */
 import { createHash } from 'node:crypto';
 import { secretIn } from '../../secrets/bundle-notes.ts';
 import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
@@ -36,7 +36,7 @@ export function matchBundle(
   for (const name of SECRET_NAMES) {
     const uses = configs.map((config) => usesBundle(config, name, bundle));
     if (uses.every(Boolean)) same.push(name);
-    // A secret that a patch sets does not come from the bundle, and says nothing about it.
+    // A secret that is set by a patch does not come from the bundle, so it is not evidence about the bundle.
     else if (uses.includes(false) && wanted !== undefined && usesBundle(wanted, name, bundle)) different.push(name);
   }
   const strays = same.flatMap((secret) =>
@@ -59,7 +59,7 @@ function valuesIn(bundle: SecretsBundle, name: SecretName): readonly SecretValue
   return [secretIn(bundle, name), bundle.ichor?.rotation?.next[name]].filter((value) => value !== undefined);
 }
 
-/** The start of what `openssl x509 -fingerprint -sha256` prints. */
+/** A prefix of the fingerprint from `openssl x509 -fingerprint -sha256`. */
 function fingerprint(pem: string): string {
   return createHash('sha256')
     .update(Buffer.from(pem.replaceAll(/-----[^-]+-----/g, ''), 'base64'))

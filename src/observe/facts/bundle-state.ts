@@ -1,4 +1,4 @@
-/** Judges each secret of the bundle by what the nodes use: docs/design/18-the-bundle-is-verified.md. */
+/** Determines the state of each secret in the bundle from the values that the nodes use. See docs/design/18-the-bundle-is-verified.md. */
 import { optional } from '../../base/record.ts';
 import { SECRET_NAMES, type SecretName, type SecretsBundle } from '../../talos/secrets-bundle.ts';
 

@@ -18,7 +18,7 @@ async function observed(running: string, wanted: WantedConfig): Promise<ConfigOb
 }
 
 // @proves F2-5
-test('a key that is minted again for each run is no difference on a node that got an earlier one', async () => {
+test('a key that is regenerated for each run matches the older key on the node', async () => {
   const wanted = { config: config(['TS_AUTHKEY=tskey-auth-second', 'A=1']), ephemeral: ['tskey-auth-second'] };
 
   const same = await observed(config(['TS_AUTHKEY=tskey-auth-first', 'A=1']), wanted);
@@ -28,7 +28,7 @@ test('a key that is minted again for each run is no difference on a node that go
 });
 
 // @proves F2-5
-test('what differs beside a short-lived key is a difference still, and so is a key that is missing', async () => {
+test('a change next to an ephemeral key still counts as a difference, and so does a missing key', async () => {
   const wanted = { config: config(['TS_AUTHKEY=tskey-auth-second', 'A=2']), ephemeral: ['tskey-auth-second'] };
 
   const other = await observed(config(['TS_AUTHKEY=tskey-auth-first', 'A=1']), wanted);
@@ -44,7 +44,7 @@ test('what differs beside a short-lived key is a difference still, and so is a k
   ]);
 });
 
-test('a key that is not short-lived is a difference, without either value', async () => {
+test('a changed non-ephemeral key counts as a difference, and neither value is shown', async () => {
   const found = await observed(config(['TS_AUTHKEY=tskey-auth-first']), {
     config: config(['TS_AUTHKEY=tskey-auth-second']),
   });
@@ -54,7 +54,7 @@ test('a key that is not short-lived is a difference, without either value', asyn
 });
 
 // @proves S1-38
-test('a node that runs what was held back at first has the wanted config as well', async () => {
+test('a node is up to date with or without the config that features initially hold back', async () => {
   const wanted = { config: config(['A=1']), released: config(['A=1', 'B=1']) };
 
   const before = await observed(config(['A=1']), wanted);
@@ -71,7 +71,7 @@ function withManifest(name: string, colour: string): string {
   return `cluster:\n  clusterName: home\n  inlineManifests:\n    - name: one\n      contents: ${JSON.stringify(object)}\n`;
 }
 
-test('another text of the same objects in a manifest changes nothing that runs; another object or other content does', async () => {
+test('reformatting an inline manifest is inert, but adding or changing an object is not', async () => {
   const again = await observed(withManifest('a', 'red'), { config: withManifest('a', "'red'") });
   const edited = await observed(withManifest('a', 'red'), { config: withManifest('a', 'blue') });
   const gone = await observed(withManifest('a', 'red'), { config: 'cluster: { clusterName: home }\n' });
@@ -82,7 +82,7 @@ test('another text of the same objects in a manifest changes nothing that runs; 
   ).toEqual([[true], [true], [false], [false]]);
 });
 
-test('a node that was upgraded is compared in the words of the Talos that it came from', async () => {
+test('an upgraded node is compared in the config format of its original Talos version', async () => {
   const before = 'machine:\n  time: { servers: [a] }\n';
   const now = 'apiVersion: v1alpha1\nkind: TimeSyncConfig\nntp: { servers: [a] }\n';
 

@@ -51,7 +51,7 @@ export interface ConfigReading {
   readonly digest: Digest;
   /** The node's Talos version. Called only if the configs differ. */
   readonly talos: () => Promise<string>;
-  /** Whether the node meets the prerequisites of its held-back config parts. Called only if it runs without them. */
+  /** Whether the node meets the prerequisites for its held-back config. Called only if the node does not run that config yet. */
   readonly isOpen?: () => Promise<boolean>;
   /** The machine's links. Called only if the configs differ. Without them, link selectors are compared literally. */
   readonly links?: () => Promise<readonly MachineLink[]>;
@@ -200,7 +200,7 @@ function named(differences: readonly SettingDifference[], naming: AnnotationCont
   const { talos, digest, isDefault, configs, wantedTalos = talos } = naming;
   const last = lastNamed.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
-  // Talos creates the objects of a new manifest by itself; only those of a changed one need an update.
+  // Talos creates a new manifest's objects itself, so only changed manifests need a sync.
   const manifests = differences.filter(isInlineManifestChange);
   const areNew = manifests.every(({ change, path }) => change === 'added' && /^$|Manifests(\[\d+\])?$/.test(path));
   const effectFor = (difference: Omit<SettingDifference, 'place'>): ChangeEffect => {
@@ -298,7 +298,8 @@ function compareForms(
   };
   let nearest = compare(config);
   if (differenceScore(nearest) === 0) return nearest;
-  // Pick the format that shares the most setting paths with the node. Edits do not skew this: they are in neither format, or not on the node.
+  // Pick the format that shares the most setting paths with the node. Edits do not skew the count: a path removed from the file is in no format,
+  // and an added path is not on the node.
   const places = new Set(settingIdsIn(running));
   const shared = ({ config: form }: Comparison): number =>
     settingIdsIn(form).filter((place) => places.has(place)).length;
@@ -355,8 +356,8 @@ function isOrderOfNames({ path, from = '', to = '' }: SettingDifference): boolea
 }
 
 /**
- * Ichor writes every name into both certificates, and other tools do not. So a name is new only if the running config has it in no
- * certificate, and not as its endpoint or VIP.
+ * Ichor writes every name into both certificates, but other tools do not. So a name counts as new only if it is missing from the running config's
+ * certificates, endpoint and VIP.
  */
 function hasNewName(list: string, running: string): boolean {
   const known = certifiedNames(running);

@@ -20,7 +20,7 @@ function etcdService(state: string, before: readonly string[] = []): readonly Se
   ];
 }
 
-/** The answer to reading a path: `path must be a regular file` for a directory. */
+/** A fake node that answers a file read. For a directory, the answer is the error `path must be a regular file`. */
 function machineWith(data: 'directory' | 'nothing' | 'refused'): TalosNodeSession {
   return sessionOver((router) =>
     router.service(MachineService, {
@@ -61,7 +61,7 @@ function memberWith({ isLearner = false, leader = 1n, errors = [] }: Answering):
 }
 
 describe('readEtcd', () => {
-  test('nothing where the data would be, after the volumes are mounted: none', async () => {
+  test('the state is `none` if the volumes are mounted and the data directory is missing', async () => {
     expect(await readEtcd(machineWith('nothing'), etcdService('Preparing'), { signal })).toMatchObject({
       kind: 'read',
       value: { kind: 'none' },
@@ -71,7 +71,7 @@ describe('readEtcd', () => {
     ).toMatchObject({ kind: 'read', value: { kind: 'none' } });
   });
 
-  test('nothing seen before the volumes are mounted proves nothing', async () => {
+  test('a missing data directory proves nothing until the volumes are mounted', async () => {
     expect(await readEtcd(machineWith('nothing'), etcdService('Waiting', ['Starting']), { signal })).toMatchObject({
       kind: 'unread',
       why: expect.stringContaining('Waiting'),
@@ -79,7 +79,7 @@ describe('readEtcd', () => {
   });
 
   test.each(['Waiting', 'Preparing', 'Failed', 'Finished'])(
-    'data beside a service that is %s counts as an etcd',
+    'existing data counts as an etcd even if the service is %s',
     async (state) => {
       expect(await readEtcd(machineWith('directory'), etcdService(state), { signal })).toMatchObject({
         kind: 'read',
@@ -88,7 +88,7 @@ describe('readEtcd', () => {
     },
   );
 
-  test('what may not be looked at is unknown', async () => {
+  test('the fact is unread if access is denied or the service is not listed', async () => {
     expect(await readEtcd(machineWith('refused'), etcdService('Preparing'), { signal })).toMatchObject({
       kind: 'unread',
       why: expect.stringContaining('not authorized'),
@@ -118,19 +118,19 @@ describe('readEtcd', () => {
     });
   });
 
-  test('a member without a leader has data and cannot tell who else is a member', async () => {
+  test('a member without a leader is reported as `silent`', async () => {
     expect(await readEtcd(memberWith({ leader: 0n }), etcdService('Running'), { signal })).toMatchObject({
       value: { kind: 'silent', why: expect.stringContaining('no leader') },
     });
   });
 
-  test('a learner is said to be one', async () => {
+  test('a learner is marked as a learner', async () => {
     expect(await readEtcd(memberWith({ isLearner: true }), etcdService('Running'), { signal })).toMatchObject({
       value: { kind: 'member', self: { learner: true } },
     });
   });
 
-  test('an etcd that runs and does not answer is silent, never none', async () => {
+  test('a running etcd that does not answer is `silent`, never `none`', async () => {
     const session = sessionOver((router) =>
       router.service(MachineService, {
         etcdStatus: () => {
@@ -175,7 +175,7 @@ describe('readEtcdInMaintenance', () => {
     });
   });
 
-  test('an EPHEMERAL partition may hold one, which is not known before the node runs', async () => {
+  test('the fact is unread if there is an EPHEMERAL partition, which may hold etcd data', async () => {
     expect(await readEtcdInMaintenance(machineWithPartitions(['META', 'EPHEMERAL']), { signal })).toMatchObject({
       kind: 'unread',
       why: expect.stringContaining('EPHEMERAL'),

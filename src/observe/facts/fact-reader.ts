@@ -22,7 +22,7 @@ export interface FactSource {
   readonly secretChanges?: readonly SecretChange[] | undefined;
 }
 
-/** An error that a reader throws becomes the reason why the fact is not known. */
+/** If a reader throws, the fact is marked unread, with the error as the reason. */
 export type FactReaders<Names extends FactName> = {
   readonly [Name in Names]: (source: FactSource) => Promise<Fact<FactValues[Name]>>;
 };

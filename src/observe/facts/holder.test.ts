@@ -9,6 +9,6 @@ test.each([
   ['runs here', process.pid, hostname(), true],
   ['was killed here', ended, hostname(), false],
   ['is on another computer', ended, 'elsewhere.example', true],
-])('a run that %s', (_, pid, host, mayRun) => {
+])('wasKilledOn classifies a run that %s', (_, pid, host, mayRun) => {
   expect(wasKilledOn(hostname(), `\`ichor apply\` (process ${pid} on ${host}, run 0a1b)`)).toBe(!mayRun);
 });

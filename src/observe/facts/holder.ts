@@ -1,4 +1,4 @@
-/** How a run names itself in the Lease and in the cordons that it leaves. Later runs, also of other releases, read this. */
+/** The format of a run's identity in the Lease and in cordon annotations. Later runs parse it, including runs of other Ichor releases. */
 import type { LockOwner } from '../../store/lock.ts';
 import { isProcessAlive } from '../../base/file-lock.ts';
 

@@ -22,15 +22,15 @@ describe('compareIdentity', () => {
     ['one MAC of several', { macs: ['00:23:24:00:00:01', '00:23:24:99:99:99'] }],
     ['its UUID in capitals', { macs: [], uuid: machine.uuid.toUpperCase() }],
     ['its serial number', { macs: [], serial: 'ABC123' }],
-    ['all of them', { macs: ['00:23:24:00:00:01'], uuid: machine.uuid, serial: 'ABC123' }],
-  ])('is the same by %s', (_, identity) => {
+    ['all its identifiers', { macs: ['00:23:24:00:00:01'], uuid: machine.uuid, serial: 'ABC123' }],
+  ])('recognises a machine by %s', (_, identity) => {
     expect(compareIdentity(node(identity), machine).kind).toBe('same');
   });
 
   test.each([
-    ['a serial number that firmware writes', { macs: [], serial: 'Default string' }, { serial: 'Default string' }],
+    ['a placeholder serial number', { macs: [], serial: 'Default string' }, { serial: 'Default string' }],
     [
-      'a UUID that firmware writes',
+      'a placeholder UUID',
       { macs: [], uuid: '03000200-0400-0500-0006-000700080009' },
       { uuid: '03000200-0400-0500-0006-000700080009' },
     ],
@@ -41,19 +41,16 @@ describe('compareIdentity', () => {
 
   test.each([
     ['another MAC', { macs: ['00:23:24:00:00:03'] }],
-    [
-      'another UUID although the MAC fits',
-      { macs: ['00:23:24:00:00:01'], uuid: '4c4c4544-0000-1000-8000-000000000002' },
-    ],
+    ['a matching MAC but another UUID', { macs: ['00:23:24:00:00:01'], uuid: '4c4c4544-0000-1000-8000-000000000002' }],
     ['another serial number', { macs: [], serial: 'XYZ' }],
-  ])('is another one by %s', (_, identity) => {
+  ])('rules out a machine with %s', (_, identity) => {
     expect(compareIdentity(node(identity), machine)).toMatchObject({
       kind: 'other',
       why: expect.stringContaining('the file says'),
     });
   });
 
-  test('is unknown when the file says nothing that a machine could be known by', () => {
+  test('returns `unknown` if the file has no identifier for the machine', () => {
     expect(compareIdentity(node({ macs: [], vmid: 301 }), machine).kind).toBe('unknown');
   });
 });

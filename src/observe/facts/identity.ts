@@ -1,4 +1,4 @@
-/** The identity of a machine: its links' hardware addresses, SMBIOS UUID and serial number, and whether it is the one that the spec means. */
+/** Reads a machine's identity (MAC addresses, SMBIOS UUID and serial number), and compares it with the spec. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { whyMacIsShared, whySerialIsShared, whyUuidIsShared } from '../../catalog/shared-identity.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -64,7 +64,7 @@ export async function readAddresses(session: TalosNodeSession, options: CallOpti
 export type IdentityVerdict =
   | { readonly kind: 'same' }
   | { readonly kind: 'other'; readonly why: string }
-  /** The spec says nothing that tells this machine from another. */
+  /** The spec has no identifier that distinguishes this machine from others. */
   | { readonly kind: 'unknown' };
 
 /**

@@ -11,8 +11,8 @@ import { read, unread } from './observation.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
 
 /**
- * The comparisons still needed for a node's active config. Derived resources stay the same until the next config or boot, either of which
- * changes the config's version or timestamp. So later observations repeat only failed comparisons and those of kernel state.
+ * The comparisons still needed for a node's active config. Derived resources change only with a new config or a reboot, and both change the
+ * config's version or timestamp. Until then, observations repeat only the comparisons that failed or that read kernel state.
  */
 const remaining = new WeakMap<WantedConfig, MachineConfigText & { readonly comparisons: readonly Comparison[] }>();
 

@@ -8,6 +8,6 @@ test.each([
   ],
   ['pulling image ghcr.io/siderolabs/installer:v1.13.9: extracting...', 'extracting'],
   ['task install (1/1): starting', undefined],
-])('the progress in a line of machined’s log: %s', (line, progress) => {
+])("any pull progress is parsed from machined's log line: %s", (line, progress) => {
   expect(pullIn(line)).toBe(progress);
 });

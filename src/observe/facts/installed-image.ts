@@ -13,7 +13,7 @@ export const unbootedImageFact: FactReaders<'unbootedImage'> = {
       readTalosVersion(session, options),
       readExtensions(session, options),
     ]);
-    // The log is long, so it is read only from a node that runs another image than its config names.
+    // The log is long, so read it only if the running image differs from the image in the config.
     if ([`:${talos}`, schematic].every((part) => wantedConfig.config.includes(part)))
       return unread('no upgrade is due');
     const last = await readLastInstaller({ session, options });

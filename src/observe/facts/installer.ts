@@ -12,8 +12,8 @@ export interface InstallerState {
 }
 
 /**
- * Only an installer record can prove a difference. The config can only prove a match, since it still names the old installer after an upgrade.
- * Undefined until the facts are read.
+ * Proving that the installer differs requires an installer record. The config can prove a match but not a difference, since it still names the
+ * old installer after an upgrade. Undefined until the facts are read.
  */
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;

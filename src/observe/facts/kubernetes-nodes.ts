@@ -1,4 +1,4 @@
-/** The state of Kubernetes' Nodes, for a decision to disrupt one. */
+/** Facts about Kubernetes Nodes, used to decide whether a node may be disrupted. */
 import { wantedIp } from '../../spec/model.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from './observation.ts';
 import type { Fleet } from './machine-spec.ts';
@@ -10,7 +10,7 @@ export function registeredNode(name: string, observation: Observation): Kubernet
   return known ?? valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
 }
 
-/** Registered and not Ready, for another reason than a missing CNI. */
+/** True if the Node exists and is NotReady for a reason other than a missing CNI. */
 export function isNotReady(name: string, observation: Observation): boolean {
   const node = registeredNode(name, observation);
   return node !== undefined && !node.ready && !node.waitsForCni;

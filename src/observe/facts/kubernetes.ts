@@ -1,4 +1,4 @@
-/** Facts about the nodes from the Kubernetes API, asked at the control planes' own addresses in turn, never at the VIP. */
+/** Reads node facts from the Kubernetes API. Tries each control plane's own address in turn, never the VIP. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { COMMANDS_DUE, GATES_DUE } from '../../kubernetes/gates/due-gates.ts';
 import { CORDONED_BY } from '../../kubernetes/drain/cordon.ts';
@@ -127,9 +127,9 @@ export class KubernetesReader {
 }
 
 /**
- * Finds a machine's Node by name, since Talos registers it by hostname, or by address if hostnames differ from the spec. If names were swapped
- * in the file, the Node of that name is another machine. After a rename the old Node keeps the address, so the boot id identifies the current
- * one.
+ * Finds a machine's Node. Matches by name, since Talos registers the Node under the hostname, or by address if hostnames differ from the spec. If
+ * names were swapped in the file, the Node with that name belongs to another machine. After a rename the old Node keeps the address, so the boot
+ * id identifies the current Node.
  */
 export function kubernetesNodeOf(
   spec: MachineSpec,
@@ -149,7 +149,7 @@ export function kubernetesNodeOf(
   if (current !== undefined) return read(current, observed.source);
   const there = at(reachedAt);
   const isNamed = there?.ready !== true || named?.internalIps.includes(reachedAt ?? '') === true;
-  // Prefer the address at which the machine answers to its configured address.
+  // The address where the machine was reached takes precedence over its configured address.
   const node = (isNamed ? named : there) ?? there ?? at(wantedIp(spec));
   return read(node ?? null, observed.source);
 }

@@ -14,7 +14,10 @@ import { parseSchematic } from '../../talos/schematic/schematic.ts';
 import { shownArgument } from '../machine-config/redact.ts';
 import type { KernelArguments, MachineStage } from './observation.ts';
 
-/** Returns the release, without a builder's suffix. Talos 1.12 and earlier refuse the Version call in maintenance; the resource is readable there. */
+/**
+ * Returns the release, without a builder's suffix. In maintenance mode, Talos 1.12 and earlier refuse the Version call but serve the version
+ * resource.
+ */
 export async function readTalosVersion(session: TalosNodeSession, options: CallOptions): Promise<string> {
   try {
     return comparedVersion((await session.version(options)).tag);

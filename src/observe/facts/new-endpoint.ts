@@ -22,7 +22,7 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
     return undefined;
   const planes = controlPlanes(cluster);
   if (host === cluster.network.vip) {
-    // kube-vip gets the VIP in the round in which the last control plane excludes it from its own addresses.
+    // kube-vip gets the VIP once every control plane excludes the VIP from its own addresses, within the same round.
     const hasVip = hasKubeVip(cluster)
       ? planes.every(({ name }) => differencesOf(name)?.some((one) => excludes(host, one)) !== true)
       : planes.some(({ name }) => differencesOf(name)?.some(addsVip) === false);
@@ -46,7 +46,7 @@ export function isEndpointChange({ document, path }: ConfigDifference): boolean 
     : document === 'KubeClusterConfig' && path === 'endpoint';
 }
 
-/** Until Talos 1.13 the endpoint is also the issuer of the tokens of service accounts (k8s/control_plane_static_pod.go). */
+/** Until Talos 1.13 the endpoint is also the service account token issuer (k8s/control_plane_static_pod.go). */
 export function isIssuerChange(difference: ConfigDifference): boolean {
   const { document, path } = difference;
   return document === 'v1alpha1'

@@ -36,20 +36,20 @@ function drifts(
   );
 }
 
-test('what Talos wrote, and what is equal, is no drift', () => {
+test('a label that Talos wrote and that matches the config is not drift', () => {
   const annotations = { 'talos.dev/owned-labels': '["tier"]' };
 
   expect(drifts({ labels: { tier: 'web' }, annotations }, { labels: { tier: 'web' } })).toEqual([]);
 });
 
 // @proves S3-22
-test('a value that somebody else set first stays, even if the config has another one', () => {
+test('a value that somebody else set first overrules the config', () => {
   const writers = { 'labels/tier': { manager: 'kubectl-label' } };
 
   expect(drifts({ labels: { tier: 'db' }, writers }, { labels: { tier: 'web' } })).toEqual(['overruled label tier']);
 });
 
-test('what Talos owns or finds free it writes by itself: it only has not yet, or is kept from it', () => {
+test('a differing key is `unwritten` if Talos owns it or it is unset', () => {
   const annotations = { 'talos.dev/owned-labels': '["tier"]' };
 
   expect(drifts({ labels: { tier: 'db' }, annotations }, { labels: { tier: 'web' } })).toEqual([
@@ -67,7 +67,7 @@ test.each([
   'machined',
   'kube-controller-manager',
   'helm',
-])('what %s writes is its own business', (manager) => {
+])('keys written by %s are not drift', (manager) => {
   const seen = {
     labels: { a: 'b' },
     annotations: { c: 'd' },
@@ -79,7 +79,7 @@ test.each([
 });
 
 // @proves S3-26
-test('what a person set is told, but for what only a person can set, and what the file has already', () => {
+test('a manually set key is reported, unless the config cannot set it or the file already has it', () => {
   const manager = 'kubectl-edit';
   const keys = ['rack', 'zone', 'node-role.kubernetes.io/worker'];
   const seen = {

@@ -1,6 +1,6 @@
 /**
- * Finds drift between a Kubernetes Node and its machine config, usually from manual edits. Talos claims a label, annotation or taint only if
- * it is unset or equal, and changes or removes only those it owns.
+ * Finds drift between a Kubernetes Node and its machine config, usually from manual edits. Talos takes ownership of a label, annotation or taint
+ * only if it is unset or already has the wanted value. Talos never changes or removes a key that it does not own.
  */
 import type { FieldWriter, KubernetesNode } from '../../kubernetes/port.ts';
 import { isRefusedToKubelets } from '../../spec/lint/registration.ts';
@@ -36,7 +36,7 @@ export interface NodeDrift {
   readonly isOwn?: true;
 }
 
-/** Keys of the taints that Ichor has written to a Node, as a JSON list. Talos keeps its own in the same way. */
+/** The annotation that lists, as JSON, the keys of the taints that Ichor wrote to a Node. Talos tracks its own taints the same way. */
 export const OWN_TAINTS = RECORDS.ownedTaints.name;
 
 const WORDS = { labels: 'label', annotations: 'annotation', taints: 'taint' } as const;
@@ -116,7 +116,7 @@ function taintsOf({ taints }: Pick<NodeSpec, 'taints'>): Keys {
   return Object.fromEntries(Object.entries(taints).map(([key, taint]) => [key, taintText(taint)]));
 }
 
-/** Updates the drift for an offline plan. `seen` was observed when the file gave the worker the taints `before`. */
+/** Updates the drift for an offline plan. `seen` is the observed drift, and `before` holds the worker's taints in the file at that time. */
 export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: NodeSpec): readonly NodeDrift[] {
   const now = taintsOf(spec);
   const edited = Object.keys({ ...now, ...before }).filter((key) => now[key] !== before[key]);

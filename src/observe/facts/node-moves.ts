@@ -33,7 +33,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
       return from === undefined ? [] : [{ node, observed, from, to, isBegun: true }];
     }
     const config = valueOf(observed.facts.config);
-    // A node that runs the wanted config and lacks its address is only booting, or its DHCP server gives it another one.
+    // If a node runs the wanted config but lacks its address, it is not moving: it is still booting, or DHCP gave it a different address.
     if (config === undefined || !config.differences.some(({ effect }) => effect?.kind === 'network')) return [];
     return [{ node, observed, from: observed.reached.address, to, isBegun: false }];
   });
@@ -66,7 +66,7 @@ export function formerAddress(observed: NodeObservation): string | undefined {
   return addressesOf(observed)?.includes(former.address) === false ? former.address : undefined;
 }
 
-/** The source besides the config that gives the node this address, if Ichor can change that source. */
+/** Whether META or cloud-init also gives the node this address. Undefined if neither does, or if Ichor cannot change that source. */
 export function platformAddressSource({ facts }: NodeObservation, address: string): 'META' | 'cloud-init' | undefined {
   if (valueOf(facts.metaNetwork)?.addresses.includes(address) === true) return 'META';
   const machine = valueOf(facts.virtualMachine);

@@ -1,4 +1,4 @@
-/** Derives a node's state from its observation, and words it as reasons for a plan's steps. */
+/** Derives a node's state from its observation, and formats it as reasons for a plan's steps. */
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import { NO_ETCD_HERE, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
 
@@ -43,7 +43,7 @@ export function hasLostLeader({ facts }: NodeObservation): boolean {
   return etcd?.kind === 'silent' && etcd.isLeaderless === true;
 }
 
-/** Alarms belong to the cluster: every member reports all of them. With any of them etcd takes no writes. */
+/** Alarms are cluster-wide: every member reports all of them. Any alarm makes etcd reject writes. */
 export function etcdAlarms({ nodes }: Pick<Observation, 'nodes'>): readonly EtcdAlarmName[] {
   const all = nodes.flatMap(({ facts }) => {
     const etcd = valueOf(facts.etcd);

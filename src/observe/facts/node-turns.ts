@@ -5,8 +5,8 @@ import { waveOf } from './waves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from './observation.ts';
 
 /**
- * The canary comes first, then each wave: its control planes with the VIP holder last, then its workers, otherwise in file order. Failing
- * workers precede healthy ones, which would wait for them anyway, and the change may be their fix.
+ * The canary comes first, then each wave. Within a wave, control planes come before workers, and the VIP holder is the last control plane.
+ * Failing workers come before healthy workers, which would have to wait for them anyway, and the change may fix them. Ties keep the file's order.
  */
 export function nodesInRolloutOrder(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   const owner = vipOwner(cluster, observation);

@@ -33,7 +33,7 @@ export interface Observation {
   readonly v: 1;
   /** Milliseconds since the epoch, by the run's clock. */
   readonly at: number;
-  /** The same moment on the run's monotonic timer. An observation that was not read from machines has none. */
+  /** The same moment on the run's monotonic timer. Absent if the observation was not read from machines. */
   readonly monotonicAt?: number;
   /** One entry per requested node, in spec order. */
   readonly nodes: readonly NodeObservation[];
@@ -143,12 +143,12 @@ export interface FactValues {
   readonly links: readonly ObservedLink[];
   /** The disk that Talos is installed on; null when it runs from memory. */
   readonly systemDisk: SystemDisk | null;
-  /** Declared volumes, Talos' own among them, and partitions of volumes that are not declared any more. */
+  /** Declared volumes, including Talos' system volumes, and leftover partitions of volumes that are no longer declared. */
   readonly volumes: readonly ObservedVolume[];
   readonly config: ConfigObservation;
   readonly etcd: EtcdObservation;
   readonly services: readonly ServiceObservation[];
-  /** Addresses with prefix length, loopback and Kubernetes' own left out. */
+  /** Addresses with prefix lengths, excluding loopback and Kubernetes addresses. */
   readonly addresses: readonly string[];
   readonly kubernetesNode: KubernetesNodeObservation | null;
   /** Differences between the Node object and the node's config. */
@@ -161,7 +161,7 @@ export interface FactValues {
   readonly power: PowerReport;
   /** True while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
   readonly mayFallBack: boolean;
-  /** True in the first boot of an upgrade. Read only while the installer record awaits that proof. */
+  /** True in the first boot after an upgrade. Read only while the installer record still awaits proof of that boot. */
   readonly isUpgradeBoot: boolean;
   /** META key 10; null when the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
@@ -268,7 +268,7 @@ export interface ObservedDisk {
   readonly rotational?: boolean;
   /** Names under /dev/disk. */
   readonly symlinks?: readonly string[];
-  /** Data of another system that is recognised as such: `Ceph OSD on /dev/sdb`. */
+  /** Recognised data from another system, such as `Ceph OSD on /dev/sdb`. */
   readonly foreign?: readonly string[];
   /** The disk's partition labels or file systems, without Talos' boot partitions. Empty means that no data could be lost. */
   readonly contents: readonly string[];
@@ -458,7 +458,7 @@ export interface KubernetesNodeObservation {
   readonly schedulable: boolean;
   /** The Ichor run that cordoned the Node for a disruption. */
   readonly cordonedBy?: string;
-  /** Since a run disrupted the node, its gates have not passed or their commands have not run. */
+  /** A run has disrupted the node, and the node's gate checks or gate commands are still pending. */
   readonly areGatesDue?: true;
   /** The recorded installer. `installer.ts` decides whether the record is still valid. */
   readonly installer?: InstallerRecord;

@@ -1,4 +1,4 @@
-/** Explains the state of a port for a person: filtered, refused and no route have different causes and cures. */
+/** Explains a port's state to the user. A filtered port, a refused connection and a missing route have different causes and fixes. */
 import type { Barrier, PortProbeResult, PortState } from './observation.ts';
 
 /** A clause without a full stop: `10.0.4.102:50000 gives no answer at all: …`. */
@@ -16,7 +16,7 @@ export function portHint(state: PortState, platform?: string): string {
   return mayLackPermission(state, platform) ? `${HINTS[state]} ${LOCAL_NETWORK_HINT}` : HINTS[state];
 }
 
-/** macOS answers a program without the Local Network permission as if no machine had the address. */
+/** On macOS, a program without the Local Network permission gets the same error as for an unused address. */
 export function mayLackPermission(state: PortState, platform: string = process.platform): boolean {
   return state === 'no-host' && platform === 'darwin';
 }

@@ -1,4 +1,4 @@
-/** How far a node is in each rotation of this run. */
+/** Reads a node's stage in each of this run's secret rotations. */
 import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import { hasOverlap, stageOf, type Stage } from '../machine-config/secret-stages.ts';

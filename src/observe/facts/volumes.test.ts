@@ -12,7 +12,7 @@ const MIB = 2 ** 20;
 
 type Spec = Readonly<Record<string, unknown>>;
 
-/** Resources by the first word of their type, then by id. */
+/** A fake session. `resources` is keyed by the first segment of the resource type, then by id. */
 function session(resources: Readonly<Record<string, Readonly<Record<string, Spec>>>>): TalosNodeSession {
   return sessionOver((router) =>
     router.service(State, {
@@ -38,7 +38,7 @@ const PARTITIONS = {
   },
 };
 
-test('volumes come with phase, place, size, mount point and the space behind them; Talos’ own directories are left out', async () => {
+test("volumes have a phase, location, size, mount point and trailing free space; Talos' directories are omitted", async () => {
   const volumes = await readVolumes(
     session({
       VolumeStatuses: {
@@ -97,7 +97,7 @@ test('volumes come with phase, place, size, mount point and the space behind the
   ]);
 });
 
-test('where the node does not say where partitions begin, nothing is said of the space behind them', async () => {
+test('trailing free space is omitted if the node reports no partition offsets', async () => {
   const { sda1 } = PARTITIONS;
   const { offset: _, ...old } = sda1;
   const [volume] = await readVolumes(
@@ -112,7 +112,7 @@ test('where the node does not say where partitions begin, nothing is said of the
   expect(volume).not.toHaveProperty('freeBehindBytes');
 });
 
-test('a volume that Talos failed to take is found by the name of its partition', async () => {
+test('a failed volume is located by its partition label', async () => {
   const partition = { ...PARTITIONS.sda2, partition_uuid: 'b7a1' };
   const [volume] = await readVolumes(
     session({
@@ -129,7 +129,7 @@ test.each([
   ['open', { phase: 'ready', encryptionProvider: 'luks2', filesystem: 'xfs' }],
   ['locked', { phase: 'failed', errorMessage: 'error opening encrypted volume: context deadline exceeded' }],
   ['not opened yet', { phase: 'provisioned' }],
-])('no blank field in the resources makes a volume that is %s differ from its declaration', async (_, state) => {
+])('a volume that is %s still matches its declaration when any resource field is blank', async (_, state) => {
   const resources = {
     VolumeStatuses: {
       'u-old': { ...state, type: 'partition', location: '/dev/sda2', parentLocation: '/dev/sda', size: GIB },

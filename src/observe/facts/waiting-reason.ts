@@ -1,4 +1,7 @@
-/** Marks the reasons for a pending change that need no person. `watch --apply` reports them as `waiting`, and all others as `held`. */
+/**
+ * Marks the reasons for a pending change that clear without user action. `watch --apply` reports these as `waiting`, and all other reasons as
+ * `held`.
+ */
 
 const PREFIX = 'it waits ';
 

@@ -110,7 +110,7 @@ export function hostnameOf({ reached, facts }: NodeObservation): string | undefi
   return reached.kind === 'secure' ? valueOf(facts.identity)?.hostname : undefined;
 }
 
-/** Finds a machine that still runs as this node: one that answers, or else one whose Node is Ready. */
+/** Finds another machine that still runs as this node. Prefers a reachable machine, and falls back to a machine whose Node is Ready. */
 function findRival(
   { spec, seen, observation }: Evidence,
   registered: KubernetesNodeObservation | undefined,

@@ -1,4 +1,4 @@
-/** The cluster's etcd, over all machines that were seen, in the file or not. Membership, health and alarms are separate facts. */
+/** Summarises etcd across all observed machines, including any that are not in the file. Membership, health and alarms are separate facts. */
 import { etcdClusters } from '../facts/etcd-clusters.ts';
 import { hasEtcd, isVoter } from '../facts/node-state.ts';
 import {
@@ -14,13 +14,13 @@ export interface EtcdInventory {
   readonly size: number;
   /** The observed nodes that vote. */
   readonly voters: readonly { readonly node: string; readonly healthy: boolean }[];
-  /** Voters of a working etcd that were not seen to run. */
+  /** Voters that a working etcd lists, but that were not observed running. */
   readonly missing: readonly EtcdMember[];
   /** Evidence of a live etcd that a recovery of the observed nodes would not replace, if any. */
   readonly lives: string | undefined;
   /** Like `lives`, but etcd data without quorum also counts. */
   readonly exists: string | undefined;
-  /** The size of this node's etcd cluster, with learners (`votersWith`: without). 0 if the node is not a member. */
+  /** The size of this node's etcd cluster, or 0 if the node is not a member. Includes learners, unlike `votersWith`. */
   membersWith(node: string): number;
   votersWith(node: string): number;
 }

@@ -15,7 +15,7 @@ import { bind, rivalRefusal, type Binding } from './binding.ts';
 import { etcdOf, type EtcdInventory } from './etcd.ts';
 import { unlistedMachines, type UnlistedMachine } from './unlisted.ts';
 
-/** A binding whose machine is the right one, and answers with its config. */
+/** A binding whose machine matches the file, is configured, and is reachable. */
 export type Target = Binding & { readonly seen: NodeObservation & { readonly reached: { readonly kind: 'secure' } } };
 
 export interface Inventory {
@@ -30,7 +30,7 @@ export interface Inventory {
   readonly registered: readonly KubernetesNodeObservation[];
   /** Returns the node's binding, reachable or not. Throws on a conflict, or if the node still runs on a machine other than the file's. */
   binding(name: string): Binding;
-  /** Like `binding`, but also throws if the machine does not answer with its config. */
+  /** Like `binding`, but also throws if the machine is unreachable or not configured. */
   target(name: string): Target;
 }
 

@@ -21,7 +21,7 @@ const FIRST_FORM: PublishedObservation = {
   ],
 };
 
-test('an observation in the first form of version 1 opens whole, and is written with the same keys', () => {
+test('an observation in the original version 1 format is read without loss, and written with the same keys', () => {
   const written = published(fromPublished(FIRST_FORM));
 
   expect(written).toMatchObject(FIRST_FORM);

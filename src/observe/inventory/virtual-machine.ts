@@ -31,7 +31,7 @@ function whyOther(
 ): string | undefined {
   if (machine.host === undefined) return 'is not visible to the API token';
   if (machine.ofCluster !== undefined) return `is marked as belonging to the cluster ${machine.ofCluster}`;
-  // Two clusters of one name have the same marks and UUIDs.
+  // Two clusters with the same name have the same marks and UUIDs.
   if (reached.kind === 'foreign' && machine.isRunning) return `may belong to another cluster: ${reached.why}`;
   const answers = reached.kind === 'secure' || reached.kind === 'maintenance';
   const uuid = answers ? valueOf(facts.identity)?.uuid?.toLowerCase() : undefined;

@@ -22,7 +22,7 @@ function documents(text: string): readonly unknown[] {
 
 describe('withAdditions', () => {
   // @proves S1-20
-  test('adds what is missing, keeps what is there, and writes no entry of a list twice', () => {
+  test('adds missing settings, keeps existing values, and does not duplicate list entries', () => {
     const fragments = [
       { machine: { kernel: { modules: [{ name: 'zfs', parameters: ['a=1'] }, { name: 'drbd' }] } } },
       {
@@ -49,7 +49,7 @@ describe('withAdditions', () => {
     expect(withAdditions(text, running, fragments)).toBe(text);
   });
 
-  test('what the person’s patches made of a part is what is added', () => {
+  test("includes the user's patches in the added settings", () => {
     const wanted = `machine: {sysctls: {vm.nr_hugepages: "2048"}}\n---\n${stringify({ ...service, environment: ['A=1', 'B=2'] })}`;
 
     const text = withAdditions(running, wanted, [{ machine: { sysctls: { 'vm.nr_hugepages': '1024' } } }, service]);
@@ -60,7 +60,7 @@ describe('withAdditions', () => {
     ]);
   });
 
-  test('with any fragments, a second time changes nothing', () => {
+  test('is idempotent for any fragments', () => {
     const leaf = fc.oneof(fc.string(), fc.integer(), fc.boolean(), fc.array(fc.string()));
     const fragment = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.dictionary(fc.constantFrom('d', 'e'), leaf));
 
@@ -78,7 +78,7 @@ describe('withAdditions', () => {
 describe('leftovers', () => {
   const used = `${running}---\n${stringify(service)}---\n${stringify({ ...service, name: 'own' })}`;
 
-  test('are what belongs to extensions that the catalogue knows and the wanted config does not name', () => {
+  test('are settings for catalogue extensions that the wanted config no longer names', () => {
     const wanted = running.replace('zfs', 'drbd');
 
     const found = leftoversIn(used, wanted);
@@ -90,7 +90,7 @@ describe('leftovers', () => {
     expect(leftoversIn(used, used)).toEqual([]);
   });
 
-  test('go by name, and nothing else goes', () => {
+  test('are removed by name, and all other settings stay', () => {
     const text = withoutLeftovers(used, ['kernel module zfs', 'ExtensionServiceConfig/tailscale']);
 
     expect(documents(text)).toEqual([

@@ -70,7 +70,7 @@ function extend({ document, path }: DocumentPath, entries: readonly unknown[], g
   return missing.length > 0;
 }
 
-/** Takes only those parts of the rendered config that the fragment has. */
+/** Returns the fragment with each value replaced by the rendered config's value, if there is one. */
 function asWanted(value: unknown, goal: unknown): unknown {
   if (isRecord(value))
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, asWanted(inner, fieldsOf(goal)[key])]));
@@ -82,7 +82,7 @@ function entryIn(goal: unknown, entry: unknown): unknown {
   return listOf(goal).find((candidate) => entryKey(candidate) === entryKey(entry)) ?? entry;
 }
 
-/** The key by which Talos distinguishes entries of its lists; two modules or files of one name would keep a node from coming up. */
+/** The key by which Talos identifies a list entry. Two modules or files with the same name would keep a node from coming up. */
 function entryKey(entry: unknown): string {
   const { name, path, destination } = fieldsOf(entry);
   return canonicalJson(name ?? path ?? destination ?? entry);

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readApplied, writeApplied } from './applied-settings.ts';
 
-test('the written settings are read again, for any settings that the nodes share', () => {
+test('the record survives a round trip, whichever settings the nodes share', () => {
   const marks = fc.uniqueArray(fc.constantFrom('00000001', '00000002', 'aaaaaaaa', 'bbbbbbbb', 'cccccccc'));
   const nodes = fc.dictionary(fc.constantFrom('cp-1', 'cp-2', 'w-1'), marks);
   const settings = nodes.map((given) => new Map(Object.entries(given).map(([node, own]) => [node, new Set(own)])));

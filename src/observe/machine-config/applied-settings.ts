@@ -14,7 +14,7 @@ export interface AppliedRecord {
   readonly found: AppliedSettings;
 }
 
-/** Digits kept of a digest: enough to tell hundreds of settings apart, and few enough for a thousand nodes in one object. */
+/** The length of a truncated digest: long enough to distinguish hundreds of settings, short enough to fit a thousand nodes in one object. */
 export const MARK_DIGITS = 8;
 /** The underscore prefix keeps these keys apart from node names. */
 const KEYS = { applied: { all: '_all', node: '' }, found: { all: '_found', node: '_found.' } } as const;

@@ -1,4 +1,4 @@
-/** The names under which a config lets clients reach the node: those of its certificates, its endpoint and its VIPs. */
+/** The names by which clients can reach a node, according to its config: the certificate names, the endpoint and the VIPs. */
 import { isRecord } from '../../base/record.ts';
 import { isNameList } from '../../spec/import/difference-reasons.ts';
 import { configValues } from '../../talos/config-values.ts';

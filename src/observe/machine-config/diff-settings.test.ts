@@ -32,15 +32,15 @@ function paths(running: Wish, wanted: Wish): readonly string[] {
   return settingDifferences(configOf(running), configOf(wanted)).map(({ path, change }) => `${change} ${path}`);
 }
 
-describe('what differs', () => {
+describe('listing differences', () => {
   test.each<readonly [string, Wish, Wish, readonly string[]]>([
     [
-      'each setting of a section that comes',
+      'each setting of an added section',
       {},
       { sysctls: { a: '1', b: '2' } },
       ['added machine.sysctls.a', 'added machine.sysctls.b'],
     ],
-    ['each setting of a section that goes', { sysctls: { a: '1' } }, {}, ['removed machine.sysctls.a']],
+    ['each setting of a removed section', { sysctls: { a: '1' } }, {}, ['removed machine.sysctls.a']],
     [
       'an entry of a list, at any position',
       { sans: ['a', 'b', 'c'] },
@@ -60,8 +60,8 @@ describe('what differs', () => {
   });
 });
 
-describe('some of the wanted settings', () => {
-  test('only those that are chosen, and a document without a change keeps its text', () => {
+describe('applying selected settings', () => {
+  test('only the selected settings are applied, and unchanged documents keep their text', () => {
     const running = `${configOf({ sysctls: { a: '1', mine: '7' }, sans: ['live'] })}---\n# a note\napiVersion: v1alpha1\nkind: TimeSyncConfig\nntp:\n  servers: [a]\n`;
     const wanted = configOf({ sysctls: { a: '2', b: '3' }, sans: ['x'], servers: ['a'] });
 
@@ -74,7 +74,7 @@ describe('some of the wanted settings', () => {
     ]);
   });
 
-  test('what is listed and what is made agree: all of it is the wanted config, none of it the running one, and no more than chosen', () => {
+  test('applying all differences gives the wanted config, applying none changes nothing, and no applied difference remains', () => {
     const names = fc.constantFrom('a', 'b', 'c', 'd');
     const wish = fc.record({
       sysctls: fc.dictionary(names, fc.constantFrom('1', '2')),
@@ -108,14 +108,14 @@ describe('some of the wanted settings', () => {
     );
   });
 
-  test('a place is the same for any position of the entry', () => {
+  test("a list entry's setting id does not depend on its position", () => {
     const places = settingIdsIn(configOf({ sans: ['x', 'live'], sysctls: { a: '1' } }));
     const [removed] = settingDifferences(configOf({ sans: ['live'] }), configOf({ sans: [] }));
 
     expect(places).toContain(removed?.place);
   });
 
-  test('a field that goes from an entry of a list has a place, too', () => {
+  test('a field removed from a list entry also has a setting id', () => {
     const mount = (fields: string): string =>
       `machine: { kubelet: { extraMounts: [{ destination: /a, source: /x${fields} }] } }`;
     const before = mount(', options: [bind, rw], type: bind');
@@ -135,7 +135,7 @@ test.each([
   ['node rbac', 'node deny rbac', 'node deny rbac'],
   ['node rbac', 'rbac node', 'rbac node'],
   ['own node rbac', 'rbac node', 'own rbac node'],
-])('the authorizers %s, wanted as %s, become %s', (running, wanted, expected) => {
+])('running authorizers `%s` and wanted authorizers `%s` give the order `%s`', (running, wanted, expected) => {
   const config = (names: string): string =>
     names
       .split(' ')

@@ -19,7 +19,7 @@ hostname: cp-1
 `;
 
 describe('diffConfigs', () => {
-  test('order of keys and documents, quotes and empty fields make no difference', () => {
+  test('ignores key order, document order, quoting and empty fields', () => {
     const same = `
 kind: HostnameConfig
 apiVersion: v1alpha1
@@ -39,7 +39,7 @@ cluster: {}
     expect(canonicalConfig(running)).toBe(canonicalConfig(same));
   });
 
-  test('names document, path and both values of what differs', () => {
+  test('reports the document, path and both values of each difference', () => {
     const wanted = running
       .replace('"262144"', '"1"')
       .replace('hostname: cp-1', 'hostname: cp-9')
@@ -52,7 +52,7 @@ cluster: {}
     ]);
   });
 
-  test('a secret that differs is named by its place only', () => {
+  test('a changed secret is reported with its path but without its values', () => {
     const wanted = running.replace('abcdef.0123456789abcdef', 'fedcba.fedcba9876543210');
 
     const text = JSON.stringify(diffConfigs(running, wanted));
@@ -62,13 +62,13 @@ cluster: {}
     expect(text).not.toContain('abcdef');
   });
 
-  test('a document that came or went is one difference', () => {
+  test('an added or removed document is one difference', () => {
     const wanted = running.slice(0, running.indexOf('---'));
 
     expect(diffConfigs(running, wanted)).toEqual([{ document: 'HostnameConfig', path: '', change: 'removed' }]);
   });
 
-  test('a config is equal to itself, and what is not equal has a difference', () => {
+  test('a config equals itself, and unequal configs have at least one difference', () => {
     const tree = fc.letrec((tie) => ({
       value: fc.oneof(
         { maxDepth: 3 },

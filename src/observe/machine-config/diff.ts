@@ -90,7 +90,7 @@ export function withSettings(running: string, wanted: string, { takes, ephemeral
   const result = (isReordered ? inOrderOf(wanted, names) : names)
     .flatMap((name) => (changed.has(name) ? textOf(changed.get(name), talos) : (texts.get(name) ?? [])))
     .join('---\n');
-  // The node keeps its form of etcd's settings, unless a new setting exists only in the documents.
+  // Keep etcd's settings in the node's current form (fields or documents), unless a new setting requires the documents.
   const hasDocuments = [running, result].some((config) => configValues(config)?.some(isEtcdDocument));
   return hasDocuments ? convertedEtcd(result, etcdAsDocuments, talos) : result;
 }
@@ -103,7 +103,7 @@ function convertedEtcd(config: string, convert: typeof etcdAsFields, talos: stri
   return converted.flatMap((value) => texts.get(value) ?? textOf(value, talos)).join('---\n');
 }
 
-/** The one kind whose documents have an order: the API server asks its authorizers in turn. */
+/** The only kind whose document order matters: the API server consults its authorizers in order. */
 const ORDERED = 'KubeAuthorizerConfig';
 
 function authorizersIn(names: Iterable<string>): readonly string[] {

@@ -1,6 +1,6 @@
 /**
- * Keyed digests: two values can be compared without either being shown, and without a key nobody can guess a secret by trying. The
- * key comes from the secrets bundle, so everyone who works on the cluster gets the same digests.
+ * Keyed digests let two values be compared without revealing either, and cannot be brute-forced without the key. The key comes from the secrets
+ * bundle, so everyone who works on the cluster gets the same digests.
  */
 import { createHmac, createSecretKey } from 'node:crypto';
 

@@ -25,6 +25,6 @@ export function newDocument(value: unknown): NamedDocument {
 }
 
 export function writeDocuments(documents: readonly NamedDocument[]): string {
-  // Long values stay on their line.
+  // Do not wrap long values.
   return documents.map(({ document }) => document.toString({ lineWidth: 0, directives: false })).join('---\n');
 }

@@ -13,7 +13,7 @@ export interface Leftover {
   /** The document and path of the resulting config difference. */
   readonly document: string;
   readonly path: string;
-  /** Short names of the extensions that use this config. It must stay while one is in the image, or the next boot waits forever. */
+  /** Short names of the extensions that use this config. Removing the config while any of them is in the image makes the next boot hang. */
   readonly extensions: readonly string[];
 }
 

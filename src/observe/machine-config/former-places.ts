@@ -23,7 +23,10 @@ export function formerPlacesIn(running: string): FormerPlaces {
   };
 }
 
-/** Filters, unless nothing matches. Migrated keys usually keep their names; otherwise all settings that moved into the document count. */
+/**
+ * Returns the matching items, or all items if none match. Migrated keys usually keep their names. For a renamed key, every setting that moved
+ * into the document is a candidate.
+ */
 function narrowed<T>(all: readonly T[], fits: (one: T) => boolean): readonly T[] {
   return all.some(fits) ? all.filter(fits) : all;
 }

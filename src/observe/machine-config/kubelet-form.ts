@@ -1,4 +1,4 @@
-/** On Talos 1.14 the settings of the kubelet are in KubeletConfig or, for extra mounts, in `machine.kubelet`. Talos refuses both side by side. */
+/** On Talos 1.14, kubelet settings are in KubeletConfig, or in `machine.kubelet` if there are extra mounts. Talos rejects a config with both. */
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
 import { parseConfig } from './canonical.ts';
 import { withSettings } from './diff.ts';

@@ -1,4 +1,4 @@
-/** Nodes with a config that talhelper 3.1.16 has made for Talos 1.14, and the file that the import makes of the same project. */
+/** Compares configs that talhelper 3.1.16 generated for Talos 1.14 with the cluster file imported from the same project. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { bundle, importProject } from '../../../test/support/talhelper-import.ts';
@@ -11,7 +11,7 @@ import { defaultsOf } from './talos-defaults.ts';
 test.each([
   ['new-cp-1', 'controlplane'],
   ['new-w-1', 'worker'],
-])('%s: the file asks for no change', async (name, role) => {
+])('the imported file requires no change on %s', async (name, role) => {
   const running = readFileSync(`test/fixtures/talos/talhelper-1.14-${role}.yaml`, 'utf8');
   const { cluster } = await importProject('newest-talos');
   const node = cluster?.nodes.find((one) => one.name === name);
@@ -25,6 +25,6 @@ test.each([
   );
 
   const asked = seen?.differences.filter((one) => one.isDefault !== true && one.isInert !== true);
-  // Without a secrets file the project belongs to no cluster whose Secrets need the older name of their key.
+  // Ignore the encryption config. The project has no secrets file, so the import assumes no existing Secrets that need the older key name.
   expect(asked?.filter(({ document }) => document !== 'KubeEtcdEncryptionConfig')).toEqual([]);
 });

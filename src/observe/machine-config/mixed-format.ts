@@ -8,8 +8,8 @@ import { TO_DOCUMENTS } from './kubelet-form.ts';
 import type { WantedConfig } from './wanted-config.ts';
 
 /**
- * Converts the running config to the 1.14 documents if the wanted config uses them and no older format fits. That happens if another tool
- * wrote some of them, or a patch in the cluster file is one.
+ * Converts the running config to the 1.14 documents if the wanted config uses them and no older format fits. That happens if another tool wrote
+ * some 1.14 documents, or if a patch in the cluster file is a 1.14 document.
  */
 export function inWantedFormat(wanted: WantedConfig, running: string): string {
   return needsRewriting(wanted, (kind) => hasKind(running, kind)) ? rewritten(wanted, running) : running;
@@ -22,8 +22,8 @@ export function needsRewriting({ config, older }: WantedConfig, runs: (kind: str
 }
 
 /**
- * The running config converted to the 1.14 documents. Undefined if no edit could need that: the file targets an older Talos, or the node
- * already has them.
+ * The running config converted to the 1.14 documents. Undefined if no edit could need the conversion, because the file targets an older Talos or
+ * the node already uses those documents.
  */
 export function rewrittenIfOlder(wanted: WantedConfig, running: string): string | undefined {
   const isOlder = hasKind(wanted.config, 'KubeClusterConfig') && !hasKind(running, 'KubeClusterConfig');

@@ -1,6 +1,7 @@
 /**
- * The mark by which a rebuild, on any computer, recognises nodes that it has rebuilt. The mark is a document in a wiped node's first config,
- * so the new config never arrives without it. Talos ignores the config of a nonexistent service, and removes it without a restart.
+ * A mark that lets a rebuild, on any computer, recognise the nodes that are already rebuilt. The mark is a document in a wiped node's first
+ * config, so the new config never arrives without it. The document configures a nonexistent service, so Talos ignores it and can remove it
+ * without a restart.
  */
 
 /** Whether the whole cluster or a single node is being rebuilt. */

@@ -5,7 +5,7 @@
 
 export const SECRET = '(secret)';
 
-/** Names of keys below which nothing is shown, as whole words of the camel-cased key. */
+/** If a camel-cased key contains one of these as a whole word, everything under the key is redacted. */
 const SECRET_WORDS = new Set([
   'key',
   'keys',

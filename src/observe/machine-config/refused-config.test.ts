@@ -10,14 +10,14 @@ const config = (flag: string, version = 'v1.35.0', part = 'apiServer'): string =
 test.each([
   ['the node and the file have the argument', [config('old'), config('old')], true],
   [
-    'a document of Talos 1.14 has it',
+    'a Talos 1.14 document has the argument',
     ['{ apiVersion: v1alpha1, kind: KubeAPIServerConfig, extraArgs: { old: "1" } }'],
     true,
   ],
-  ['the file corrects it', [config('old'), config('new')], false],
+  ['the file corrects the argument', [config('old'), config('new')], false],
   ['the node has the correction already', [config('new')], false],
-  ['the node goes back to a version that knows it', [config('old', 'v1.34.3')], false],
-  ['only another component has it', [config('old', 'v1.35.0', 'scheduler')], false],
-])('a crash is judged by the configs when %s', (_, configs, isCurrent) => {
+  ['the node reverts to a version with the argument', [config('old', 'v1.34.3')], false],
+  ['only another component has the argument', [config('old', 'v1.35.0', 'scheduler')], false],
+])('the configs decide whether a crash is still current: %s', (_, configs, isCurrent) => {
   expect(isRefusedIn(configs, CRASH)).toBe(isCurrent);
 });

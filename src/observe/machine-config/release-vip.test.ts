@@ -5,7 +5,7 @@ import { withReleasedVip } from './release-vip.ts';
 const released = (config: string): unknown =>
   parseAllDocuments(withReleasedVip(config, '10.0.4.100') ?? '').map((document) => document.toJS());
 
-test('the document of the VIP names a link that does not exist, and nothing else changes', () => {
+test('the VIP document is pointed at a nonexistent link, and nothing else changes', () => {
   const config =
     'version: v1alpha1\nmachine: { token: "1234" }\n---\napiVersion: v1alpha1\nkind: Layer2VIPConfig\nname: 10.0.4.100\nlink: eth0\n';
   expect(released(config)).toEqual([
@@ -31,6 +31,6 @@ test.each([
   'machine: {}',
   'kind: Layer2VIPConfig\nname: 10.0.4.99',
   'machine: { network: { interfaces: [{ vip: { ip: 10.0.4.100, hcloud: { apiToken: a } } }] } }',
-])('a config without it is left alone: %s', (config) => {
+])('a config without this VIP on a plain link is left alone: %s', (config) => {
   expect(withReleasedVip(config, '10.0.4.100')).toBeUndefined();
 });

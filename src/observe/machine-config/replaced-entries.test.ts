@@ -13,20 +13,20 @@ const vip = (ip: string): string => `{ apiVersion: v1alpha1, kind: Layer2VIPConf
 const resolvers = (list: string): string => `machine: { network: { nameservers: [${list}] } }`;
 
 test.each([
-  ['another gateway', routes('gateway: 10.0.4.1'), routes('gateway: 10.0.4.9'), ['{gateway: 10.0.4.1}']],
-  ['one of Talos 1.11', legacy('10.0.4.1'), legacy('10.0.4.9'), ['{network: 0.0.0.0/0, gateway: 10.0.4.1}']],
+  ['the old gateway', routes('gateway: 10.0.4.1'), routes('gateway: 10.0.4.9'), ['{gateway: 10.0.4.1}']],
+  ['a Talos 1.11 gateway', legacy('10.0.4.1'), legacy('10.0.4.9'), ['{network: 0.0.0.0/0, gateway: 10.0.4.1}']],
   ['no route to a network', routes('destination: 10.9.0.0/16, gateway: 10.0.4.1'), routes('gateway: 10.0.4.9'), []],
   ['no standby gateway', routes('gateway: 10.0.4.2, metric: 2000'), routes('gateway: 10.0.4.9'), []],
-  ['no gateway of IPv6', routes('gateway: "fe80::1"'), routes('gateway: 10.0.4.9'), []],
+  ['no IPv6 gateway', routes('gateway: "fe80::1"'), routes('gateway: 10.0.4.9'), []],
   [
-    'the address that it answers at',
+    "the node's current address",
     addresses('10.0.4.5/24', '10.0.4.50/24'),
     addresses('10.0.4.6/24'),
     ['{address: 10.0.4.5/24}'],
   ],
-  ['nothing where nothing comes', addresses('10.0.4.5/24', '10.0.4.50/24'), addresses('10.0.4.50/24'), []],
+  ['nothing if no entry is added', addresses('10.0.4.5/24', '10.0.4.50/24'), addresses('10.0.4.50/24'), []],
   [
-    'DHCP, by an address',
+    'DHCP if a static address is added',
     '{ apiVersion: v1alpha1, kind: DHCPv4Config, name: eth0 }',
     addresses('10.0.4.6/24'),
     [undefined],
@@ -35,7 +35,7 @@ test.each([
   ['DHCP of Talos 1.11', device('dhcp: true'), device('addresses: [10.0.4.6/24]'), ['true']],
   ['the VIP', vip('10.0.4.100'), vip('10.0.4.99'), [undefined]],
   ['the first resolver', resolvers('1.1.1.1, 1.0.0.1'), resolvers('9.9.9.9'), ['1.1.1.1']],
-])('replaced: %s', (_, running, wanted, old) => {
+])('the replaced entries include %s', (_, running, wanted, old) => {
   const differences = diffConfigs(running, wanted).map((one) => ({ ...one, effect: { kind: 'network' as const } }));
 
   expect(differences).not.toEqual([]);

@@ -1,6 +1,7 @@
 /**
- * Gateways, addresses, VIPs and resolvers are list entries or documents, so a changed value shows as one added and one removed entry. Ichor removes the old entry even
- * if another tool made it. If it stayed, a wrong gateway would pass its trial, and a moved node would keep its old address.
+ * Gateways, addresses, VIPs and resolvers are list entries or documents, so a changed value shows as one added and one removed entry. Ichor
+ * removes the old entry even if another tool created it. Otherwise a wrong gateway would pass its try-mode test, and a moved node would keep its
+ * old address.
  */
 import type { ConfigDifference } from './diff.ts';
 

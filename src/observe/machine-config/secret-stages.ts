@@ -43,8 +43,8 @@ interface Roles {
 }
 
 /**
- * Returns `other` if the config uses neither the old nor the new secret, and undefined if it has no such secret, as a worker has no etcd CA.
- * Given `wanted`, the cluster file's config, the last stage also requires that no stray CA is left.
+ * Returns `other` if the config uses neither the old nor the new secret. Returns undefined if the config lacks the secret: for example, a worker
+ * has no etcd CA. If `wanted` (the cluster file's config) is given, the last stage also requires that no stray CA is left.
  */
 export function stageOf(
   config: string,
@@ -168,7 +168,7 @@ function plainField(path: Path, kind?: string): Slot {
   };
 }
 
-/** A PEM key in base64. Tools differ in its white space. */
+/** A PEM key in base64. Its whitespace depends on the tool that wrote it. */
 function keyField(path: Path): Slot {
   return {
     ...plainField(path),

@@ -14,7 +14,7 @@ kind: WatchdogTimerConfig
 device: /dev/watchdog0
 `;
 
-test('everything that a node has besides becomes one patch for each document, with what names an entry of a list', () => {
+test("a node's extra settings become one patch per document, and list entries keep their identifying keys", () => {
   const places = settingDifferences(RUNNING, WANTED).map(({ place }) => place);
 
   expect(patchesFor(RUNNING, places)).toEqual([
@@ -29,7 +29,7 @@ test('everything that a node has besides becomes one patch for each document, wi
   ]);
 });
 
-test('one setting alone brings nothing else along', () => {
+test('a patch for one setting contains only that setting', () => {
   const [place = ''] = settingDifferences(RUNNING, WANTED)
     .filter(({ path }) => path.includes('sysctls'))
     .map((difference) => difference.place);

@@ -6,7 +6,7 @@ import { renderAll } from './render-nodes.ts';
 import { settingDifferences } from './diff.ts';
 import { defaultsOf } from './talos-defaults.ts';
 
-/** Of what a node would have to change for the file: those that the file does not ask for. */
+/** The differences between a node and its wanted config that come from Talos' defaults, not from the cluster file. */
 function defaultsAmong(cluster: Cluster, node: NodeSpec, edit: (config: string) => string): readonly string[] {
   const wanted = renderAll(cluster, { bundle, features: [] }).get(node.name)?.config ?? '';
   const isDefault = defaultsOf(node)(wanted);
@@ -15,7 +15,7 @@ function defaultsAmong(cluster: Cluster, node: NodeSpec, edit: (config: string) 
     .map(({ path, change }) => `${change} ${path}`);
 }
 
-test.each(['v1.11.6', 'v1.13.9'])('what Talos %s gives everybody is told from what the file says', (talos) => {
+test.each(['v1.11.6', 'v1.13.9'])("the defaults of Talos %s are distinguished from the file's settings", (talos) => {
   const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { talos } } });
   const [node] = cluster.nodes;
   if (node === undefined) throw new Error('there is a node');
@@ -33,7 +33,7 @@ test.each(['v1.11.6', 'v1.13.9'])('what Talos %s gives everybody is told from wh
 });
 
 test.each([
-  ['what it says, also where that is the default', '{ defaultRuntimeSeccompProfileEnabled: true }', []],
+  ['its own values, even if they are defaults', '{ defaultRuntimeSeccompProfileEnabled: true }', []],
   ['no other default', '{ extraArgs: { v: "2" } }', ['changed machine.kubelet.defaultRuntimeSeccompProfileEnabled']],
 ])('a patch asks for %s', (_, kubelet, defaults) => {
   const cluster = smallCluster({ controlPlanes: 1 });

@@ -14,7 +14,7 @@ export interface UnknownSetting {
 
 const found = createMemo<readonly UnknownSetting[]>(4_096);
 
-/** Empty for a release with tables. Each document is read once, since nodes share most of theirs. */
+/** Empty if Ichor has tables for this Talos release. Results are cached per document, since nodes share most documents. */
 export function unknownSettings(config: string, talos: string): readonly UnknownSetting[] {
   if (!isBeyondTables(talos)) return [];
   return config.split(/^---\n/m).flatMap((text) =>

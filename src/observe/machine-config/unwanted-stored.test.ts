@@ -9,13 +9,13 @@ const pathsOf = (stored: string, wanted: string): readonly string[] =>
   unwantedStored({ running: config('A: "1"'), stored, wanted }).map(({ document, path }) => `${document} ${path}`);
 
 test.each([
-  ['nothing is stored', config('A: "1"'), config('A: "2"'), []],
-  ['the file still wants it', config('A: "2"'), config('A: "2"'), []],
-  ['the file went back', config('A: "2"'), config('A: "1"'), ['v1alpha1 machine.env.A']],
-  ['the file wants another value by now', config('A: "2"'), config('A: "3"'), ['v1alpha1 machine.env.A']],
-  ['one of two', config('A: "2", B: x'), config('A: "2"'), ['v1alpha1 machine.env.B']],
+  ['nothing is staged', config('A: "1"'), config('A: "2"'), []],
+  ['the file still wants the change', config('A: "2"'), config('A: "2"'), []],
+  ['the file was reverted', config('A: "2"'), config('A: "1"'), ['v1alpha1 machine.env.A']],
+  ['the file now wants another value', config('A: "2"'), config('A: "3"'), ['v1alpha1 machine.env.A']],
+  ['one of two changes', config('A: "2", B: x'), config('A: "2"'), ['v1alpha1 machine.env.B']],
   ['a document', config('A: "1"', hostname('x')), config('A: "1"'), ['HostnameConfig ']],
   ['a document that is wanted', config('A: "1"', hostname('x')), config('A: "1"', hostname('x')), []],
-])('%s', (_, stored, wanted, expected) => {
+])('unwanted staged changes: %s', (_, stored, wanted, expected) => {
   expect(pathsOf(stored, wanted)).toEqual(expected);
 });

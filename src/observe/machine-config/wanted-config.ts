@@ -11,9 +11,9 @@ export type OlderForms = (running?: string) => readonly string[];
 
 /** The result of rendering a node, as far as planning needs it. */
 export interface WantedConfig {
-  /** The config that a machine comes up with. */
+  /** The machine's initial config. */
   readonly config: string;
-  /** The Talos version that it was rendered for. Absent: the one that the node runs. */
+  /** The Talos version that the config was rendered for. Default: the node's running version. */
   readonly talos?: string;
   /** The config including the parts that features initially hold back. A node that runs it is also up to date. */
   readonly released?: string;
@@ -24,7 +24,7 @@ export interface WantedConfig {
    * was upgraded is up to date in the old form.
    */
   readonly older?: OlderForms;
-  /** Tells which settings of one of these configs the file leaves to Talos' own default. Absent: the file asks for all of them. */
+  /** Identifies the settings in a config that are Talos defaults, not set by the file. If absent, every setting counts as set by the file. */
   readonly defaults?: (config: string) => IsDefault;
   /** Values that change with every render. A running node may have any value in their place. */
   readonly ephemeral?: readonly string[];

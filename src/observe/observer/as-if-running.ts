@@ -1,4 +1,4 @@
-/** The observation of a healthy cluster that runs exactly its file: for planning from one revision of the file to another. */
+/** Builds the observation of a healthy cluster that matches its file exactly. Used to plan from one revision of the file to another. */
 import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';

@@ -6,7 +6,7 @@ import { withPasses } from './passes.ts';
 import { manifestsObservationPass } from './bootstrap-manifests.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 
-test('a control plane that has not made its manifests yet does not mean that the cluster has them all', async () => {
+test('manifests do not count as synced while the control plane has not generated them', async () => {
   const observer = {
     observe: async () => withApi(seen()),
     kubernetes: { session: () => EMPTY_KUBERNETES },

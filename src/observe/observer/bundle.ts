@@ -1,4 +1,4 @@
-/** Adds the state of the secrets bundle to a whole observation. */
+/** Adds the state of the secrets bundle to a full observation. */
 import { optional } from '../../base/record.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';

@@ -4,7 +4,7 @@ import { sessionOver } from '../../../test/support/router-session.ts';
 import { State } from '../../gen/proto/cosi/state_pb.ts';
 import { readOnce } from './cached-session.ts';
 
-test('each resource is asked for once in a look, however many facts need it, and a failure is the same for all', async () => {
+test('each resource is requested once per observation, and failures are cached too', async () => {
   const calls: string[] = [];
   const session = sessionOver((router) =>
     router.service(State, {

@@ -11,7 +11,7 @@ const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
 const [plane, worker] = cluster.nodes;
 if (plane === undefined || worker === undefined) throw new Error('the cluster has two nodes');
 
-/** A node whose streams a test feeds and ends. */
+/** A fake node. The test sends events on its streams, and ends them. */
 function createNode(): {
   readonly session: TalosNodeSession;
   readonly watched: string[];
@@ -60,7 +60,7 @@ function nextSign(watch: NodeWatch, node: string): Promise<void> {
 
 describe('NodeWatch', () => {
   const clock = createManualClock();
-  test('tells the first state and every change, to all who wait, over one stream', async () => {
+  test('notifies all listeners of the initial state and every change, using one stream', async () => {
     const node = createNode();
     const watch = new NodeWatch({ clock, sessionOf: () => node.session });
     expect(watch.follow(worker)).toBe(false);
@@ -75,7 +75,7 @@ describe('NodeWatch', () => {
     watch.close();
   });
 
-  test('a control plane is followed for its etcd as well', async () => {
+  test('also watches etcd on a control plane', async () => {
     const node = createNode();
     const watch = new NodeWatch({ clock, sessionOf: () => node.session });
     watch.follow(plane);
@@ -85,7 +85,7 @@ describe('NodeWatch', () => {
     watch.close();
   });
 
-  test('the end of a stream is a sign, and the node is followed again', async () => {
+  test('notifies listeners when a stream ends, and watches the node again', async () => {
     const before = createNode();
     const after = createNode();
     let session = before.session;
@@ -98,7 +98,7 @@ describe('NodeWatch', () => {
     await sign;
     session = after.session;
 
-    // Not at once: a node that ends its streams as soon as they begin must not be asked without end.
+    // The watch restarts after a delay, to avoid a busy loop if the node ends its streams immediately.
     expect(watch.follow(worker)).toBe(false);
     expect(after.watched).toEqual([]);
     await clock.advance(5_000);
@@ -109,7 +109,7 @@ describe('NodeWatch', () => {
     watch.close();
   });
 
-  test('a node that does not offer the stream says nothing by refusing it', async () => {
+  test('does not notify listeners if the node does not support the stream', async () => {
     let refusals = 0;
     const session = sessionOver((router) =>
       router.service(State, {
@@ -134,7 +134,7 @@ describe('NodeWatch', () => {
     watch.close();
   });
 
-  test('a node without a session is not followed, and a listener that stopped waiting is not called', async () => {
+  test('does not watch a node without a session, or call a listener that has unsubscribed', async () => {
     const node = createNode();
     const nowhere = new NodeWatch({ clock, sessionOf: () => undefined });
     expect(nowhere.follow(worker)).toBe(false);

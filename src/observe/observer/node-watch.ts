@@ -34,7 +34,7 @@ interface Followed {
   isStreaming: boolean;
 }
 
-/** A node whose streams end as soon as they begin is left to polling for this long. */
+/** If a node's streams end immediately, fall back to polling for this long. */
 const SHORT_LIVED_MS = 5_000;
 
 type Followable = ResourceQuery & { readonly id: string };

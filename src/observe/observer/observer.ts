@@ -6,7 +6,7 @@ export interface ObserveRequest {
   readonly nodes: readonly string[];
   /** The facts to read; the others come back unread with `not asked for`. Reachability is always checked. */
   readonly facts: readonly FactName[];
-  /** A shorter list of facts for every node except `than`. */
+  /** A shorter list of facts for the other nodes. `than` names the one node that gets the full list. */
   readonly others?: { readonly than: string; readonly facts: readonly FactName[] };
   readonly kubernetes: boolean;
   /** Also read the installed add-ons, as a full observation always does. */

@@ -31,8 +31,8 @@ export function seenAddons(cluster: Cluster, { platform }: Observation, digest: 
 }
 
 /**
- * Replaces the add-on digests with offline ones. An earlier release's observation has none, so its add-ons count as unchanged and are listed
- * in `notCompared`.
+ * Replaces the add-on digests with offline digests. Observations from earlier releases have no offline digests, so their add-ons count as
+ * unchanged and are listed in `notCompared`.
  */
 export function withOfflineAddons(
   cluster: Cluster,

@@ -55,7 +55,7 @@ export interface OfflineDeps {
   readonly areWhole?: boolean;
 }
 
-/** The same observation, with the differences from the configs that are wanted now. */
+/** Returns the observation with its config differences recomputed against the current wanted configs. */
 export async function recompareConfigs(
   observation: Observation,
   configs: SeenConfigs,

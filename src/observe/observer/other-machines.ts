@@ -76,7 +76,7 @@ function wasAskedAs({ id, peerUrls }: EtcdMember, { reached, facts }: NodeObserv
 /** Searches the subnet for etcd data if no working etcd was seen. A found machine that stops answering must count as a member. */
 async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): Promise<readonly OtherMachine[]> {
   const isWorking = kubernetes.kind === 'read' || nodes.some(({ facts }) => valueOf(facts.etcd)?.kind === 'member');
-  // No machine can run with secrets that are still being made.
+  // No machine can be using secrets that are still being generated.
   if (isWorking || search.secretsMade !== undefined) return [];
   const found = await Promise.all(
     (await search.reach.strangers(search.signal)).map(async (attempt) => {

@@ -48,7 +48,7 @@ export function platformPass(deps: PlatformDeps): ObservationPass {
   };
 }
 
-/** For a plan, pending changes are also tried by dry runs. */
+/** For a plan, also dry-runs the pending changes. */
 export async function readPlatform(
   deps: PlatformDeps,
   session: KubernetesSession,
@@ -90,7 +90,7 @@ export async function readPlatform(
   };
 }
 
-/** An object of an add-on has the add-on's owner. */
+/** The workload's owner. If the workload belongs to an add-on, returns the add-on's owner. */
 function ownerAmong(addons: readonly LiveAddon[], workload: LiveObject): Owner {
   const addon = addons.find((candidate) => isOwnObject(candidate, workload));
   return addon === undefined ? ownerOf(workload) : (addon.otherOwner ?? { kind: 'ichor', addon: addon.name });

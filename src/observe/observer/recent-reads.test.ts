@@ -13,7 +13,7 @@ const connection: OpenConnection = {
   status: undefined,
 };
 
-test('a look answers for half a second, for any caller', async () => {
+test('any caller can reuse an observation for half a second', async () => {
   const clock = createManualClock();
   const looks = new RecentReads(clock);
 
@@ -28,7 +28,7 @@ test('a look answers for half a second, for any caller', async () => {
   expect(looks.recent('cp-1')).toBeUndefined();
 });
 
-test('a whole look is given out once, and not when it has grown old', async () => {
+test('a full observation is handed out once, and only while it is fresh', async () => {
   const clock = createManualClock();
   const looks = new RecentReads(clock);
 
@@ -42,7 +42,7 @@ test('a whole look is given out once, and not when it has grown old', async () =
   expect(looks.takeWhole('cp-1')).toBeUndefined();
 });
 
-test('a look at a large cluster that takes longer is as good at its end as that of a small one', async () => {
+test('the age of a slow observation is counted from its end', async () => {
   const clock = createManualClock();
   const looks = new RecentReads(clock);
   looks.keep('before', { connection, isWhole: true });

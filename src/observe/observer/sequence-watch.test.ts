@@ -29,9 +29,9 @@ const service = (name: string, state: string, message: string): EventPayload => 
 
 // @proves F1-30
 test.each([
-  ['the reason of the task', [failed('no space left')], 'no space left'],
+  ["a failed task's error", [failed('no space left')], 'no space left'],
   [
-    'what a boot has waited for too long',
+    'the pending services of a boot that timed out',
     [
       service('cri', 'Running', 'started'),
       service('ext-tailscale', 'Waiting', 'Waiting for extension service config'),
@@ -39,8 +39,8 @@ test.each([
     ],
     'ext-tailscale is Waiting: Waiting for extension service config',
   ],
-  ['nothing of a boot that ends', [{ kind: 'sequence', sequence: 'boot', action: 'stop' } as const], undefined],
-])('%s', async (_, payloads, expected) => {
+  ['nothing for a successful boot', [{ kind: 'sequence', sequence: 'boot', action: 'stop' } as const], undefined],
+])('the watch reports %s', async (_, payloads, expected) => {
   const watch = new SequenceWatch(() => {});
 
   watch.follow('cp-1', sessionWith(payloads));

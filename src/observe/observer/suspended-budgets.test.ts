@@ -7,7 +7,7 @@ import type { LiveObserver } from './cluster-observer.ts';
 import { withPasses } from './passes.ts';
 import { suspendedBudgetsPass } from './suspended-budgets.ts';
 
-test('a budget that is out does not seem to be put back while the API server does not answer', async () => {
+test('a suspended budget is still reported while the API server is unreachable', async () => {
   const { observe, silence } = await clusterWithoutBudget();
 
   const whole = await observe('thorough');
@@ -18,7 +18,7 @@ test('a budget that is out does not seem to be put back while the API server doe
   expect(silent.suspendedBudgets).toEqual(whole.suspendedBudgets);
 });
 
-test('a budget that is out is found later when nobody answered the first look for it', async () => {
+test('a suspended budget is found later if the API server was unreachable at first', async () => {
   const { observe, silence } = await clusterWithoutBudget();
 
   silence(true);
@@ -30,7 +30,7 @@ test('a budget that is out is found later when nobody answered the first look fo
   expect(later.suspendedBudgets).toEqual([{ namespace: 'shop', name: 'web', by: 'run 1' }]);
 });
 
-/** An earlier run has taken its only budget out. */
+/** A cluster whose only budget was suspended by an earlier run. */
 async function clusterWithoutBudget() {
   let budget: LiveObject = {
     apiVersion: 'policy/v1',

@@ -7,8 +7,8 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
 
 /**
- * Reads the leftovers in each full observation, and then for as long as any remain. If a read fails, the last result is kept, or they would
- * appear restored.
+ * Reads suspended budgets and paused objects in every full observation, and in later polls while any remain. If a read fails, the last result is
+ * kept, so that the budgets do not appear restored.
  */
 export function suspendedBudgetsPass(): ObservationPass {
   let left: Leftovers = {};

@@ -1,6 +1,6 @@
 /**
- * Checks a feature gate, which holds back part of a config until a condition is met on the node: whether the condition holds, and whether the
- * node has that part.
+ * A feature gate holds back part of a config until the node meets a condition. This module checks whether the condition is met, and whether the
+ * node has the held-back config.
  */
 import type { FeatureGate, GateCondition } from '../../catalog/features/feature.ts';
 import { fails, holds, waits, type ProbeAnswer } from './answer.ts';

@@ -27,7 +27,7 @@ type Asked = Omit<TestedNode, 'name'>;
 
 const PASSED: TestResult = { kind: 'passed' };
 
-/** One result for each thing that the tried config changes, up to the first that fails. */
+/** Returns one result for each change in the try-mode config. Stops at the first failure. */
 export async function testOutboundNetwork(
   node: TestedNode,
   held: ActiveAndStoredConfigs,
@@ -72,8 +72,8 @@ async function testGateway(node: TestedNode, gateway: string): Promise<TestResul
 const ARP_COMPLETE = 0x2;
 
 /**
- * Makes the node send one DNS query; `failure` is undefined if it was answered. Talos looks up only time servers on request, so this asks for
- * the time. The name is unique to bypass caches, and any answer will do.
+ * Makes the node send one DNS query; `failure` is undefined if it was answered. The only lookup that Talos does on request is for a time server,
+ * so this sends a time query. The server name is unique to bypass caches, and any answer will do.
  */
 export async function queryDns(node: Asked, now: number): Promise<Record<'asked' | 'failure', string | undefined>> {
   const answer = await timeQueryError(node, `ichor-${Math.round(now)}.invalid.`);

@@ -23,21 +23,21 @@ test.each([
     { nodePathMap: [other, { node: 'w-1', paths: ['/var/mnt/data/pods'] }] },
     /^holds/,
   ],
-  ['without one the default counts', { nodePathMap: [other] }, /^fails: .* in \/var\/local, but u-data is mounted at/],
-  ['without either it refuses', { nodePathMap: [{ node: 'w-2', paths: ['/var/mnt/data'] }] }, /^fails: .*refuses/],
-  ['an empty list refuses as well', { nodePathMap: [{ node: 'w-1', paths: [] }] }, /^fails: .*refuses/],
+  ['other nodes use the default', { nodePathMap: [other] }, /^fails: .* in \/var\/local, but u-data is mounted at/],
+  ['no entry and no default fails', { nodePathMap: [{ node: 'w-2', paths: ['/var/mnt/data'] }] }, /^fails: .*refuses/],
+  ['an empty path list fails', { nodePathMap: [{ node: 'w-1', paths: [] }] }, /^fails: .*refuses/],
   ['every storage class counts', { storageClassConfigs: { a: { nodePathMap: [other] } } }, /^fails: .*\/var\/local/],
   [
-    'a name that only begins alike is another folder',
+    'a folder with the same name prefix does not match',
     { nodePathMap: [{ node: 'w-1', paths: ['/var/mnt/database'] }] },
     /^fails/,
   ],
-  ['what is no JSON is no config', 'nodePathMap:', /^fails: .*cannot be read/],
+  ['invalid JSON is rejected', 'nodePathMap:', /^fails: .*cannot be read/],
 ])('%s', (_, config, expected) => {
   expect(judge(config)).toMatch(expected);
 });
 
-test('a volume that is not mounted yet is no place for volumes of pods', () => {
+test("the probe fails while the node's volume is not mounted", () => {
   const config = { data: { 'config.json': '{"nodePathMap":[{"node":"w-1","paths":["/var/mnt/data"]}]}' } };
 
   expect(judgeProvisionerPath(PROBE, { nodeName: 'w-1', mountedAt: undefined, config })).toMatchObject({

@@ -19,7 +19,7 @@ export const resolvers: ReadBack = {
   expectations: ({ effective: { nameservers }, legacy, one }) => [
     ...expectValue('name servers', nameservers.map(canonicalIp).join(', '), (live) =>
       textsAt(specOf(live, 'ResolverStatuses', 'resolvers'), 'dnsServers')
-        // Older versions keep DHCP's servers of an address family that the config does not name.
+        // Older Talos versions keep DHCP's name servers for any address family that the config does not cover.
         .filter((server) => nameservers.some((own) => own.includes(':') === server.includes(':')))
         .map(canonicalIp)
         .join(', '),

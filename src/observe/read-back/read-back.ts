@@ -56,7 +56,7 @@ export interface Expectation {
   readonly wanted: string;
   /** Neither value may be shown. */
   readonly isSecret?: true;
-  /** The value that runs, in the form of `wanted`; undefined if there is none. */
+  /** The live value, in the same format as `wanted`. Undefined if there is none. */
   running(live: LiveState): string | undefined;
 }
 
@@ -79,7 +79,7 @@ export function expectValue(
   return wanted === undefined || wanted === '' ? [] : [{ setting, wanted, running }];
 }
 
-/** Expects each of the values in a list that may have others too. */
+/** Expects the live list to contain each of the values. Extra entries are allowed. */
 export function expectAmong(
   setting: string,
   values: readonly string[],

@@ -6,7 +6,7 @@ import type { NodeProblem, ProblemReader } from './problem.ts';
 import { readPullProblems, readServiceProblems } from './services.ts';
 import { readPodProblems } from './static-pods.ts';
 
-/** In the order of a boot: a problem can be the cause of those after it. */
+/** Listed in boot order, since an earlier problem can cause later problems. */
 const READERS: readonly ProblemReader[] = [
   readVolumeProblems,
   readTimeProblems,

@@ -25,7 +25,7 @@ test.each([
     { 'enable-admission-plugins': 'A,B' },
     { 'enable-admission-plugins': 'A' },
   ],
-])('`%s` is about the wrong arguments, and not about the corrected ones', (line, wrong, corrected) => {
+])('`%s` matches the wrong arguments, but not the corrected arguments', (line, wrong, corrected) => {
   const refusal = parseRefusal(line) ?? {};
 
   expect([wrong, corrected].map((extraArgs) => hasRefusedArgument(extraArgs, refusal))).toEqual([true, false]);
@@ -37,6 +37,6 @@ test.each([
   'error creating storage factory: context deadline exceeded',
   'write /proc/self/oom_score_adj: invalid argument',
   'failed to load kubelet config file, path: /etc/kubernetes/kubelet.yaml, error: no such file or directory',
-])('the crash `%s` may pass, and is no refusal', (line) => {
+])('the crash `%s` may be transient, and does not count as a refused setting', (line) => {
   expect(parseRefusal(line)).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 /** Recognises the log line of a component that refuses its settings. Unlike other crashes, a restart never fixes these. */
 
-/** The groups of a pattern are the refused flag and value, as far as the message names them. */
+/** Each pattern captures the refused flag and value, if the message includes them. */
 const REFUSALS: readonly RegExp[] = [
   /unknown flag: --(?<flag>[\w.-]+)/,
   /invalid argument "(?<value>.*?)" for "(?:-\w, )?--(?<flag>[\w.-]+)" flag/,
@@ -27,7 +27,7 @@ export function parseRefusal(logLine: string): RefusedSetting | undefined {
   return match && { ...match.groups };
 }
 
-/** Whether `extraArgs` has the refused argument. False for a refusal that names none. */
+/** Whether `extraArgs` contains the refused argument. False if the refusal does not name an argument. */
 export function hasRefusedArgument(
   extraArgs: Readonly<Record<string, unknown>>,
   { flag, value }: RefusedSetting,

@@ -7,13 +7,13 @@ const failure = (why: string): string => `retrying error: failed to pull image "
 const REFUSED = failure('connection refused');
 
 test.each([
-  ['an error is the last word', [REFUSED], `${IMAGE} cannot be pulled: connection refused`],
+  ['the last log line is an error', [REFUSED], `${IMAGE} cannot be pulled: connection refused`],
   ['a Bootstrap has cancelled it', [REFUSED, failure('context canceled')], undefined],
-  ['the service has begun anew', [REFUSED, 'service[etcd](Preparing): Running pre state'], undefined],
-  ['it downloads by now', [REFUSED, `pulling image ${IMAGE}: downloading 6 layers`], undefined],
+  ['the service has restarted', [REFUSED, 'service[etcd](Preparing): Running pre state'], undefined],
+  ['it is now downloading', [REFUSED, `pulling image ${IMAGE}: downloading 6 layers`], undefined],
   ['etcd has its image and waits', [REFUSED, 'etcd is waiting to join the cluster, if this node'], undefined],
   ['only the image of the kubelet fails', [REFUSED.replace('etcd', 'kubelet')], undefined],
-])('a pull is named only while it fails: %s', (_, log, expected) => {
+])('a pull is reported only while it is failing: %s', (_, log, expected) => {
   expect(failedPull(log, 'etcd')).toBe(expected);
 });
 
@@ -22,13 +22,13 @@ const STARTED = 'Running|Started task kubelet';
 
 test.each([
   ['between two starts', [STARTED, CRASH], 'kubelet keeps crashing: "command failed"'],
-  ['in the moment in which it runs', [CRASH, STARTED], 'kubelet keeps crashing: "command failed"'],
+  ['while it briefly runs', [CRASH, STARTED], 'kubelet keeps crashing: "command failed"'],
   ['without a last log', [CRASH.replace(/ \(last.*/, '')], 'kubelet keeps crashing: exit code 1'],
-  ['when it was healthy since', [CRASH, STARTED, 'Running|Health check successful'], undefined],
+  ['when it has since been healthy', [CRASH, STARTED, 'Running|Health check successful'], undefined],
   ['when it was started with another config', [CRASH, 'Preparing|Running pre state', STARTED], undefined],
   ['when it has failed for good', ['Failed|no space'], 'kubelet has failed: no space'],
   ['when its pull was cancelled', ['Failed|failed to pull image: context canceled'], undefined],
-])('the events of a service tell its problem %s', (_, notes, expected) => {
+])("a service's problem is derived from its events %s", (_, notes, expected) => {
   const events = notes
     .map((note) => note.split('|'))
     .map(([state = '', message = '']) => ({ state, message, atMs: 0 }));
@@ -44,7 +44,7 @@ test.each([
 });
 
 test.each([
-  ['before its usage', [], { flag: 'quota' }],
+  ['before its usage text', [], { flag: 'quota' }],
   ['only until it starts with other flags', ['{"level":"fatal","msg":"discovery failed"}'], undefined],
 ])("etcd's refusal of a flag is found %s", async (_, later, refused) => {
   const session = { logs: () => ['flag provided but not defined: -quota', 'Usage:', '  etcd [flags]', ...later] };

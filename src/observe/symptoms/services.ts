@@ -81,8 +81,8 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
 }
 
 /**
- * Between two crashes a service is Running for a moment, so the loop lasts until it is healthy or is started anew. Extension services have
- * no health check: they count as crashing only while they wait for their next start.
+ * A service is briefly Running between crashes, so a crash loop ends only when the service is healthy or is started afresh. Extension services
+ * have no health check, so they count as crashing only while they wait for their next start.
  */
 function currentCrash({ id, state, health, events }: ServiceInfo): string {
   if (state === 'Running' && (health === 'healthy' || id.startsWith('ext-'))) return '';

@@ -27,7 +27,7 @@ test.each([
     { state: { waiting: { reason: 'ErrImagePull', message: 'not found' } } },
     ['api:1 cannot be pulled: not found'],
   ],
-])('a static pod %s has the problem that its kubelet reports', async (_, container, expected) => {
+])("the kubelet's status determines the problems of a static pod %s", async (_, container, expected) => {
   expect((await readPodProblems(sourceWith(container))).map(({ message }) => message)).toEqual(expected);
 });
 
@@ -36,7 +36,7 @@ test.each([
   '"leaderelection lost"\n"Stopping" logger="garbage-collector-controller" component="GraphBuilder"',
   'unable to load configmap based request-header-client-ca-file: Get "https://127.0.0.1:7445/api/v1": EOF',
   'failed to listen on 0.0.0.0:6443: listen tcp 0.0.0.0:6443: bind: address already in use',
-])('the exit with %s is a crash loop only when it outlasts a handover', async (line) => {
+])('exiting with %s counts as a crash loop only if it outlasts an API server handover', async (line) => {
   const after = (restartCount: number) =>
     readPodProblems(sourceWith({ restartCount, state: { terminated: { exitCode: 1 } } }, line));
 
