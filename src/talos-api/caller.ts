@@ -38,7 +38,7 @@ export interface UnaryCall<T> {
 
 export interface StreamCall<T> {
   readonly call: string;
-  /** `followed` streams may be silent; a heartbeat beside them proves that the node is there. */
+  /** A `followed` stream may be idle, so a separate heartbeat checks that the node is alive. */
   readonly kind: 'finite' | 'followed';
   readonly silenceMs?: number;
   readonly options: CallOptions | undefined;
@@ -164,8 +164,8 @@ export class Caller {
     if (this.#closed)
       return new TalosApiError('cancelled', `${node}: ${call} was stopped: the session was closed`, { cause: reason });
     const error = talosErrorFrom(reason, signal === undefined ? { node, call } : { node, call, signal });
-    // A silently dead peer leaves a connection on which every call hangs. But etcd calls also hang on healthy nodes, and dropping the
-    // connection would end other streams. So probe before dropping.
+    // If a peer dies silently, every call on its connection hangs. But etcd calls also hang on healthy nodes, and dropping the connection would
+    // end other streams. So probe before dropping.
     if (isTalosError(error, 'deadline', 'unreachable') && this.#options.channel.isOpen()) this.#startProbe();
     return error;
   }

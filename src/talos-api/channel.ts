@@ -10,7 +10,7 @@ export interface NodeChannel {
   readonly transport: Transport;
   /** In `either` mode, undefined until the first connection. */
   mode(): NodeMode | undefined;
-  /** Base64 of SHA-256 of the public key that the peer showed on the last connection. */
+  /** The base64 SHA-256 of the public key that the peer presented on the last connection. */
   peerFingerprint(): string | undefined;
   /** True if a connection is open or opening. Only such a connection can die unnoticed. */
   isOpen(): boolean;

@@ -1,7 +1,7 @@
 /**
- * The TLS connection under a session: dials the socket that belongs to an address, verifies the server, and only then lets HTTP/2 requests
- * through. It replaces connect-node's session manager, which cannot check a pinned key before it sends (and a config has the cluster's
- * keys), nor distinguish a refused client certificate from a broken connection.
+ * A session's TLS connection. Dials the address, and verifies the server before allowing any HTTP/2 request. It replaces connect-node's session
+ * manager, which cannot check a pinned key before sending. That check matters because a config contains the cluster's keys. connect-node also
+ * cannot distinguish a refused client certificate from a broken connection.
  */
 import { once } from 'node:events';
 import {
@@ -202,9 +202,9 @@ function resolveDialAddress({ host, port, node }: PeerCheck, dialer: Dialer): So
 }
 
 /**
- * Resolves when the node is verified and has accepted us: under TLS 1.3 a refusal of the client certificate comes only after our side of
- * the handshake, so this waits for the server's first message (its HTTP/2 settings). Nothing is written before, so that the alert is never
- * lost to a broken pipe.
+ * Resolves once the node is verified and has accepted the client certificate. In TLS 1.3 a rejection arrives after the client has finished its
+ * handshake, so this waits for the server's first message (its HTTP/2 settings). Nothing is written until then, so that a broken pipe cannot hide
+ * the TLS alert.
  */
 async function verifyPeer(
   socket: TLSSocket,

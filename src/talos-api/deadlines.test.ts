@@ -1,4 +1,4 @@
-/** Deadlines, heartbeats and dead connections on a clock that only the test moves, over the in-process transport. */
+/** Tests deadlines, heartbeats and dead connections, using a manual clock and the in-process transport. */
 import { Code, ConnectError, createRouterTransport, type HandlerContext, type Transport } from '@connectrpc/connect';
 import { describe, expect, it } from 'vitest';
 import { createManualClock, type ManualClock } from '../../test/support/manual-clock.ts';
@@ -23,7 +23,7 @@ interface StubNode {
   readonly session: TalosNodeSession;
   /** The requests that the node got. */
   readonly seen: { calls: string[]; callers: InProcessCaller[]; headers: (string | null)[] };
-  /** Nothing is answered any more, and nothing refused. */
+  /** If true, every call hangs. */
   silent: boolean;
 }
 
@@ -100,7 +100,7 @@ async function codeOf(call: Promise<unknown>): Promise<string> {
 }
 
 describe('deadlines', () => {
-  it('gives an etcd call five seconds of the clock, and no real one', async () => {
+  it('an etcd call times out after five seconds on the injected clock', async () => {
     const node = stubNode();
     const outcome = codeOf(node.session.etcdMemberList());
 
@@ -111,7 +111,7 @@ describe('deadlines', () => {
     expect(await outcome).toBe('deadline');
   });
 
-  it("takes the caller's time over the default", async () => {
+  it("the caller's timeout overrides the default", async () => {
     const node = stubNode();
     const outcome = codeOf(node.session.etcdMemberList({}, { timeoutMs: 50 }));
 
@@ -120,7 +120,7 @@ describe('deadlines', () => {
     expect(await outcome).toBe('deadline');
   });
 
-  it('leaves no timer behind', async () => {
+  it('finished calls leave no timers behind', async () => {
     const node = stubNode();
     await node.session.version();
     await codeOf(node.session.serviceStart('x'));
@@ -131,7 +131,7 @@ describe('deadlines', () => {
 });
 
 describe('a call that went unanswered', () => {
-  it('is followed by one question whether the node is there, before the next call goes out', async () => {
+  it('triggers one liveness probe before the next call is sent', async () => {
     const node = stubNode();
     const hung = codeOf(node.session.etcdMemberList());
     await node.clock.advance(DEADLINES_MS.etcd);
@@ -142,7 +142,7 @@ describe('a call that went unanswered', () => {
     expect(node.seen.calls).toEqual(['etcdMemberList', 'version', 'version']);
   });
 
-  it('does not end the streams beside it while the node answers', async () => {
+  it('does not end other streams if the node still answers', async () => {
     const node = stubNode();
     const events: string[] = [];
     const reading = (async () => {
@@ -177,7 +177,7 @@ describe('a followed stream', () => {
     expect(await outcome).toBe('unreachable');
   });
 
-  it('asks the node that the calls are routed to', async () => {
+  it('names the target node in the metadata of a proxied call', async () => {
     const { network, clock, seen } = stubNode();
     const session = createInProcessConnector({ clock, network }).secure(
       { node: 'w-1', host: '10.0.4.120', port: 50_000 },
@@ -192,7 +192,7 @@ describe('a followed stream', () => {
 });
 
 describe('the transport', () => {
-  it('tells the node who calls', async () => {
+  it("passes the caller's identity to the node", async () => {
     const { network, clock, seen } = stubNode();
     const connector = createInProcessConnector({ clock, network });
 
@@ -202,7 +202,7 @@ describe('the transport', () => {
     expect(seen.callers).toEqual([{ kind: 'maintenance' }, { kind: 'certificate', ...credentials }]);
   });
 
-  it('translates what dialling met', async () => {
+  it('translates dial errors', async () => {
     const { network, clock } = stubNode();
 
     expect(
@@ -214,7 +214,7 @@ describe('the transport', () => {
     ).toBe('unreachable');
   });
 
-  it('refuses another key than the pinned one before the call', async () => {
+  it('rejects a key that differs from the pinned key before sending the call', async () => {
     const { network, clock, seen } = stubNode();
     const connector = createInProcessConnector({ clock, network });
 

@@ -12,7 +12,7 @@ import {
 
 const context = { node: 'cp-1 (10.0.4.101:50000)', call: 'Version' };
 
-/** gRPC code and text of everything that real nodes refused, by what it means. The first row that fits counts. */
+/** Maps the gRPC code and text of each error recorded from real nodes to Ichor's error code. The first matching row wins. */
 const MEANINGS: readonly (readonly [grpc: string, text: RegExp, meaning: TalosErrorCode])[] = [
   ['AlreadyExists', /^etcd data directory is not empty$/, 'already-exists'],
   ['DeadlineExceeded', /./, 'deadline'],
@@ -48,7 +48,7 @@ const MEANINGS: readonly (readonly [grpc: string, text: RegExp, meaning: TalosEr
   ['Unknown', /./, 'failed'],
 ];
 
-describe('every error that a real node answered', () => {
+describe('every error recorded from a real node', () => {
   for (const version of RECORDED_VERSIONS) {
     it(`is translated to its meaning: ${version}`, () => {
       const refused = readRecording(version).filter((line) => line.error !== undefined);
@@ -70,7 +70,7 @@ describe('every error that a real node answered', () => {
 });
 
 describe('talosErrorFrom', () => {
-  it('tells our own stop from a server that was killed: both arrive as Canceled', () => {
+  it('distinguishes our own abort from a killed server, although both have the code Canceled', () => {
     const killed = new ConnectError('http/2 stream closed with error code CANCEL (0x8)', Code.Canceled);
 
     expect(talosErrorFrom(killed, context).talosCode).toBe('unreachable');
@@ -88,7 +88,7 @@ describe('talosErrorFrom', () => {
     ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'wrong-ca'],
     ['ERR_TLS_CERT_ALTNAME_INVALID', 'wrong-name'],
     ['CERT_HAS_EXPIRED', 'certificate-expired'],
-  ] as const)('finds %s however deep it is wrapped', (code, meaning) => {
+  ] as const)('finds %s in deeply wrapped errors', (code, meaning) => {
     const inner = Object.assign(new Error('inner'), { code });
     const outer = new ConnectError(
       'outer',
@@ -101,7 +101,7 @@ describe('talosErrorFrom', () => {
     expect(talosErrorFrom(outer, context).talosCode).toBe(meaning);
   });
 
-  it('takes a broken HTTP/2 stream and too many pings for a lost connection, with the state unknown', () => {
+  it('treats a broken HTTP/2 stream or too many pings as a lost connection with an unknown outcome', () => {
     const calm = new ConnectError(
       'http/2 stream closed with error code ENHANCE_YOUR_CALM (0xb)',
       Code.ResourceExhausted,
@@ -112,7 +112,7 @@ describe('talosErrorFrom', () => {
     expect(talosErrorFrom(broken, context).talosCode).toBe('unreachable');
   });
 
-  it('says node, call and reason, and what to do next', () => {
+  it('reports the node, the call, the reason and a hint', () => {
     const error = talosErrorFrom(new ConnectError('not authorized', Code.PermissionDenied), context);
 
     expect(error).toBeInstanceOf(TalosApiError);
@@ -122,7 +122,7 @@ describe('talosErrorFrom', () => {
   });
 });
 
-describe('what is quoted of a refusal', () => {
+describe('a redacted server message', () => {
   it('leaves out the diff of a config', () => {
     const text =
       "this config change can't be applied in immediate mode\ndiff:\n--- a\n+++ b\n-    token: old\n+    token: hunter2\n";

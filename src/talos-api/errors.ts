@@ -285,7 +285,7 @@ export function redactServerMessage(text: string): string {
   return [unquoted.slice(0, start), ...named].join('\n');
 }
 
-/** A line of YAML without its value; lines that are only value (items, block text) are left out. */
+/** Strips the value from a line of YAML. Drops lines that have no key, such as list items and block text. */
 function keyOfLine(line: string): readonly string[] {
   const [, key, value] = /^(\s*(?:- )*[\w$./-]+:)(?:\s+(\S.*))?$/.exec(line) ?? [];
   if (key === undefined) return [];

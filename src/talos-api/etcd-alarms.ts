@@ -1,4 +1,4 @@
-/** etcd lists the alarms of the whole cluster among the errors in the status of every member: `memberID:123 alarm:NOSPACE`. */
+/** Every etcd member's status lists all of the cluster's alarms as errors, such as `memberID:123 alarm:NOSPACE`. */
 import type { EtcdMemberStatus } from './port.ts';
 
 const ALARMS = ['NOSPACE', 'CORRUPT'] as const;

@@ -15,7 +15,7 @@ afterEach(() => {
   }
 });
 
-/** A client of a server that treats every call like this. */
+/** Starts a server that handles every call with `answer`, and returns a client for it. */
 async function against(
   answer: (stream: ServerHttp2Stream, path: string) => void,
   maxMessageBytes = 1024,
@@ -70,8 +70,8 @@ async function failure(call: Promise<unknown>): Promise<ConnectError | StatusErr
   );
 }
 
-describe('a call with one answer', () => {
-  test('brings the message, in however many pieces it came', async () => {
+describe('a unary call', () => {
+  test('reassembles a message that arrives in chunks', async () => {
     const client = await against((stream, path) => {
       expect(path).toBe('/cosi.resource.State/Get');
       const bytes = one('machine');
@@ -87,7 +87,7 @@ describe('a call with one answer', () => {
     expect(reply.resource?.metadata?.id).toBe('machine');
   });
 
-  test('fails with the status and its text, from trailers as from headers alone', async () => {
+  test('fails with the status and message from either the trailers or a headers-only response', async () => {
     const text = 'caf\u00e9 100% "quoted"';
     const inTrailers = await against((stream) =>
       send(stream, [], { 'grpc-status': '5', 'grpc-message': encodeURIComponent(text) }),
@@ -107,13 +107,13 @@ describe('a call with one answer', () => {
     [503, Code.Unavailable],
     [404, Code.Unimplemented],
     [418, Code.Unknown],
-  ])('fails where something else than gRPC answers (HTTP %d)', async (status, code) => {
+  ])('fails if the response is not gRPC (HTTP %d)', async (status, code) => {
     const client = await against((stream) => stream.respond({ ':status': status }, { endStream: true }));
 
     expect(await failure(client.get({}))).toMatchObject({ code });
   });
 
-  test('is unavailable when the stream ends without a status', async () => {
+  test('fails as Unavailable if the stream ends without a status', async () => {
     const torn = await against((stream) => stream.close(8));
     const short = await against((stream) => {
       stream.respond({ ':status': 200 });
@@ -124,7 +124,7 @@ describe('a call with one answer', () => {
     expect((await failure(short.get({}))).code).toBe(Code.Unavailable);
   });
 
-  test('takes no second message, none that is too large, and none that is compressed', async () => {
+  test('rejects a second, oversized or compressed message', async () => {
     const twice = await against((stream) => send(stream, [one('a'), one('b')], { 'grpc-status': '0' }));
     const large = await against((stream) => send(stream, [one('x'.repeat(2_000))], { 'grpc-status': '0' }));
     const packed = await against((stream) => send(stream, [frame(new Uint8Array(3), 1)], { 'grpc-status': '0' }));
@@ -134,7 +134,7 @@ describe('a call with one answer', () => {
     expect((await failure(packed.get({}))).code).toBe(Code.Internal);
   });
 
-  test('ends on both sides when it is stopped', async () => {
+  test('ends on both client and server when aborted', async () => {
     const controller = new AbortController();
     let onClosed: (code: number | undefined) => void = () => undefined;
     const closed = new Promise<number | undefined>((resolve) => {
@@ -150,8 +150,8 @@ describe('a call with one answer', () => {
   });
 });
 
-describe('a call with several answers', () => {
-  test('brings all of them in order, and the failure after those that came before it', async () => {
+describe('a server-streaming call', () => {
+  test('yields all messages in order before it throws the error', async () => {
     const ids = Array.from({ length: 300 }, (_, index) => String(index));
     const client = await against((stream) =>
       send(stream, ids.map(listed), { 'grpc-status': '14', 'grpc-message': 'x' }),
@@ -166,7 +166,7 @@ describe('a call with several answers', () => {
     expect(seen).toEqual(ids);
   });
 
-  test('ends on the other side when it is left and stopped, as a caller does', async () => {
+  test('is cancelled on the server when the caller stops reading and aborts', async () => {
     const controller = new AbortController();
     let onClosed: (code: number | undefined) => void = () => undefined;
     const closed = new Promise<number | undefined>((resolve) => {

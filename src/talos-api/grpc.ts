@@ -147,7 +147,7 @@ function frameOf(message: Uint8Array): Buffer {
 /** Number of unread messages after which the node is asked to pause. */
 const MESSAGES_AHEAD = 64;
 
-/** The answer to one call: its messages one after the other, and at the end its status. */
+/** Reads the response to one call: the messages in order, then the status. */
 class ResponseReader {
   readonly #stream: ClientHttp2Stream;
   readonly #maxMessageBytes: number;

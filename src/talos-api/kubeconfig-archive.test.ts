@@ -4,7 +4,7 @@ import { readKubeconfigArchive } from './kubeconfig-archive.ts';
 
 const TEXT = 'apiVersion: v1\nkind: Config\n';
 
-/** An entry as Go's tar writer makes it, without padding and end blocks when it is never closed. */
+/** Builds a tar entry without padding or end blocks, like a Go tar writer that is never closed. */
 function tar(name: string, text: string, size = text.length): Buffer {
   const header = Buffer.alloc(512);
   header.write(name, 0);
@@ -13,7 +13,7 @@ function tar(name: string, text: string, size = text.length): Buffer {
 }
 
 describe('readKubeconfigArchive', () => {
-  it('reads an archive without padding and end blocks, and one with them', () => {
+  it('reads an archive with or without padding and end blocks', () => {
     const open = tar('kubeconfig', TEXT);
 
     expect(readKubeconfigArchive(gzipSync(open))).toBe(TEXT);
@@ -21,12 +21,12 @@ describe('readKubeconfigArchive', () => {
   });
 
   it.each([
-    ['is no gzip', Buffer.from('hello')],
+    ['is not gzip', Buffer.from('hello')],
     ['is too short', gzipSync(Buffer.alloc(100))],
     ['holds another entry', gzipSync(tar('passwd', TEXT))],
-    ['was cut', gzipSync(tar('kubeconfig', TEXT, 4000))],
+    ['is truncated', gzipSync(tar('kubeconfig', TEXT, 4000))],
     ['has no size', gzipSync(Buffer.concat([Buffer.from('kubeconfig'), Buffer.alloc(600)]))],
-  ])('says why when it %s', (_, archive) => {
+  ])('reports an error if the archive %s', (_, archive) => {
     expect(() => readKubeconfigArchive(archive)).toThrow("the node's kubeconfig cannot be read");
   });
 });

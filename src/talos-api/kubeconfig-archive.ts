@@ -1,6 +1,6 @@
 /**
- * The answer of `Kubeconfig`: gzip of a tar with one entry. Talos never closes the tar writer, so that the end blocks, and maybe the
- * padding, are missing; strict tar readers fail on it. Header and content are read by hand (POSIX ustar).
+ * Parses the `Kubeconfig` response, a gzipped tar with one entry. Talos never closes the tar writer, so the end blocks and possibly the padding
+ * are missing. Strict tar readers reject that, so this module parses the POSIX ustar format itself.
  */
 import { gunzipSync } from 'node:zlib';
 import { messageOf } from '../base/errors.ts';

@@ -14,7 +14,7 @@ export interface ApplyRequest {
 }
 
 export interface ApplyResult {
-  /** The mode that the node used; a maintenance node of ≤1.12 and a dry run with a reboot on ≤1.13 say `reboot`. */
+  /** The mode that the node used. Talos ≤1.12 reports `reboot` in maintenance mode, and ≤1.13 reports it for a dry run that would reboot. */
   readonly mode: ApplyMode;
   /** The node's description of what it did, or would do. */
   readonly details: string;
@@ -27,7 +27,7 @@ export interface TalosVersion {
   /** `v1.13.9` */
   readonly tag: string;
   readonly arch: string;
-  /** `metal`, `nocloud`, `container` … and its mode; empty when the node does not say. */
+  /** The platform (`metal`, `nocloud`, `container` …) and its mode. Empty if the node does not report them. */
   readonly platform: string;
   readonly platformMode: string;
 }

@@ -26,7 +26,7 @@ export interface TalosCredentials {
 }
 
 export interface MaintenanceOptions {
-  /** Base64 of SHA-256 of the node's public key, as its console shows it. Another key is refused before anything is sent. */
+  /** The base64 SHA-256 of the node's public key, as shown on its console. Any other key is rejected before anything is sent. */
   readonly fingerprint?: string;
 }
 
@@ -69,7 +69,7 @@ export interface TalosNodeSession extends NodeCalls, ServiceCalls, EtcdCalls, Im
   readonly target: TalosTarget;
   /** For an `either` session, undefined until the first connection. */
   mode(): NodeMode | undefined;
-  /** Base64 of SHA-256 of the public key that the dialled node showed; undefined before the first connection. */
+  /** The base64 SHA-256 of the public key that the dialled node presented. Undefined before the first connection. */
   peerFingerprint(): string | undefined;
   /** Ends open calls and the connection. Close maintenance sessions before an apply takes effect: open streams delay it by 10 s. */
   close(): void;
@@ -125,7 +125,7 @@ export interface ServiceCalls {
 
 /** These calls hang until etcd is bootstrapped, so a `deadline` error can mean that etcd is not running yet. */
 export interface EtcdCalls {
-  /** `local` asks this node's member only; else any member answers. */
+  /** With `local`, this node's own member answers. Otherwise any member may answer. */
   etcdMemberList(request?: { readonly local?: boolean }, options?: CallOptions): Promise<readonly EtcdMember[]>;
   etcdStatus(options?: CallOptions): Promise<EtcdMemberStatus>;
   etcdAlarms(options?: CallOptions): Promise<readonly EtcdAlarm[]>;
@@ -140,7 +140,7 @@ export interface EtcdCalls {
   etcdSnapshot(options?: CallOptions): AsyncIterable<Uint8Array>;
   /** Streams etcd's database file, even while etcd is down. It has no checksum, and may also be silently truncated. */
   etcdDatabaseFile(options?: CallOptions): AsyncIterable<Uint8Array>;
-  /** Uploads a snapshot for the next `bootstrap({recoverEtcd: true})`. It is not checked by the node before that. */
+  /** Uploads a snapshot for the next `bootstrap({recoverEtcd: true})`. The node does not validate the snapshot until that call. */
   etcdRecover(snapshot: AsyncIterable<Uint8Array>, options?: CallOptions): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** How sessions read the answers that real nodes of 1.11–1.14 gave (test/fixtures/talos-wire). */
+/** Tests how sessions parse responses recorded from real Talos 1.11–1.14 nodes (test/fixtures/talos-wire). */
 import { describe, expect, it } from 'vitest';
 import { EventSchema } from '../gen/proto/machine/machine_pb.ts';
 import { WatchResponseSchema } from '../gen/proto/cosi/state_pb.ts';
@@ -52,7 +52,7 @@ const KINDS: readonly ResourceKind<unknown>[] = [
   volumeStatusKind,
 ];
 
-/** Calls whose answers are read, by their method. */
+/** The calls whose responses Ichor parses, keyed by gRPC method. */
 const CALLS: Readonly<Record<string, (session: TalosNodeSession) => Promise<unknown>>> = {
   '/machine.MachineService/Version': (session) => session.version(),
   '/machine.MachineService/ServiceList': (session) => session.serviceList(),
@@ -72,9 +72,9 @@ const CALLS: Readonly<Record<string, (session: TalosNodeSession) => Promise<unkn
   '/storage.StorageService/Disks': (session) => session.disks(),
 };
 
-describe.each(RECORDED_VERSIONS)('answers of %s', (version) => {
-  it.each(Object.keys(CALLS))('%s is read, or refused with a code, every time', async (method) => {
-    // Fan-out is never asked for, so its answers of several elements are not ours to read.
+describe.each(RECORDED_VERSIONS)('responses from %s', (version) => {
+  it.each(Object.keys(CALLS))('every %s response is parsed or becomes a Talos API error', async (method) => {
+    // Skip multi-node responses, since Ichor never requests fan-out.
     const calls = recordedCalls(version, method).filter(
       (line) => !isFannedOut(line) && (line.response !== undefined || line.error !== undefined || line.responses),
     );
@@ -96,7 +96,7 @@ describe.each(RECORDED_VERSIONS)('answers of %s', (version) => {
     }
   });
 
-  it('every resource of the kinds that are read passes its schema', () => {
+  it('every resource of a kind that Ichor reads matches its schema', () => {
     const lines = readRecording(version).filter(
       (line) => line.method === '/cosi.resource.State/List' || line.method === '/cosi.resource.State/Get',
     );
@@ -127,7 +127,7 @@ describe.each(RECORDED_VERSIONS)('answers of %s', (version) => {
     expect(seen).toBeGreaterThan(100);
   });
 
-  it('every watch event is understood', () => {
+  it('every watch event can be decoded', () => {
     let seen = 0;
     for (const message of messagesOf(version, '/cosi.resource.State/Watch')) {
       for (const event of decoded(WatchResponseSchema, message).event) {
@@ -139,8 +139,8 @@ describe.each(RECORDED_VERSIONS)('answers of %s', (version) => {
   });
 });
 
-describe('what they say', () => {
-  it('gives the versions of all', async () => {
+describe('a session replaying recorded responses', () => {
+  it('returns the version of each recorded release', async () => {
     const tags = await Promise.all(
       RECORDED_VERSIONS.map(
         async (version) => (await sessionAnswering(answered(version, '/machine.MachineService/Version')).version()).tag,
@@ -150,7 +150,7 @@ describe('what they say', () => {
     expect(tags).toEqual(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1']);
   });
 
-  it('keeps etcd ids whole, and shows a learner that has not started', async () => {
+  it('keeps etcd ids at full precision, and lists a learner that has not started', async () => {
     const learning = recordedCalls('v1.13.9', '/machine.MachineService/EtcdMemberList').find((line) =>
       JSON.stringify(line.response ?? '').includes('"is_learner":true'),
     );
@@ -168,7 +168,7 @@ describe('what they say', () => {
     ]);
   });
 
-  it('reads the machine config of every version: plain on 1.11, a string in YAML since', async () => {
+  it('reads the machine config of every version: plain on 1.11, a YAML string on later versions', async () => {
     for (const version of RECORDED_VERSIONS) {
       const line = readRecording(version, '0').find(
         (entry) =>
@@ -184,7 +184,7 @@ describe('what they say', () => {
     }
   });
 
-  it('tells what a dry run would do from its diff', async () => {
+  it("separates a dry run's summary from its diff", async () => {
     const dryRun = recordedCalls('v1.13.9', '/machine.MachineService/ApplyConfiguration').find((line) =>
       JSON.stringify(line.response ?? '').includes('Config diff:'),
     );
@@ -197,7 +197,7 @@ describe('what they say', () => {
     expect(result.diff).toContain('+++');
   });
 
-  it('reads an answer without mode as a reboot: ≤1.12 in maintenance, and a dry run that would reboot', async () => {
+  it('treats a missing mode as a reboot (≤1.12 in maintenance mode, or a dry run that would reboot)', async () => {
     const silent = recordedCalls('v1.12.11', '/machine.MachineService/ApplyConfiguration').find(
       (line) => JSON.stringify(line.response) === '{"messages":[{}]}',
     );
@@ -211,7 +211,7 @@ describe('what they say', () => {
     });
   });
 
-  it('shows the sequence that was locked, without an actor', () => {
+  it('decodes the event of a locked sequence, which has no actor', () => {
     const locked = [...messagesOf('v1.13.9', '/machine.MachineService/Events')]
       .map((message) => decodeNodeEvent(decoded(EventSchema, message)))
       .find(({ payload }) => payload.kind === 'sequence' && payload.error?.code === 'locked');
@@ -222,7 +222,7 @@ describe('what they say', () => {
     });
   });
 
-  it('does not read the answers of several nodes as one', async () => {
+  it('rejects a response from several nodes', async () => {
     const several = recordedCalls('v1.13.9', '/machine.MachineService/Version').find(hasSeveral);
     if (several === undefined) throw new Error('no fan-out was recorded');
 
@@ -243,7 +243,7 @@ function hasSeveral(line: RecordedLine): boolean {
   return Array.isArray(messages) && messages.length > 1;
 }
 
-/** The answer of a call with `nodes`: its elements carry metadata. */
+/** True for the response to a call with the `nodes` header. Its elements carry metadata. */
 function isFannedOut(line: RecordedLine): boolean {
   return hasSeveral(line) || JSON.stringify(line.response ?? '').includes('"metadata":{');
 }

@@ -42,9 +42,9 @@ export interface ResourceQuery {
 
 export type ResourceEvent =
   | { readonly kind: 'created' | 'updated'; readonly resource: Resource }
-  /** Also sent first by a watch of one id that does not exist. */
+  /** Also the first event when watching a single resource that does not exist. */
   | { readonly kind: 'destroyed'; readonly id: string }
-  /** Everything that existed when a watch of a kind began has been sent. */
+  /** When watching a whole kind, marks the end of the initial list of resources. */
   | { readonly kind: 'bootstrapped' };
 
 /**

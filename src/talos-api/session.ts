@@ -1,6 +1,4 @@
-/**
- * A session over any channel: puts the groups of calls together. calls/ has the requests and reads the answers.
- */
+/** Assembles a session over any channel. The modules in calls/ build the requests and parse the responses. */
 import { socketKey } from '../base/world.ts';
 import type { Clock } from '../base/system.ts';
 import { Caller } from './caller.ts';

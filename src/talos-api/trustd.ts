@@ -1,4 +1,4 @@
-/** trustd of a control plane, which signs the certificates of workers that know the cluster's token. */
+/** A client for a control plane's trustd, which signs certificates for workers that present the cluster's token. */
 import type { Clock } from '../base/system.ts';
 import { SecurityService } from '../gen/proto/security/security_pb.ts';
 import { Caller } from './caller.ts';

@@ -1,4 +1,4 @@
-/** Images and the installer: ImageService and LifecycleService of ≥1.13, MachineService.ImagePull before. */
+/** Image and installer calls. Uses ImageService and LifecycleService on Talos ≥1.13, and MachineService.ImagePull on older versions. */
 import { ContainerDriver, ContainerdNamespace } from '../../gen/proto/common/common_pb.ts';
 import { ImageService } from '../../gen/proto/machine/image_pb.ts';
 import { LifecycleService, type LifecycleServiceInstallProgress } from '../../gen/proto/machine/lifecycle_pb.ts';

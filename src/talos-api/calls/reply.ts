@@ -1,6 +1,6 @@
 /**
- * Unwraps replies of the older services: a one-element list (longer only with `nodes`, which is unused), whose element may carry an error
- * (Copy on ≤1.13, failed nodes). Also splits byte streams into lines.
+ * Unwraps replies from the older services. A reply is a list with one element, since Ichor never uses `nodes` fan-out. The element may carry an
+ * error (from Copy on ≤1.13, or from a failed node). Also splits byte streams into lines.
  */
 import type { Metadata } from '../../gen/proto/common/common_pb.ts';
 import type { Caller, UnaryCall } from '../caller.ts';

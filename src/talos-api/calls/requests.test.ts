@@ -1,4 +1,4 @@
-/** The requests on the wire where the default of the wire would do harm, and where minors differ. */
+/** Tests the requests whose protobuf defaults would be harmful, or that differ between Talos minors. */
 import { toJson } from '@bufbuild/protobuf';
 import { Code, ConnectError } from '@connectrpc/connect';
 import { describe, expect, it } from 'vitest';
@@ -38,7 +38,7 @@ describe('ApplyConfiguration', () => {
     });
   });
 
-  it("always says the mode: the wire's default is a reboot", async () => {
+  it('always sends the mode, since the protobuf default is a reboot', async () => {
     const result = await session.applyConfiguration({ config: 'a: 1', mode: 'auto' });
 
     expect(seen.at(-1)?.mode).toBe(ApplyConfigurationRequest_Mode.AUTO);
@@ -50,7 +50,7 @@ describe('ApplyConfiguration', () => {
     });
   });
 
-  it('leaves the time of a try to the node unless it is given: a zero would take it back at once', async () => {
+  it('omits the try timeout unless one is given, since zero would roll back at once', async () => {
     await session.applyConfiguration({ config: 'a: 1', mode: 'try' });
     expect(seen.at(-1)?.tryModeTimeout).toBeUndefined();
 
@@ -70,7 +70,7 @@ describe('Watch', () => {
     });
   });
 
-  it('sends options always: without them ≤1.12 crashes in the handler; and bootstrap contents only for a kind', async () => {
+  it('always sends options, since ≤1.12 crashes without them, and requests bootstrap contents only for a whole kind', async () => {
     for await (const _ of session.watchResources({ namespace: 'runtime', type: 'T', id: 'x' })) break;
     for await (const _ of session.watchResources({ namespace: 'runtime', type: 'T' })) break;
 
@@ -82,7 +82,7 @@ describe('Watch', () => {
 });
 
 describe('Logs', () => {
-  it("asks for the whole log: the wire's default is no line", async () => {
+  it('requests the whole log, since the protobuf default is zero lines', async () => {
     const seen: LogsRequest[] = [];
     const session = sessionOver((router) => {
       router.service(MachineService, {
@@ -136,7 +136,7 @@ describe('Reset', () => {
 });
 
 describe('pulling an image', () => {
-  it('uses ImageService where the node knows it (≥1.13), and takes the name with the digest', async () => {
+  it('uses ImageService if the node has it (≥1.13), and returns the name with the digest', async () => {
     const session = sessionOver((router) => {
       router.service(ImageService, {
         async *pull({ containerd, imageRef }) {
@@ -150,7 +150,7 @@ describe('pulling an image', () => {
     expect(await session.imagePull('installer', 'system')).toEqual({ name: 'installer@sha256:1' });
   });
 
-  it('falls back to MachineService.ImagePull where it does not (≤1.12)', async () => {
+  it('falls back to MachineService.ImagePull if the node lacks ImageService (≤1.12)', async () => {
     const seen: ImagePullRequest[] = [];
     const session = sessionOver((router) => {
       router.service(MachineService, {
@@ -165,7 +165,7 @@ describe('pulling an image', () => {
     expect(seen[0]?.namespace).toBe(ContainerdNamespace.NS_CRI);
   });
 
-  it('does not fall back from a failed pull', async () => {
+  it('does not fall back after a failed pull', async () => {
     const session = sessionOver((router) => {
       router.service(ImageService, {
         // oxlint-disable-next-line require-yield
@@ -181,7 +181,7 @@ describe('pulling an image', () => {
 });
 
 describe('Containers', () => {
-  it('gives the containers of pods without their sandboxes, which have no log', async () => {
+  it('lists pod containers but not sandboxes, which have no log', async () => {
     const pod = { namespace: 'k8s.io', podId: 'web/shop-1' };
     const session = sessionOver((router) => {
       router.service(MachineService, {
@@ -203,7 +203,7 @@ describe('Containers', () => {
 });
 
 describe('LifecycleService.Upgrade', () => {
-  it("gives the installer's lines and its exit code, which is no error by itself", async () => {
+  it("yields the installer's output and exit code, and does not throw on a non-zero code", async () => {
     const session = sessionOver((router) => {
       router.service(LifecycleService, {
         async *upgrade() {
@@ -223,7 +223,7 @@ describe('LifecycleService.Upgrade', () => {
 });
 
 describe('the boot id', () => {
-  it('comes from /proc where COSI does not have it (<1.14)', async () => {
+  it('is read from /proc if COSI does not have it (<1.14)', async () => {
     const session = sessionOver((router) => {
       router.service(State, {
         get() {
@@ -241,7 +241,7 @@ describe('the boot id', () => {
     expect(await readBootId(session)).toBe('6f0b8e0e');
   });
 
-  it('is not made up when it may not be read', async () => {
+  it('has no fallback if permission is denied', async () => {
     const session = sessionOver((router) => {
       router.service(State, {
         get() {
@@ -254,8 +254,8 @@ describe('the boot id', () => {
   });
 });
 
-describe('an upload of a snapshot', () => {
-  it('is cut into messages that a node takes, byte for byte', async () => {
+describe('a snapshot upload', () => {
+  it('is split into messages of at most 32 KiB, and arrives intact', async () => {
     const received: Uint8Array[] = [];
     const session = sessionOver((router) => {
       router.service(MachineService, {

@@ -1,4 +1,4 @@
-/** COSI reads. Writes are refused by every node, so there are none. */
+/** COSI read calls. There are no write calls, since nodes reject writes. */
 import { timestampMs } from '@bufbuild/protobuf/wkt';
 import { EventType, State, type Event, type Resource as WireResource } from '../../gen/proto/cosi/state_pb.ts';
 import type { Caller } from '../caller.ts';

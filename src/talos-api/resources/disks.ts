@@ -81,11 +81,11 @@ export const systemDiskKind: ResourceKind<SystemDisk> = defineKind({
 export interface BlockDevice {
   /** Kernel name, `sda1`. */
   readonly name: string;
-  /** The disk's name; empty for a disk. */
+  /** The parent disk's name. Empty if this device is itself a disk. */
   readonly parent: string;
 }
 
-/** Disks and partitions as the kernel lists them, also those whose partition table Talos cannot read. */
+/** Disks and partitions as the kernel lists them, even if Talos cannot read the partition table. */
 export const blockDeviceKind: ResourceKind<BlockDevice> = defineKind({
   namespace: 'runtime',
   type: 'BlockDevices.block.talos.dev',

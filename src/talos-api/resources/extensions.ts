@@ -1,4 +1,4 @@
-/** System extensions of the booted image, and the Image Factory schematic that it was made of. */
+/** The booted image's system extensions, and the Image Factory schematic that the image was built from. */
 import * as z from 'zod';
 import type { CallOptions, ResourceCalls } from '../port.ts';
 import { defineKind, readAll, text, type ResourceKind } from './kind.ts';
@@ -25,7 +25,7 @@ export const extensionKind: ResourceKind<ExtensionStatus> = defineKind({
 export interface BootedImage {
   /** Excludes the pseudo-extensions `schematic` and `modules.dep`. */
   readonly extensions: readonly ExtensionStatus[];
-  /** undefined for an image that the Image Factory did not make. */
+  /** Undefined if the image was not built by the Image Factory. */
   readonly schematic: { readonly id: string; readonly yaml: string } | undefined;
 }
 

@@ -55,7 +55,7 @@ export async function readOne<T>(
   return resource === undefined ? undefined : kind.decode(resource);
 }
 
-/** As `readOne`; undefined also where this Talos version does not know the kind. */
+/** Like `readOne`, but also returns undefined if this Talos version does not have the kind. */
 export async function readIfKnown<T>(
   session: Pick<ResourceCalls, 'getResource'>,
   kind: ResourceKind<T>,

@@ -1,4 +1,4 @@
-/** The members of the cluster by discovery, and the node's own etcd member id. */
+/** The cluster members known through discovery, and the node's own etcd member id. */
 import * as z from 'zod';
 import { defineKind, text, texts, type ResourceKind } from './kind.ts';
 

@@ -1,4 +1,4 @@
-/** The content that was found on disks (DiscoveredVolumes), and the volumes that Talos made of it (VolumeStatuses). */
+/** The content that Talos found on disks (DiscoveredVolumes), and the volumes that it manages (VolumeStatuses). */
 import * as z from 'zod';
 import { count, defineKind, text, texts, enumWithDefault, type ResourceKind } from './kind.ts';
 import { singleLine } from '../../base/single-line.ts';
@@ -8,7 +8,7 @@ export interface DiscoveredVolume {
   readonly name: string;
   readonly devPath: string;
   readonly type: string;
-  /** The disk's name; empty for a disk. */
+  /** The parent disk's name. Empty if this device is itself a disk. */
   readonly parent: string;
   readonly parentDevPath: string;
   /** The offset on the disk. Reported by Talos 1.12 and later. */
