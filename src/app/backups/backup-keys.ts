@@ -1,4 +1,4 @@
-/** Decides whether a backup is good: whether a cluster that is restored from its files alone can decrypt its Secrets. */
+/** Decides whether a backup is good, meaning that a cluster restored from the backup alone can decrypt its Secrets. */
 import { posix } from 'node:path';
 import type { Archive, Project } from '../../backup/archive.ts';
 import type { UsedKey } from '../../backup/contents.ts';
@@ -32,7 +32,10 @@ export async function findMissingKey(used: readonly UsedKey[], source: KeySource
   return undefined;
 }
 
-/** A key is `untried` if a KMS holds it, or if a patch takes it from a secret reference. No reference is resolved: a backup could name any program. */
+/**
+ * Returns `untried` if a KMS holds the key, or if a patch reads it from a secret reference. References are never resolved, because a backup
+ * could use one to run any program.
+ */
 export async function tryKey(used: UsedKey, { bundle, cluster }: KeySource): Promise<KeyFit> {
   if (used.provider === 'kms') return 'untried';
   const fit = tryDecryptionKeys(used, encryptionKeysOf(bundle));
@@ -75,7 +78,7 @@ export async function findMissingKeyInBackup(
   }
 }
 
-/** Undefined for a backup without a bundle. `cluster` only says where the user's age keys are. */
+/** Returns undefined if the backup has no bundle. `cluster` is used to locate the user's age keys. */
 export async function openArchivedKeys(
   host: Host,
   { manifest, files }: Archive,

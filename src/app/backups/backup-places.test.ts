@@ -31,7 +31,7 @@ test.each([
   ['neither', '', '', '`backup.s3.ca` or AWS_CA_BUNDLE'],
   ['a file that is missing', 'ca: absent.pem', '', 'absent.pem cannot be read'],
   ['a key in place of the certificate', 'ca: key.pem', '', 'has no PEM certificate'],
-])('a store with its own CA is listed, or the error has the remedy: %s', async (_, keys, AWS_CA_BUNDLE, error) => {
+])('an S3 store with a private CA is listed, or the error gives the fix: %s', async (_, keys, AWS_CA_BUNDLE, error) => {
   const endpoint = `https://127.0.0.1:${(store.address() as AddressInfo).port}`;
   writeFileSync(
     folder.path('cluster.yaml'),

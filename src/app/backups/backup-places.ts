@@ -81,7 +81,7 @@ function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): st
   return `${to.replace(/\/+$/, '')}/snapshots/${toPathSegment(cluster.name)}`;
 }
 
-/** The fix is part of the message, because steps quote the message. */
+/** The error message includes the fix, because steps quote the message. */
 function lostWithPod({ name }: Cluster): IchorError {
   return new IchorError(
     'refused',

@@ -1,4 +1,4 @@
-/** The cluster file with every file that it refers to: collected for a backup, and written back from one. */
+/** Collects the cluster file and every file that it refers to for a backup, and extracts them from a backup. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
@@ -13,7 +13,7 @@ import { beside, parseSecretReference } from '../../spec/secret-reference.ts';
 import { pathFinding } from '../project/confinement.ts';
 import type { Host } from '../environment/host.ts';
 
-/** Without `withSecrets` the bundle and the files of `{file: …}` references stay out: they may hold secrets in the clear. */
+/** Unless `withSecrets` is set, omits the bundle and the targets of `{file: …}` references, which may hold plaintext secrets. */
 export async function collectProject(host: Host, used: Cluster, withSecrets: boolean): Promise<Project> {
   const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
   const { cluster, named } = await loadAgain(folder, file);
@@ -46,7 +46,7 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
   };
 }
 
-/** The absolute paths of all files that the cluster is made of, its secrets among them. */
+/** The absolute paths of all files that define the cluster, including its secret files. */
 export async function referredFiles(host: Host, used: Cluster): Promise<readonly string[]> {
   const folder = dirname(resolve(host.cwd, used.file));
   const { cluster, named } = await loadAgain(folder, basename(used.file));
@@ -132,14 +132,14 @@ function placeholdersIn(bundle: string): readonly SecretReference[] {
   return names.map(([, name = '']) => ({ kind: 'env', name }));
 }
 
-/** Secret references anywhere in the model: as they were written, or parsed already. */
+/** Finds secret references, raw or parsed, anywhere in the model. */
 function referencesIn(value: unknown, file: string): readonly SecretReference[] {
   if (Array.isArray(value)) return value.flatMap((item) => referencesIn(item, file));
   if (!isRecord(value)) return [];
   const { kind, name, path, key, command } = value;
   const written = { env: name, file: path, sops: `${String(path)}#${String(key)}`, exec: command };
   const parsed = Object.entries(written).find(([own]) => own === kind);
-  // Parsed paths are relative to the cluster file's folder already, which is the same here.
+  // Parsed paths already include the cluster file's folder. Parsing them again changes nothing, since the file was loaded from its own folder.
   const found = parseSecretReference(parsed === undefined ? value : Object.fromEntries([parsed]), file);
   return found === undefined ? referencesIn(Object.values(value), file) : [found];
 }

@@ -30,9 +30,9 @@ const NEWEST_GOOD = 'newest good';
 const KEY_MISSING = 'key missing';
 
 /**
- * Verifies backups, newest first, until one is good. That backup is always kept, as are newer bad ones, which use no retention slot. Deletes
- * nothing if no backup is good or the age key is missing. A backup dated in the future is kept but ignored, because it would displace every
- * new backup.
+ * Verifies backups, newest first, until it finds a good one, which is always kept. Newer bad backups are kept too, but use no retention slot.
+ * Deletes nothing if no backup is good or the age key is missing. A backup dated in the future is kept but ignored, because it would displace
+ * every new backup.
  */
 export async function pruneBackups(
   host: Host,
@@ -81,7 +81,7 @@ function applyRetention(
   });
 }
 
-/** The backups that are newer than the newest good one. Marks those whose key turns out to be missing, so that lists agree. */
+/** Returns the backups that are newer than the newest good backup. Marks any whose key is missing, so that listings show the same result. */
 async function leadingBadBackups(
   host: Host,
   cluster: Cluster,

@@ -1,4 +1,4 @@
-/** Takes backups of a running cluster: those that a person or a schedule asks for, and the automatic copies of a run. */
+/** Takes backups of a running cluster: manual and scheduled backups, and a run's automatic copies. */
 import { saveAutomaticCopy } from '../../backup/automatic-copies.ts';
 import { MissingKeyError } from '../../backup/missing-key.ts';
 import { backupName } from '../../backup/names.ts';
@@ -29,7 +29,7 @@ export interface BackupRequest {
 interface BackupSubject {
   readonly cluster: Cluster;
   readonly environment: Environment;
-  /** The run's bundle. Used to test decryption only if the backup includes no bundle. */
+  /** The run's bundle. If the backup includes no bundle, decryption is tested with this one. */
   readonly bundle: SecretsBundle;
   /** True if `bundle` was made for a rehearsal. The real bundle then stays out of the backup. */
   readonly isThrowaway?: boolean;

@@ -17,13 +17,13 @@ function copiesFolder({ cluster, environment }: CopyTarget): string {
   return join(environment.volume ?? environment.stateFolder, 'bundles', toPathSegment(cluster.name));
 }
 
-/** The path for the copy of a run that starts now. Names sort by time. */
+/** The path at which a run that starts now saves its copy. File names sort by time. */
 export function bundleCopyPath(target: CopyTarget): string {
   const time = new Date(target.environment.clock.now()).toISOString().replaceAll(/[-:.]/g, '');
   return join(copiesFolder(target), `secrets-${time}.yaml`);
 }
 
-/** Resolves once the copy was read back. */
+/** Writes the copy, and verifies it by reading it back. */
 export async function writeBundleCopy(path: string, encrypted: string | Uint8Array): Promise<void> {
   const hint =
     'Free some disk space, or choose another state folder with XDG_STATE_HOME. Then run the same command again.';

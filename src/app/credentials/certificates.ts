@@ -56,7 +56,7 @@ export async function clientExpiries(
     const pem = decodePem(encoded);
     const cas = [secretIn(bundle, secret), bundle.ichor?.rotation?.next[secret]].flatMap((one) => one?.crt ?? []);
     const isFromBundle = cas.some((ca) => isIssuedBy(pem, decodePem(ca)));
-    // Unless the nodes confirm the bundle's CA, a certificate from another CA may be the one that works.
+    // A certificate from another CA counts as revoked only if the nodes confirm the bundle's CA. Otherwise it may be the valid certificate.
     const state = verified?.secrets.find((one) => one.name === secret)?.state;
     const isRevoked = !isFromBundle && (state === 'current' || state === 'in-rotation');
     const fix = `ichor ${name}${isRevoked ? ' --replace' : ''}`;

@@ -24,7 +24,7 @@ type Verdict = 'accepted' | 'refused' | 'unknown';
 
 const TIMEOUT_MS = 5_000;
 
-/** Refuses a new credential that the cluster rejects, or that fails where the old one works. Warns when no server answers. */
+/** Refuses a new credential if the cluster rejects it, or if it fails on an endpoint that accepts the old one. Warns if no server answers. */
 export function replacementCheck(host: Host, target: ClientTarget, now: Date): ReplacementCheck {
   const { api, cluster } = target;
   return {

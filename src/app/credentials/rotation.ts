@@ -70,7 +70,7 @@ interface BundleWriter extends Pick<Rotation, 'copy'> {
   write(change: (written: SecretsBundle) => SecretsBundle): Promise<void>;
 }
 
-/** Rejects if `planned` could not be written, so that this is known before the plan is shown. */
+/** Rejects if `planned` cannot be written, so that the command fails before it shows the plan. */
 async function openBundleWriter(
   host: Host,
   site: RotationTarget,
@@ -102,7 +102,7 @@ function finalConfigs(cluster: Cluster, bundle: SecretsBundle): Rotation['finalC
   return (node) => configs.get(node);
 }
 
-/** The retired Secrets keys that no backup needs. Refuses when backups need all of them. */
+/** Returns the retired Secrets keys that no backup needs. Throws if backups still need every retired key. */
 async function droppableKeys(
   host: Host,
   { cluster, environment }: RotationTarget,

@@ -34,8 +34,8 @@ async function rulesFor(endpoints: readonly string[], options: { secrets?: typeo
 }
 
 // @proves S0-53
-describe('the endpoints of a talosconfig', () => {
-  test('of all control planes, with or without a port, are right', async () => {
+describe('the talosconfig check', () => {
+  test('accepts endpoints that list all control planes, with or without a port', async () => {
     expect(await rulesFor(PLANES)).toEqual([]);
     expect(await rulesFor(PLANES.map((ip) => `${ip}:50000`))).toEqual([]);
   });
@@ -44,27 +44,27 @@ describe('the endpoints of a talosconfig', () => {
     [['10.0.4.101', '10.0.4.102'], 'cp-3 (10.0.4.103) is missing'],
     [[...PLANES, '10.0.4.9'], '10.0.4.9 is not a control plane'],
     [[...PLANES, '10.0.4.100'], '10.0.4.100 is the VIP'],
-  ])('%j: %s', async (endpoints, text) => {
+  ])('reports the endpoints %j: %s', async (endpoints, text) => {
     expect(await rulesFor(endpoints)).toMatchObject([
       { rule: 'talosconfig-endpoints', message: expect.stringContaining(text), hint: expect.stringContaining('ichor') },
     ]);
   });
 
   // @proves F0-10
-  test('of a cluster of the same name and other certificates are an error that says so', async () => {
+  test("reports an error for a context with the same name but another cluster's certificates", async () => {
     expect(await rulesFor(PLANES, { secrets: other })).toMatchObject([
       { severity: 'error', rule: 'talosconfig-other-cluster' },
     ]);
   });
 
   // @proves F4-12
-  test('whose certificate soon ends are warned of', async () => {
+  test('warns about a certificate that expires soon', async () => {
     expect(await rulesFor(PLANES, { ttlMs: 20 * 24 * 3_600_000 })).toMatchObject([
       { rule: 'talosconfig-expires', message: expect.stringContaining('expires on 2026-08-21') },
     ]);
   });
 
-  test('that are not there are a notice', () => {
+  test('reports a missing file or context as a notice', () => {
     const check = { path: '~/.talos/config', cluster, authority: undefined, now: NOW };
 
     expect(checkTalosconfig({ ...check, config: undefined })).toMatchObject([{ rule: 'talosconfig-missing' }]);

@@ -17,7 +17,7 @@ export interface TalosconfigCheck {
   /** Undefined: there is no such file. */
   readonly config: Talosconfig | undefined;
   readonly cluster: Cluster;
-  /** PEM of the cluster's Talos authority; undefined before there are secrets. */
+  /** The cluster's Talos CA, as PEM. Undefined if the cluster has no secrets yet. */
   readonly authority: string | undefined;
   readonly now: Date;
 }

@@ -12,7 +12,7 @@ import { newestBundleCopy } from './bundle-copies.ts';
 import type { Host } from '../environment/host.ts';
 import { openAccess, type AccessRequest } from '../nodes/access.ts';
 
-/** Rejects only when stopped. If no control plane answers, every secret is unknown. */
+/** Rejects only when aborted. If no control plane answers, the state of every secret is unknown. */
 export async function verifyBundle(host: Host, request: AccessRequest): Promise<BundleState> {
   return verifyBundleOver((await openAccess(host, request)).way, request, host.signal);
 }

@@ -1,6 +1,6 @@
 /**
- * The network, clock and folders that a command works with: the real ones, or those of a simulation. Only this file names the user's state and cache
- * folders, so a simulated run cannot leave anything for a real one to find.
+ * The network, clock and folders that a command uses, either real or simulated. No other file locates the user's state and cache folders, so a
+ * simulated run cannot leave data that a real run would read.
  */
 import { join } from 'node:path';
 import { createProxySelector } from '../../base/proxy.ts';
@@ -23,9 +23,9 @@ export interface Environment {
   readonly dialer: Dialer;
   /** Reaches Image Factories; undefined in a simulation that has none. */
   readonly fetchImages: Fetch | undefined;
-  /** Locks, journals, notes, the boot server's records, and what replicas share. */
+  /** Holds locks, journals, notes, the boot server's records, and the state that replicas share. */
   readonly store: Store;
-  /** Holds etcd snapshots, and the store unless another one is named. */
+  /** Holds etcd snapshots. Also holds the store, unless a different store is configured. */
   readonly stateFolder: string;
   /** Holds the etcd snapshots in place of `stateFolder`. Replicas share it. */
   readonly volume?: string;
@@ -71,7 +71,7 @@ export function simulatedEnvironment(worldFile: string, clock: Clock): Environme
     fetchImages: createFactoryFetch(worldFile),
     store: createFileStore(stateFolder),
     stateFolder,
-    // No cluster's folder has this name: see `segmentOf`.
+    // `_images` cannot collide with a cluster's folder name: see `segmentOf`.
     imageFolder: join(stateFolder, '_images'),
     simulated: worldFile,
   };

@@ -1,4 +1,4 @@
-/** Which store the environment names, and where a pod's copies of etcd go. */
+/** Tests how environment variables select the store, and where a pod saves its etcd copies. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { gunzipSync } from 'node:zlib';
@@ -18,7 +18,7 @@ afterAll(() => folder.remove());
 const POD = { ICHOR_STORE: 'kubernetes:ichor-store', KUBERNETES_SERVICE_HOST: '127.0.0.1' };
 const hostOf = (env: Record<string, string>) => silentContext(folder.path(), env).context;
 
-test('simulated machines ignore the store of real ones', () => {
+test('a simulation ignores the store that is configured for real machines', () => {
   writeFileSync(folder.path('world.json'), JSON.stringify({ v: 1, speed: 1, pid: 1, sockets: {} }));
 
   expect(chooseEnvironment(hostOf(POD), 'world.json').store.isShared).toBe(false);
@@ -42,7 +42,7 @@ describe('a kubeconfig', () => {
     return readAccess({ ICHOR_STORE_KUBECONFIG: folder.path('kubeconfig'), ICHOR_STORE_CONTEXT: context }, '/');
   };
 
-  test('may name files beside it', () => {
+  test('may refer to files in its own folder', () => {
     expect(accessBy('{ tokenFile: token }')).toMatchObject({
       target: { host: 'fd00::1', port: 6443 },
       credentials: { caPem: 'CA', headers: { authorization: 'Bearer from-file' } },
@@ -54,7 +54,7 @@ describe('a kubeconfig', () => {
     [['{ token: hunter2 }', 'http://store.example'], 'is not https://HOST[:PORT]'],
     [['{ token: hunter2 }', undefined, 'b'], 'it has no context "b"'],
     [['{ token: hunter2 ]'], 'it is not valid YAML'],
-  ])('with %j is refused, and not quoted', (given, why) => {
+  ])('with %j is refused, and the error does not reveal its token', (given, why) => {
     expect(() => accessBy(...given)).toThrow(why);
     expect(() => accessBy(...given)).not.toThrow('hunter2');
   });
@@ -72,22 +72,25 @@ describe('in a pod', () => {
     return { host, cluster, around: chooseEnvironment(host, undefined) };
   }
 
-  test.each(['', 'backups'])('no copy of etcd is taken that would go with it (`backup.to`: "%s")', async (to) => {
-    const { host, cluster, around } = await pod(to);
+  test.each(['', 'backups'])(
+    'an etcd copy is refused if it would be lost with the pod (`backup.to`: "%s")',
+    async (to) => {
+      const { host, cluster, around } = await pod(to);
 
-    expect(() => durableBackupLocation(cluster, around)).toThrow('would be lost with this pod');
-    await expect(openPlaceForCopies(host, cluster, around, true)).rejects.toThrow('would be lost with this pod');
-  });
+      expect(() => durableBackupLocation(cluster, around)).toThrow('would be lost with this pod');
+      await expect(openPlaceForCopies(host, cluster, around, true)).rejects.toThrow('would be lost with this pod');
+    },
+  );
 
-  test('a volume takes the copies', async () => {
+  test('etcd copies are saved on the volume', async () => {
     const { cluster, around } = await pod('', { ICHOR_VOLUME: '/backups' });
 
     expect(durableBackupLocation(cluster, around)).toBe(`/backups/snapshots/${cluster.name}`);
-    // Each replica has its own clone there.
+    // The state folder is not shared, because each replica keeps its own Git clone in it.
     expect(around.stateFolder).not.toContain('/backups');
   });
 
-  test("copies before upgrades go below `backup.to`, encrypted; the last three stay, and a person's list has them", async () => {
+  test('pre-upgrade copies are encrypted under `backup.to`; the last three are kept, and can be listed outside the pod', async () => {
     const { host, cluster, around } = await pod(folder.path('share'));
     const bundle = await throwawayBundle(host, cluster.talos);
     const { recipient } = await generateIdentity();

@@ -13,7 +13,7 @@ const CHANGE: Step = stepOf(changeConfig, {});
 const UNCORDON = stepOf(uncordon, {});
 const FAILED: Attempt = { kind: 'failed', message: 'w-1 broke' };
 
-/** Replicas that share their records. Commits are a1, a2 …, and each includes those before it. */
+/** Creates replicas that share their records. Commits are named a1, a2 …, and each descends from the previous commit. */
 function fleet(first: string[] = []) {
   const stored = new Map<string, unknown>();
   const world = {
@@ -83,7 +83,7 @@ test('production waits until another replica has seen staging healthy at the sam
   expect(world.runs).toEqual(['staging a2 all', 'production a2 all']);
 });
 
-test('a commit that fails on staging is run by no replica again, and never on production, whose cordon is still taken back', async () => {
+test('a commit that fails on staging is never retried or applied to production, but production is still uncordoned', async () => {
   const { world, replica } = fleet(['staging']);
   world.next = FAILED;
   await replica()('staging', 'a1');
@@ -98,7 +98,7 @@ test('a commit that fails on staging is run by no replica again, and never on pr
   expect(world.runs).toEqual(['staging a1 all', 'production a1 leftovers']);
 });
 
-test('a failure ends when a person has applied the commit', async () => {
+test('a failure is cleared once the commit has been applied manually', async () => {
   const { world, replica } = fleet();
   world.next = FAILED;
   await replica()('staging', 'a1');
@@ -108,7 +108,7 @@ test('a failure ends when a person has applied the commit', async () => {
   expect(world.runs).toHaveLength(2);
 });
 
-test('a failure is kept until the store takes it', async () => {
+test('a failure is kept in memory until it can be saved to the store', async () => {
   const { world, replica } = fleet();
   const one = replica(() => (world.isStoreDown = true));
   world.next = FAILED;
@@ -123,7 +123,12 @@ test('a failure is kept until the store takes it', async () => {
 
 test.each([
   ['a replica has an older commit', 'a1', {}, 'already received commit a2'],
-  ["a person's run is at work", 'a3', { poll: { run: { holder: '`ichor apply`' } } }, 'being changed by `ichor apply`'],
+  [
+    'a manual run is in progress',
+    'a3',
+    { poll: { run: { holder: '`ichor apply`' } } },
+    'being changed by `ichor apply`',
+  ],
   ['a newer commit has an error', 'a2', { state: { fileError: { message: 'a typo' } } }, 'a typo'],
 ])('nothing runs while %s', async (_, revision, more, words) => {
   const { world, replica } = fleet();
@@ -133,7 +138,7 @@ test.each([
   expect(world.runs).toEqual([]);
 });
 
-test('a run that cannot begin is tried again after pauses that double', async () => {
+test('a run that cannot start is retried with exponential backoff', async () => {
   const { world, replica } = fleet();
   const one = replica();
   world.next = { kind: 'refused', message: 'the factory does not answer' };
@@ -148,7 +153,7 @@ test('a run that cannot begin is tried again after pauses that double', async ()
   expect(minutes).toEqual([0, 1, 3, 7, 15]);
 });
 
-test('interrupted runs go on for as long as they make progress, and fail after ten without any', async () => {
+test('interrupted runs resume while they make progress, and fail after ten attempts without progress', async () => {
   const { world, replica } = fleet();
   world.next = { kind: 'interrupted' };
 
@@ -165,7 +170,7 @@ test.each([
   [['d'], false, ['d']],
   [['d'], true, ['d', 'a', 'b']],
   [['b', 'c', 'a'], false, ['b']],
-])('with --order %j and files named one by one (%s), c comes after %j', (first, isByFiles, before) => {
+])('with --order %j (files listed individually: %s), cluster c comes after %j', (first, isByFiles, before) => {
   expect(clustersBefore('c', ['a', 'b', 'c', 'd'], { first, isByFiles })).toEqual(before);
 });
 
@@ -181,7 +186,7 @@ describe('a run', () => {
       true,
       'failed',
     ],
-    ['that meets the Lease of another', { exit: 4, error: busy, outcomes: failedBy(busy) }, true, 'busy'],
+    ['that finds the Lease held by another run', { exit: 4, error: busy, outcomes: failedBy(busy) }, true, 'busy'],
     ['that does not reach the factory', { exit: 5, error: new IchorError('unreachable', '') }, false, 'refused'],
     ['whose configs are wrong', { exit: 1, error: new IchorError('invalid-input', '') }, false, 'failed'],
     ['that leaves the cluster unhealthy', { exit: 3 }, true, 'failed'],

@@ -172,7 +172,7 @@ class Decision {
     return true;
   }
 
-  /** The reason to delay the run, if any. Other watchers' runs are left to the lock and the Lease, which also detect a dead holder. */
+  /** The reason to delay the run, if any. Ignores other watchers' runs: the lock and the Lease handle those, and also detect a dead holder. */
   #delayReason(): StatusReport | undefined {
     const [{ poll, environment }, { pause }] = [this.#turn, this.#memory];
     if (poll.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, poll.run.holder))

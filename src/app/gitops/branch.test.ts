@@ -56,7 +56,7 @@ async function read(branch: Branch) {
   return { revision, text: readFileSync(join(host.cwd, 'cluster.yaml'), 'utf8'), error: error?.message, cwd: host.cwd };
 }
 
-test('the files of a commit stay while they are in use, and go afterwards', async () => {
+test("a commit's checkout is kept while in use, and deleted afterwards", async () => {
   const branch = follow({ branch: undefined });
   const old = await read(branch);
   expect(await read(branch)).toEqual(old);
@@ -76,12 +76,12 @@ test('the files of a commit stay while they are in use, and go afterwards', asyn
 test.each([
   ['a force-push', () => repository.commit({ 'cluster.yaml': 'other' }, '--amend'), 'the branch was rewritten'],
   [
-    'a branch that is gone',
+    'the branch disappears',
     () => repository.git('branch', '--move', 'other/refs/heads/main'),
     'ops has no branch main',
   ],
-  ['a server that is gone', () => renameSync(repository.folder, join(folder, 'gone')), 'git could not fetch ops'],
-])('after %s the last commit stays, also for the next process', async (_, happen, words) => {
+  ['the server disappears', () => renameSync(repository.folder, join(folder, 'gone')), 'git could not fetch ops'],
+])('after %s, the last commit stays in use, even across a restart', async (_, happen, words) => {
   const branch = follow();
   await read(branch);
 
@@ -101,7 +101,7 @@ test('a rewritten branch is followed with --from-commit, or once it has merged t
   expect(await read(follow())).toMatchObject({ text: 'other', error: undefined });
 });
 
-test('a checkout has no link that leads out of it', async () => {
+test('symlinks that point outside the checkout are removed', async () => {
   writeFileSync(join(folder, 'private'), 'mine');
   const links = {
     inner: 'cluster.yaml',
@@ -119,7 +119,7 @@ test('a checkout has no link that leads out of it', async () => {
   expect(said.at(-1)).toContain('ignored: absolute, none, through, up');
 });
 
-test("a repository starts no filter, hook or program through the operator's settings", async () => {
+test("a repository cannot use the operator's settings to run a filter, hook or program", async () => {
   const mark = join(folder, 'ran');
   const script = (text: string) => [`#!/bin/sh\n${text}\n`, { mode: 0o755 }] as const;
   writeFileSync(join(folder, '.gitconfig'), `[filter "a"]\nsmudge = touch ${mark}\n[core]\nhooksPath = .\n`);
@@ -135,7 +135,7 @@ test("a repository starts no filter, hook or program through the operator's sett
   expect([existsSync(mark), readFileSync(join(folder, 'asked'), 'utf8')]).toEqual([false, '# a b\n']);
 });
 
-test('a password reaches the server, and no argument, message, file or program of the cluster file', async () => {
+test("the Git password is sent to the server, but never leaks to arguments, messages, files or the cluster file's commands", async () => {
   const password = 'correct-horse';
   repository.git('update-server-info');
   const server = createServer(({ headers, url = '' }, response) => {

@@ -27,7 +27,7 @@ export interface BranchOptions extends Remote {
 }
 
 export class Branch implements FileSource {
-  /** A hash of the URL, branch and `fromCommit`. Commits are compared only if this value matches. */
+  /** A hash of the URL, branch and `fromCommit`. Two commits are compared only if they have the same `line`. */
   readonly line: string;
   readonly #host: Host;
   readonly #options: BranchOptions;

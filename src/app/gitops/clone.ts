@@ -47,7 +47,7 @@ export class Clone {
     [this.#host, this.#remote, this.#folder] = [host, remote, folder];
   }
 
-  /** The commit at the tip of the branch, fetched unless it is `known`. */
+  /** Returns the commit at the tip of the branch. Skips the fetch if that commit equals `known`. */
   async fetchTip(known: string | undefined): Promise<string> {
     const { url, branch } = this.#remote;
     const ref = branch === undefined ? 'HEAD' : `refs/heads/${branch}`;

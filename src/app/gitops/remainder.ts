@@ -52,7 +52,7 @@ function neededConsents({ consents = [] }: Plan): NonNullable<Plan['consents']> 
   return consents.filter(({ need }) => need !== 'override');
 }
 
-/** All nodes that need a reboot for their settings share one sentence. */
+/** Describes the required consents. Nodes that need a reboot to apply their settings are grouped into one sentence. */
 function consentTexts(plan: Plan): readonly string[] {
   const consents = neededConsents(plan).map(({ action, subject, loss }) => {
     const pending = action === 'reboot' ? pendingDifferences(plan).filter(({ node }) => node === subject) : [];

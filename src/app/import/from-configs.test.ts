@@ -27,7 +27,7 @@ function generated(talos: string, patches: readonly string[], endpoint = 'https:
   }).controlplane;
 }
 
-/** One control plane at 10.0.4.11. */
+/** Imports the config as a single control plane at 10.0.4.11. */
 async function importOf(text: string, facts: MachineFacts = {}) {
   const configs = configsIn({ file: 'cp.yaml', text }).map((config) => ({
     ...config,
@@ -44,7 +44,7 @@ async function importOf(text: string, facts: MachineFacts = {}) {
   return { ...made, file: parse(made.text), changed: changed.map(({ document, path }) => `${document} ${path}`) };
 }
 
-/** Errors of the imported file with a worker, for this and every later Talos. */
+/** Adds a worker to the imported file, and returns the file's errors for Talos `since` and every later version. */
 async function laterErrors(text: string, since: string): Promise<readonly string[]> {
   const file = parse(text);
   const worker = { role: 'worker', address: '10.0.4.21/24', mac: '00:23:24:00:00:21', install: { disk: 'nvme' } };
@@ -65,7 +65,7 @@ function pathsIn(value: unknown, path: readonly string[] = []): readonly (readon
 }
 
 describe.each(['v1.11.6', 'v1.13.9'])(
-  'a config of Talos %s without one of the settings that Talos generates',
+  'a Talos %s config is imported unchanged if it lacks a generated setting',
   (talos) => {
     const [legacy] = configValues(generated(talos, [])) ?? [];
     const OPTIONAL =
@@ -95,7 +95,7 @@ const ADDRESSED = { addresses: [{ address: '10.0.4.11/24' }], routes: [{ gateway
 const FIELDS = { addresses: ['10.0.4.11/24'], routes: [ROUTE] };
 const BOND = { mode: '802.3ad', interfaces: ['eno1', 'eno2'], miimon: 100 };
 
-/** Title, the owner's patches, and keys of the node. */
+/** Each row holds a title, the user's patches, and the node keys that the import should produce. */
 const LEGACY: readonly (readonly [string, readonly string[], object])[] = [
   ['a link by name', [interfaces({ interface: 'eno1', ...FIELDS })], { address: '10.0.4.11', link: 'eno1' }],
   [
@@ -120,7 +120,7 @@ const LEGACY: readonly (readonly [string, readonly string[], object])[] = [
     { address: '10.0.4.11', link: 'eno1.4' },
   ],
   [
-    'a second card in the range of the services',
+    'a second NIC inside the service subnet',
     [interfaces({ interface: 'eno1', ...FIELDS }, { interface: 'eno2', addresses: ['10.100.0.11/24'] })],
     { address: '10.0.4.11' },
   ],
@@ -172,7 +172,7 @@ describe.each([
   ['v1.11.6', LEGACY],
   ['v1.13.9', [...LEGACY, ...DOCUMENTED]],
   ['v1.14.1', DOCUMENTED],
-])('the settings of a config of Talos %s become keys that render to the same', (talos, cases) => {
+])('the settings of a Talos %s config become keys that render the same config', (talos, cases) => {
   it.each(cases)('%s', async (_, patches, keys) => {
     const { text, file, changed } = await importOf(generated(talos, patches));
 
@@ -182,7 +182,7 @@ describe.each([
   });
 });
 
-it('a tunnel with a private key leaves the links to a patch, which refers to the key', async () => {
+it('if a tunnel has a private key, the links are imported as a patch with a reference to the key', async () => {
   const privateKey = Buffer.alloc(32, 7).toString('base64');
   const tunnel = { interface: 'wg0', addresses: ['10.9.0.1/24'], wireguard: { privateKey } };
 
@@ -196,7 +196,7 @@ it('a tunnel with a private key leaves the links to a patch, which refers to the
   expect(changed).toEqual([]);
 });
 
-it('a config that was made for Talos 1.11 and runs on 1.14 needs no patch', async () => {
+it('a config that was generated for Talos 1.11 and runs on 1.14 needs no patch', async () => {
   const { file, changed, findings } = await importOf(generated('v1.11.6', []), { talos: 'v1.14.1' });
 
   expect(file).toMatchObject({ talos: 'v1.14.1', classes: { controlplane: { role: 'controlplane' } } });
@@ -208,7 +208,7 @@ it('a config that was made for Talos 1.11 and runs on 1.14 needs no patch', asyn
   expect({ changed, findings }).toEqual({ changed: [], findings: [] });
 });
 
-it('a cluster of Talos 1.14 without Flannel and kube-proxy has keys for that, and no variable for its bundle', async () => {
+it('disabling Flannel and kube-proxy on Talos 1.14 is imported as `network` keys, with no variable for the bundle', async () => {
   const patches = [
     document('KubeFlannelCNIConfig', { $patch: 'delete' }),
     document('KubeProxyConfig', { enabled: false }),
@@ -220,7 +220,7 @@ it('a cluster of Talos 1.14 without Flannel and kube-proxy has keys for that, an
   expect({ findings, variables, changed }).toEqual({ findings: [], variables: [], changed: [] });
 });
 
-it('a key for Secrets under another name stays so, and is taken from the bundle', async () => {
+it('a Secrets encryption key with a custom name keeps that name, and its value comes from the bundle', async () => {
   const keys = [{ name: 'key1', secret: bundle.secrets.secretboxencryptionsecret }];
   const config = { resources: [{ providers: [{ secretbox: { keys } }, { identity: {} }], resources: ['secrets'] }] };
   const patches = [
@@ -236,7 +236,7 @@ it('a key for Secrets under another name stays so, and is taken from the bundle'
 });
 
 it.each(['https://k8s.example', 'https://k8s.example/', 'https://k8s.example:443', 'https://10.0.4.11:6443/'])(
-  'the endpoint %s keeps its text, which is the issuer of tokens',
+  'the endpoint %s is kept verbatim, because it is the token issuer',
   async (endpoint) => {
     const { text, changed } = await importOf(generated('v1.13.9', [], endpoint));
 
@@ -254,7 +254,7 @@ it.each([
   'one\n  \ntwo\n',
   'one\r\ntwo\r\n',
   '# *one\n',
-])('the text %j of a file stays as it is', async (content) => {
+])('the file content %j is preserved', async (content) => {
   const files = [{ path: '/var/etc/a', op: 'create', permissions: 0o644, content }];
   const patch = JSON.stringify({ machine: { files }, cluster: { apiServer: { env: { Z: content } } } });
 
@@ -263,7 +263,7 @@ it.each([
   expect({ changed, findings }).toEqual({ changed: [], findings: [] });
 });
 
-it('the image that a node runs becomes its keys, with texts of several lines, and META stays on its boot media', async () => {
+it('the running image is imported as `image` keys, including multi-line values, and META stays on the boot media', async () => {
   const overlay = {
     name: 'rpi_generic',
     image: 'siderolabs/sbc-raspberrypi',

@@ -55,7 +55,7 @@ export function importedImageKeys(
   };
 }
 
-/** One note for each schematic whose content is known, and that the file still names by its id. */
+/** Returns a note for each schematic that the cluster file refers to by id even though its content is known. */
 export function pinnedNotes(
   images: readonly ImportedImageKeys[],
   schematics: ReadonlyMap<string, Schematic>,

@@ -35,7 +35,7 @@ beforeAll(async () => {
   });
 }, 120_000);
 
-it('finds every node from one endpoint, with its identity, its disk, and a class for what nodes share', async () => {
+it("the import finds every node's identity and disk from one endpoint, and moves shared settings into a class", async () => {
   const { text, findings } = await importRunning(cluster, { endpoints: ['10.0.7.21'] });
   const file = parse(text);
 
@@ -53,12 +53,12 @@ it('finds every node from one endpoint, with its identity, its disk, and a class
   });
 });
 
-it('says where to begin when no endpoint answers', async () => {
+it('the import fails if there are no endpoints, or none answers', async () => {
   await expect(importRunning(cluster, { endpoints: ['10.0.7.99'] })).rejects.toThrow('no endpoint answers');
   await expect(importRunning(cluster, { endpoints: [] })).rejects.toThrow('the talosconfig has no endpoints');
 });
 
-it('leaves out a node that is off only when it is told to, and then says so', async () => {
+it('a powered-off node fails the import, unless `skipsUnreachable` skips it with a note', async () => {
   cluster.simulation.power('plain', 'off');
 
   await expect(importRunning(cluster)).rejects.toThrow(/not every node answers:\n {2}plain: /);

@@ -1,6 +1,6 @@
 /**
- * Finds every node of a running cluster, beginning with those of a talosconfig, and reads each. Talos' discovery, etcd and Kubernetes each
- * name nodes; any one of them may be switched off or down, so all three are asked.
+ * Finds and reads every node of a running cluster, starting from a talosconfig. Talos discovery, etcd and Kubernetes each list nodes. All three
+ * are queried, because any of them may be disabled or down.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { Random } from '../../base/system.ts';
@@ -36,7 +36,7 @@ export interface ClusterAccess {
   readonly credentials: TalosCredentials;
   /** `HOST` or `HOST:PORT`, as in a talosconfig. */
   readonly endpoints: readonly string[];
-  /** More nodes to read, beyond those that the cluster names. */
+  /** Nodes to read in addition to those that the cluster lists. */
   readonly nodes: readonly string[];
   /** If true, an unreachable node is skipped with a note instead of failing the import. */
   readonly skipsUnreachable: boolean;

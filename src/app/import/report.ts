@@ -11,7 +11,7 @@ import type { Cluster } from '../../spec/model.ts';
 
 export interface ImportReport {
   readonly text: string;
-  /** Patch files that `text` names and that are written beside it, by path. */
+  /** Patch files to write beside the cluster file, keyed by the path that `text` uses. */
   readonly files?: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly differences: readonly ConfigDifference[];
@@ -19,11 +19,11 @@ export interface ImportReport {
   readonly findings: readonly Finding[];
   /** The reason why the old and new configs were not compared. */
   readonly notCompared?: string;
-  /** Secrets of the old files: none of them is printed or written. */
+  /** Secrets from the imported files. They are never printed or written. */
   readonly secrets: readonly string[];
 }
 
-/** The name of the file while it is checked. */
+/** The file name used while validating the generated file. */
 export const CLUSTER_FILE = 'cluster.yaml';
 
 export interface FileCheck {

@@ -1,4 +1,4 @@
-/** Finds the Proxmox VM of each imported node. It only reads. */
+/** Finds the Proxmox VM of each imported node. Changes nothing. */
 import { IchorError } from '../../base/errors.ts';
 import type { ProxmoxSession } from '../../providers/proxmox/port.ts';
 import type { MachineConfig } from '../../spec/import/machine-configs.ts';

@@ -56,8 +56,8 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
 }
 
 /**
- * True if the node boots a matchbox profile. Never true with Secure Boot, which runs no scripts, or for a node that always netboots, which is
- * served the image installed on its disk.
+ * True if the node boots a matchbox profile. False with Secure Boot, which runs no scripts. Also false for a node that always netboots, because
+ * it is served the image installed on its disk.
  */
 function bootsProfile({ identity, boot }: NodeSpec, { secureboot }: ImagePlan, tree: MatchboxTree): boolean {
   if (secureboot || boot.persistent === true) return false;

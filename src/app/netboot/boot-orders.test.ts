@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { loadSound, spoiled } from '../../../test/support/cluster-file.ts';
 import { createBootOrders } from './boot-orders.ts';
 
-test('a machine that the file does not identify is neither wiped nor armed: any other would get its config', async () => {
+test('a node without an identity is neither wiped nor armed, since any machine could get its config', async () => {
   const { nodes } = await loadSound(spoiled(['mac: "00:23:24:00:00:11", ', '']));
   const changed: string[] = [];
   const change = async (node: string): Promise<void> => void changed.push(node);

@@ -19,7 +19,7 @@ export interface OrderDeps {
   readonly configServer: Pick<ConfigServer, 'arm'> | undefined;
   /** How long a reinstalled node may fetch its config. */
   readonly armMs: number;
-  /** Rejects if the cluster itself shows that one of these nodes may not be wiped. */
+  /** Observes the cluster, and rejects if any of these nodes may not be wiped. */
   readonly checkReinstall: (nodes: readonly string[]) => Promise<void>;
 }
 

@@ -1,6 +1,5 @@
 /**
- * The images that nodes boot from the network, with their files: downloaded, verified, and each image fetched once for all nodes that share
- * it.
+ * Downloads and verifies the images that nodes boot from the network. An image that several nodes share is fetched once.
  */
 import { readFile } from 'node:fs/promises';
 import type { CachedAsset } from '../../images/cache/asset-cache.ts';
@@ -19,7 +18,7 @@ export interface TargetWithFiles {
 
 export interface TargetOptions {
   readonly fetchImage: FetchImage;
-  /** Kernel arguments that lead to a config server. */
+  /** Kernel arguments that point to a config server. */
   readonly config?: readonly string[];
 }
 

@@ -3,7 +3,7 @@ import { createManualClock } from '../../../test/support/manual-clock.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { watchBoots } from './boot-watch.ts';
 
-test('a node that is to boot from the network once more is not taken for installed when the server starts again', async () => {
+test('a node that was ordered to netboot is not treated as installed after a server restart', async () => {
   const clock = createManualClock();
   const asked = new Set<string>();
   const cluster = smallCluster({ controlPlanes: 0, workers: 2 });

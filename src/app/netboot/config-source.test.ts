@@ -12,25 +12,25 @@ const cluster = smallCluster({
   },
 });
 
-describe('which node a machine is', () => {
-  it('is the one that has its card, or the card through which it speaks', () => {
+describe('matching a machine to a node', () => {
+  it('uses the reported MAC, or else the MAC that the request came from', () => {
     expect(findNode(cluster, { address, mac: macOf(101) })).toEqual({ kind: 'node', node: 'cp-1', macs: [macOf(101)] });
     expect(findNode(cluster, { address, mac: '02:00:00:00:00:01', neighbour: macOf(101) })).toMatchObject({
       node: 'cp-1',
     });
   });
 
-  it('is the one whose card it names, so that a foreign card behind it is noticed', () => {
+  it('prefers the reported MAC, so that a request from a different NIC can be detected', () => {
     expect(findNode(cluster, { address, mac: macOf(101), neighbour: macOf(151) })).toMatchObject({ node: 'cp-1' });
   });
 
-  it('has to agree with all that the file names', () => {
+  it('requires every identifier in the cluster file to match', () => {
     expect(findNode(cluster, { address, mac: macOf(152), uuid: 'aaaa' })).toMatchObject({ node: 'w-2' });
     expect(findNode(cluster, { address, mac: macOf(152), uuid: 'bbbb' })).toMatchObject({ kind: 'none' });
     expect(findNode(cluster, { address })).toMatchObject({ kind: 'none' });
   });
 
-  it('is none when two could be it', () => {
+  it('fails if two nodes match', () => {
     expect(findNode(cluster, { address, mac: macOf(151), serial: 'S3' })).toEqual({
       kind: 'none',
       why: 'w-1 and w-3 both match this machine',

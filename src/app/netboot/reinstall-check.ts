@@ -7,7 +7,10 @@ import { hasEtcd } from '../../observe/facts/node-state.ts';
 import { identify, isTarget } from '../../observe/inventory/inventory.ts';
 import type { Cluster } from '../../spec/model.ts';
 
-/** Rejects if any of the nodes may not be wiped. A node that is down may be reinstalled during another run, which may be waiting for it. */
+/**
+ * Rejects if any of the nodes may not be wiped. A node that is down can be reinstalled even during another run, since that run may be waiting
+ * for the node.
+ */
 export async function checkReinstall(
   lifecycle: Pick<Lifecycle, 'plan' | 'otherRun'>,
   cluster: Cluster,

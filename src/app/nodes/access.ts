@@ -96,8 +96,8 @@ function autoconfiguredIps({ nodes, network }: Cluster): readonly string[] {
 }
 
 /**
- * The talosconfig's endpoints for this cluster that the file does not list. They keep a renumbered cluster from being mistaken for a new one.
- * They are only hints: certificates are still verified.
+ * Returns this cluster's talosconfig endpoints that are missing from the cluster file. Trying them prevents a cluster whose addresses changed
+ * from being mistaken for a new one. They are only hints: certificates are still verified.
  */
 async function formerEndpoints(host: Host, cluster: Cluster, authority: string): Promise<readonly string[]> {
   const { config } = await readTalosconfig(host).catch(() => ({ config: undefined }));

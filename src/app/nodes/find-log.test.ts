@@ -19,7 +19,7 @@ const logs = {
   ],
 };
 
-describe('a log', () => {
+describe('the log lookup', () => {
   it.each([
     ['etcd', { id: 'etcd' }],
     ['kube-apiserver', { id: 'kube-system/kube-apiserver-cp-1:kube-apiserver:bb', namespace: 'k8s.io' }],
@@ -30,11 +30,11 @@ describe('a log', () => {
     ['shop-2', { id: 'web/shop-2:app:dd', namespace: 'k8s.io' }],
     ['web/shop-1:app', { id: 'web/shop-1:app:cc', namespace: 'k8s.io' }],
     ['once', { id: 'jobs/once:job:ee', namespace: 'k8s.io' }],
-  ])('is meant by %s', (wanted, found) => {
+  ])('resolves %s', (wanted, found) => {
     expect(findLog(logs, wanted)).toEqual(found);
   });
 
-  it('of which there are several is not chosen: they are named', () => {
+  it('refuses an ambiguous name, and lists the matches', () => {
     expect(() => findLog(logs, 'app')).toThrowError(
       expect.objectContaining({
         code: 'invalid-input',
@@ -43,7 +43,7 @@ describe('a log', () => {
     );
   });
 
-  it('that is not there is an error that says where to look', () => {
+  it('fails with `not-found` for an unknown name', () => {
     expect(() => findLog(logs, 'nope')).toThrowError(expect.objectContaining({ code: 'not-found' }));
   });
 });

@@ -15,7 +15,7 @@ import type { LiveObject } from '../../kubernetes/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 
 export interface NodeLoad {
-  /** The averages of 1, 5 and 15 minutes. */
+  /** The 1, 5 and 15-minute load averages. */
   readonly load: readonly number[];
   readonly uptimeMs: number;
 }

@@ -1,4 +1,4 @@
-/** Opens the API of one node of the file, or says why it cannot be opened. */
+/** Connects to one node's Talos API, or reports why the connection failed. */
 import { IchorError } from '../../base/errors.ts';
 import type { NodeConnection, OpenConnection } from '../../observe/discovery/node-connection.ts';
 import type { NodeSessions } from '../../observe/discovery/node-sessions.ts';

@@ -1,4 +1,4 @@
-/** Writes a proposal as a cluster file, and a proposed node as its entry. */
+/** Renders a proposal as a cluster file, and a proposed node as an entry under `nodes`. */
 import { IchorError } from '../../base/errors.ts';
 import type { Fields } from '../../base/record.ts';
 import { findExtension } from '../../catalog/extensions/extensions.ts';

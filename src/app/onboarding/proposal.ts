@@ -100,7 +100,7 @@ export function vipCandidates({ subnet, gateway, nameservers, nodes }: ClusterPr
 /** Talos recommends 4 GiB, of which the kernel reports a little less. */
 const CONTROL_PLANE_MEMORY_BYTES = 3.5 * 2 ** 30;
 
-/** etcd needs memory and a fast disk. Among the machines that have both, the smallest are taken, so that the large ones run workloads. */
+/** Prefers machines with enough memory and a fast disk for etcd. Among those it prefers the smallest, to leave large machines for workloads. */
 function compareForControlPlane(left: Survey, right: Survey): number {
   const drawbacks = (machine: Survey): number => {
     const disk = proposedDisk(machine)?.disk;

@@ -1,4 +1,4 @@
-/** Reads the published versions of a component from the place where Ichor or the nodes get it. */
+/** Reads a component's published versions from the source that Ichor or the nodes download it from. */
 import { parse } from 'yaml';
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';

@@ -89,7 +89,7 @@ async function ask(host: Host, { fetchImages, simulated }: Environment, feed: Fe
   }
 }
 
-/** A missing, damaged or newer cache counts as empty. */
+/** The cache counts as empty if it is missing, damaged or in a newer format. */
 function readCache(path: string): Cache {
   try {
     return new Map(Object.entries(cacheFile.parse(JSON.parse(readTextFile(path))).feeds));

@@ -17,7 +17,7 @@ export interface Update {
   readonly patch: string | undefined;
   readonly compatible: string | undefined;
   readonly latest: string | undefined;
-  /** The next minor after `compatible`, and why it does not fit. */
+  /** The next minor after `compatible`, and why it is incompatible. */
   readonly heldBack: { readonly version: string; readonly why: string } | undefined;
 }
 

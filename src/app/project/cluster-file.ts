@@ -76,7 +76,7 @@ async function imageFindings(cluster: Cluster): Promise<readonly Finding[]> {
   return findings;
 }
 
-/** The nodes that `--node` names, in spec order; all when it names none. */
+/** The nodes selected with `--node`, in spec order. Returns all nodes if `names` is empty. */
 export function selectNodes(cluster: Cluster, names: readonly string[] | undefined): readonly NodeSpec[] {
   if (names === undefined || names.length === 0) return cluster.nodes;
   const known = new Set(cluster.nodes.map((node) => node.name));

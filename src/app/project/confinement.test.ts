@@ -96,7 +96,7 @@ test.each(COMMANDS)('a file from Git with %s loads only with --allow-exec', asyn
 });
 
 test.each(Object.entries(PATHS))(
-  'a file from Git finds %s only in its checkout, or below --allow-path',
+  'a file from Git may refer to %s only inside its checkout or under --allow-path',
   async (_, keys) => {
     for (const path of ['../../outer/x.yaml', OUTER, `${outer}-2/x.yaml`, `${outer}/../checkout/x.yaml`]) {
       const { rules, cluster, findings } = await load(keys(path), {
@@ -117,7 +117,7 @@ test.each([
   ['a repository on this computer', argocd({ repo: `file://${outer}` }), 'path-not-allowed'],
   ["the watcher's age key", { variables: { A: { env: 'SOPS_AGE_KEY' } } }, 'variable-not-allowed'],
   [
-    'an acceptance of the rule',
+    'an `accept` entry for the confinement rule',
     { accept: [{ rule: 'exec-not-allowed', reason: 'a' }], gates: { a: { command: ['a'] } } },
     'exec-not-allowed',
   ],
@@ -135,7 +135,7 @@ test('a file from Git may have an HTTP gate, a secret from the environment and a
   expect(await load(keys)).toMatchObject({ rules: [], cluster: { name: 'home' } });
 });
 
-test('a chart or manifest that is known only in a run is held to the same rules', async () => {
+test('the same rules apply to charts and manifests that are not known until run time', async () => {
   const sources = addonSources(hostOf(), (await load({})).cluster as Cluster);
   const order = {
     kind: 'chart',
@@ -152,7 +152,7 @@ test('a chart or manifest that is known only in a run is held to the same rules'
   await expect(sources.readFile('prod/../../outer/x.yaml', signal)).rejects.toThrow('outside the repository');
 });
 
-test("a backup takes no file from outside along that only a chart's values name", async () => {
+test("a backup omits a file outside the checkout that a chart's values refer to", async () => {
   const { cluster } = await load(cni({ cilium: { values: { a: { file: OUTER } } } }));
 
   expect((await collectProject(hostOf(), cluster as Cluster, true)).files.map(({ path }) => path)).toEqual([
@@ -160,13 +160,13 @@ test("a backup takes no file from outside along that only a chart's values name"
   ]);
 });
 
-test('every module that starts a program is known to the rules for files from Git', () => {
+test('the confinement rules account for every module that starts a program', () => {
   const root = fileURLToPath(new URL('../..', import.meta.url));
   const starting = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(?!cli|gen).*(?<!\.test)\.ts$/.test(name))
     .filter((name) => readFileSync(join(root, name), 'utf8').includes('node:child_process'));
 
-  // A new one needs a rule in confinement.ts, unless no key of the cluster file reaches it.
+  // A module added to this list needs a rule in confinement.ts, unless the cluster file cannot trigger it.
   expect(starting.toSorted()).toEqual([
     'addons/git/repository.ts',
     'addons/helm/program.ts',

@@ -22,7 +22,7 @@ function contextWith(env: Readonly<Record<string, string>>): IchorContext {
 }
 
 // @proves F2-5
-test('a short-lived secret is fetched only by what sends or writes a config', async () => {
+test('only commands that send or write a config fetch a short-lived secret', async () => {
   const cluster = await loadSound(SOUND + MINTED);
   const value = '0123456789abcdef-minted';
 

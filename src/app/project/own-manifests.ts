@@ -1,4 +1,4 @@
-/** Reads the manifests beside the cluster file as `ichor apply` will, so that a mistake in one is found before any node is touched. */
+/** Reads local manifests the same way as `ichor apply`, so that errors are found before any node is changed. */
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { messageOf } from '../../base/errors.ts';

@@ -6,7 +6,7 @@ import { runInProcess } from '../../../test/support/cli-in-process.ts';
 import { SOUND } from '../../../test/support/cluster-file.ts';
 import { loadCluster, parseBundle, renderCluster } from '../../index.ts';
 
-test('a program gets the same configs as the command, features and images included', async () => {
+test('the library renders the same configs as the CLI, including features and images', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-library-'));
   const file = join(folder, 'cluster.yaml');
   const features = 'features:\n  tailscale: { authKey: { env: TS_KEY } }\n';

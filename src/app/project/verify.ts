@@ -1,4 +1,4 @@
-/** Checks rendered configs by Talos' rules before anything is done with them: for `check`, and for commands that send or write them. */
+/** Validates rendered configs against Talos' rules. Used by `check`, and by other commands before they send or write configs. */
 import { IchorError } from '../../base/errors.ts';
 import type { RenderInput } from '../../render/layers.ts';
 import { unknownPatchKeys } from '../../render/patch-problems.ts';
@@ -123,7 +123,7 @@ function refusal(reason: unknown, node: string): Finding {
   };
 }
 
-/** A mistake in one line of the file that affects many nodes is reported once. */
+/** Groups findings, so that one faulty line is reported once even if it affects many nodes. */
 function groupAcrossNodes(cluster: Cluster, found: readonly Finding[]): readonly Finding[] {
   const findings = markAccepted(cluster, found);
   const groups = new Map<string, Finding[]>();

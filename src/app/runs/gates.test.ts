@@ -29,7 +29,7 @@ function ask(...gates: readonly Gate[]): Promise<string | undefined> {
 const node = (script: string): readonly string[] => [process.execPath, '-e', script];
 
 // @proves F1-34
-test('servers and commands that the file declares say whether a node may go', async () => {
+test('HTTP and command gates decide whether a node may go down', async () => {
   const well = { name: 'kafka', http: `${base}/well` };
   const passes = { name: 'smoke', command: node('process.exit(process.env.ICHOR_NODE === "w-1" ? 0 : 1)') };
 
@@ -44,13 +44,13 @@ test('servers and commands that the file declares say whether a node may go', as
   );
 });
 
-test('a command may print as much as it likes', async () => {
+test('a gate command may print megabytes of output', async () => {
   const chatty = node('process.stdout.write("x".repeat(3_000_000), () => process.exit(0))');
 
   expect(await ask({ name: 'chatty', command: chatty })).toBeUndefined();
 });
 
-test('a command that is ended is told from one that never ran', async () => {
+test('a command that timed out or was killed is reported differently from one that never started', async () => {
   const cluster = { ...smallCluster({ controlPlanes: 1 }), file: '/cluster.yaml' };
   const within = (ms: number, script: string): Promise<string | undefined> | undefined =>
     declaredGates(
@@ -65,7 +65,7 @@ test('a command that is ended is told from one that never ran', async () => {
   );
 });
 
-test('the login in the address of a server is sent, and neither it nor the query is printed', async () => {
+test('credentials in a gate URL are sent, but neither they nor the query string are printed', async () => {
   const seen: (string | undefined)[] = [];
   server.prependListener('request', ({ headers }) => void seen.push(headers.authorization));
   const address = base.replace('http://', 'http://ops:s%C3%A9cret@');
@@ -74,11 +74,11 @@ test('the login in the address of a server is sent, and neither it nor the query
   expect(seen).toEqual([`Basic ${Buffer.from('ops:sécret').toString('base64')}`]);
 });
 
-test('a redirect is no answer of the server that is meant', async () => {
+test('a redirect fails an HTTP gate', async () => {
   expect(await ask({ name: 'web', http: `${base}/login` })).toBe(`gate web: ${base}/login answered 302`);
 });
 
-test('`before` and `after` are commands of their own, and are no check', async () => {
+test('`before` and `after` run as separate commands, not as checks', async () => {
   const says = node('console.log(process.env.ICHOR_WHEN, process.env.ICHOR_NODE); process.exit(1)');
   const gates = [
     { name: 'noout', before: says, after: says },

@@ -20,7 +20,7 @@ interface Asked {
   readonly kind?: string;
 }
 
-/** Says what the person read; rejects as the run would. */
+/** Prepares the image for one step, and returns the stderr output. Rejects as the run would. */
 async function prepare({ wants, access, kind = 'apply-config' }: Asked): Promise<string> {
   const { context, written } = silentContext('/');
   const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { image: { ...image, ...wants } } } });
@@ -29,12 +29,12 @@ async function prepare({ wants, access, kind = 'apply-config' }: Asked): Promise
   return written.stderr;
 }
 
-test('only steps after which a machine pulls its image have the factory asked', async () => {
+test('the factory is contacted only for steps that make a machine pull its image', async () => {
   expect(await prepare({ kind: 'join-etcd' })).toBe('');
   expect(await prepare({ kind: 'upgrade' })).toContain('factory.talos.dev has the schematic of cp-1 now');
 });
 
-test('where there is no terminal to ask, addresses are published only by the name of the factory, and no value is shown', async () => {
+test("without a terminal, publishing an address needs `--confirm` with the factory's host, and the address is not printed", async () => {
   const wants = { kernelArgs: ['ip=10.0.4.7::10.0.4.1:255.255.255.0'] };
 
   const refused = await prepare({ wants }).catch((reason: unknown) => reason);
@@ -54,7 +54,7 @@ test('where there is no terminal to ask, addresses are published only by the nam
   expect(published).toContain('has the schematic of cp-1 now');
 });
 
-test('a factory that is away: the commands that submit the schematic elsewhere, and how to go on', async () => {
+test('if the factory is unreachable, the hint shows how to submit the schematic elsewhere and continue', async () => {
   const fetch = async (): Promise<Response> => Promise.reject(new TypeError('fetch failed'));
 
   await expect(prepare({ access: { fetch } })).rejects.toMatchObject({
@@ -65,6 +65,6 @@ test('a factory that is away: the commands that submit the schematic elsewhere, 
   });
 });
 
-test('a simulation of an earlier version has no factory, and all images', async () => {
+test('an older simulation without a factory is assumed to have every image', async () => {
   expect(await prepare({ access: { fetch: undefined } })).toContain('This simulation has no Image Factory');
 });

@@ -1,4 +1,4 @@
-/** Previews and runs operations on a cluster, with its secrets and images provided: the same for the command line and the library. */
+/** Previews and runs operations on a cluster, and provides their secrets and images. Shared by the CLI and the library. */
 import { IchorError } from '../../base/errors.ts';
 import { applyConfig } from '../../lifecycle/bring-up/index.ts';
 import type { Operation, Plan, RunRequest, RunResult } from '../../lifecycle/core/index.ts';

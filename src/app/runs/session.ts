@@ -1,4 +1,4 @@
-/** Everything that a command needs to work on a cluster, put together once. Only this file chooses the implementations of the ports. */
+/** Assembles everything that a command needs to work on a cluster. This is the only file that chooses implementations for the ports. */
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { wallClock } from '../../base/system.ts';

@@ -1,4 +1,4 @@
-/** A node's machine config for people who may not see secrets, with the origin of each value. */
+/** Renders a node's machine config with secrets redacted, and shows the origin of each value. */
 import { isPair, isScalar, parseAllDocuments, visit } from 'yaml';
 import { createNodeRenderer, renderInput } from '../../observe/machine-config/render-nodes.ts';
 import { mayShow, SECRET, shownArgument } from '../../observe/machine-config/redact.ts';

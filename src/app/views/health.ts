@@ -39,7 +39,7 @@ export function healthOf({ observation: { nodes, kubernetes }, conditions, cause
   return causes.some(({ severity }) => severity === 'error') ? degraded : { word: 'healthy', tone: 'good', count };
 }
 
-/** A cell that does not apply has `-`. */
+/** A cell contains `-` if its column does not apply to the node. */
 export interface NodeRow {
   readonly node: string;
   readonly role: 'control plane' | 'worker';
@@ -73,7 +73,7 @@ export function nodeRows(input: HealthViewInput, nodes: readonly NodeObservation
   });
 }
 
-/** True if other members list the node. */
+/** True if any etcd member lists the node as a member. */
 function isMember({ nodes }: Observation, name: string): boolean {
   return nodes.some(({ facts }) => {
     const etcd = valueOf(facts.etcd);

@@ -154,7 +154,7 @@ interface Setting {
   readonly note: string | undefined;
 }
 
-/** A step has only the new value of a setting. The observation adds the old one, and its effect. */
+/** Lists the settings that a step changes. The step has only the new value, so the old value and the effect come from the observation. */
 function settingsOf({ observation }: PlanViewInput, step: Step): readonly Setting[] {
   const seen = nodeIn(observation, step.node ?? '');
   const sent = ((seen && valueOf(seen.facts.config))?.differences ?? []).filter((one) => sends(step, one));

@@ -103,7 +103,7 @@ function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): rea
   );
 }
 
-/** Losses that no step of this plan lists itself: the data disks of a VM, and what a later round erases. */
+/** Erase consents that belong to no step of this plan: a VM's data disks, and data that a later planning round erases. */
 function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
   const { steps, consents = [] } = input.plan;
   const listed = new Set(steps.flatMap((step) => erasuresOf(input, step)));
@@ -120,7 +120,7 @@ function isGiven({ givenAs }: PlannedConsent): boolean {
   return givenAs !== undefined;
 }
 
-/** A consent that was given by its own value is not shown as the value that would also cover it. */
+/** Builds the `--confirm` flag. If the user gave a consent by its specific value, shows that value instead of the broader one that covers it. */
 function flagOf(planned: readonly PlannedConsent[]): string {
   const consents = planned.map((one) => (isGiven(one) && one.givenAs !== one.coveredBy ? withoutCover(one) : one));
   const words = consentTokens(consents);

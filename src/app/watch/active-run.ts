@@ -130,7 +130,7 @@ function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined 
   const isOpen = begun.some(({ step, seq }) => (ended.get(step) ?? 0) < seq);
   if (now - (events.at(-1)?.time ?? 0) > (isOpen ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
   const steps = events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : []));
-  // Ids of steps that cause no outage. Applying a first config is excluded, since the node is not up yet.
+  // Ids of steps that cause no outage. Applying a first config counts as an outage, since the node is not up yet.
   const harmless = new Set(
     steps.flatMap((one) =>
       ['none', 'live'].includes(one.impact) && applyConfig.among([one]).length === 0 ? one.id : [],

@@ -184,7 +184,7 @@ export class ClusterLoop {
     this.#set('looked', { ...this.#ofFile(), ...result, polledAt: clock.now(), polls: this.#state.polls + 1 });
   }
 
-  /** Opens a session for the current files. Keeps the previous session if that fails, for example on their secrets. */
+  /** Opens a session for the current files. Keeps the previous session if that fails, for example because a secret cannot be read. */
   async #open(good: LoadedClusterFile, signal: AbortSignal): Promise<WatchSession> {
     const { environment } = this.#deps;
     const [before, at, { revision }] = [this.#session, monotonic(environment.clock), this.#file];

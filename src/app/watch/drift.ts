@@ -1,4 +1,4 @@
-/** Drift: what differs from the file, and whether a rollout explains it. */
+/** Finds drift from the cluster file, and decides whether a rollout explains it. */
 import {
   kindOf,
   pendingDifferences,
@@ -14,7 +14,10 @@ import type { ClusterState, PollResult } from './state.ts';
 /** The name of the actor behind `--apply`. */
 export const APPLIER = 'apply';
 
-/** The nodes that differ, and `undefined` for the cluster itself. Steps that only wait, or wait for a maintenance window, do not count. */
+/**
+ * Returns the drifted nodes; an `undefined` entry stands for the cluster itself. Ignores wait steps, and steps that are deferred to a
+ * maintenance window.
+ */
 export function driftOf(plan: Plan): ReadonlySet<string | undefined> {
   const changes = plan.steps.filter(({ impact }) => impact !== 'none');
   return new Set([...pendingDifferences(plan), ...changes].map(({ node }) => node));

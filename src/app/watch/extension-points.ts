@@ -18,7 +18,7 @@ export interface SourceFiles {
   /** Cluster files, and folders of them. */
   readonly paths: readonly string[];
   readonly revision?: string | undefined;
-  /** Why these may not be the newest files. */
+  /** An error that means these files may be out of date. */
   readonly error?: Trouble | undefined;
 }
 
@@ -48,8 +48,8 @@ export interface ActorContext {
   /** `cwd` is the folder that `poll.spec` was loaded from. `signal` aborts when the watch stops, or the cluster is removed or changes owner. */
   readonly host: Host;
   readonly environment: Environment;
-  /** Aborts when newer files have loaded that describe the cluster differently than `poll.spec`. */
+  /** Aborts when newer files are loaded and their spec differs from `poll.spec`. */
   readonly superseded: AbortSignal;
-  /** Replaces this actor's problems of the cluster. They reach metrics, logs and webhooks. */
+  /** Replaces the problems that this actor last reported for the cluster. They appear in metrics, logs and webhooks. */
   report(problems: readonly Problem[], more?: Pick<ClusterState, 'apply'>): void;
 }

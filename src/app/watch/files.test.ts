@@ -31,7 +31,7 @@ test.each(Object.entries(SPLIT))('a cluster is loaded again when %s changes, and
 });
 
 test.each(['home.yaml', 'base.yaml', 'patch.yaml'])(
-  'a broken %s leaves the last good cluster, and makes no other',
+  'if %s is broken, the last valid cluster is kept and no extra cluster appears',
   async (name) => {
     const { read, write } = follow(SPLIT);
     const [first] = await read();
@@ -41,7 +41,7 @@ test.each(['home.yaml', 'base.yaml', 'patch.yaml'])(
   },
 );
 
-test('a name stays with the file that had it first, and passes on when that file goes', async () => {
+test('a duplicate cluster name belongs to the file that used it first, until that file is removed', async () => {
   const { folder, read, write } = follow({ 'old.yaml': HOME });
   await read();
   write('copy.yaml', HOME);

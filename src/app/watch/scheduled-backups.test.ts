@@ -21,7 +21,10 @@ test.each([
   ['ichor', '2036-03-04T00:00Z', true],
   ['automatic', '2026-03-04T00:00Z', true],
   ['talos-backup', '2026-03-04T00:00Z', true],
-] as const)('on Sunday the 8th, with a backup of %s from %s, a weekly one is due: %s', (source, time, isDue) => {
-  const backup = { name: 'a', location: 'a', sizeBytes: 1, source, takenAt: Date.parse(time) };
-  expect(isBackupDue([backup], 7 * 24 * HOUR, Date.parse('2026-03-08T23:59Z'))).toBe(isDue);
-});
+] as const)(
+  'on Sunday the 8th, given a backup with source %s taken at %s, a weekly backup is due: %s',
+  (source, time, isDue) => {
+    const backup = { name: 'a', location: 'a', sizeBytes: 1, source, takenAt: Date.parse(time) };
+    expect(isBackupDue([backup], 7 * 24 * HOUR, Date.parse('2026-03-08T23:59Z'))).toBe(isDue);
+  },
+);

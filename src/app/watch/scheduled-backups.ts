@@ -60,7 +60,7 @@ export function scheduledBackups(): Actor {
       // Skip the backup if the cluster is unreachable, or during a run, which may be wiping or restoring etcd.
       if (run !== undefined || isUnreachable(poll)) return false;
       if (monotonic(environment.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs)) return false;
-      // This period already has a backup with a missing key. Retrying with the same files would only pile up more, without pruning.
+      // This period already has a backup with a missing key. Retrying with the same files would pile up more bad backups, without pruning any.
       if (failedAt.has(spec) && inPresentPeriod(valueOf(backups) ?? [], periodMs, now).length > 0) return false;
       const deadline = withDeadline(environment.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });

@@ -82,9 +82,9 @@ export interface Problem {
   readonly severity: 'critical' | 'warning';
   /** A whole sentence. */
   readonly summary: string;
-  /** A command, or a sentence. */
+  /** The suggested fix, as a command or a sentence. */
   readonly fix?: string | undefined;
-  /** The health rule that names its cause. */
+  /** The health rule that diagnosed the problem's cause. */
   readonly cause?: string | undefined;
   /** True if a run or rollout in progress explains the problem. */
   readonly isPlanned?: boolean | undefined;

@@ -5,7 +5,7 @@ import { simulatedFleet } from '../../../test/support/simulated-fleet.ts';
 import type { ActorContext } from './extension-points.ts';
 import { localFiles, Watch } from './watch.ts';
 
-test('a cluster is looked at and acted on only while it is ours, and looks go on during an act', async () => {
+test('polls and actors run only while this replica owns the cluster, and polling continues while an actor runs', async () => {
   const fleet = await simulatedFleet({ home: 1 });
   onTestFinished(() => fleet.close());
   const [stop, turns] = [new AbortController(), [] as ActorContext[]];

@@ -20,7 +20,7 @@ export interface WatchOptions {
   readonly deadlineMs?: number | undefined;
   /** Overrides the cluster's secrets, for rehearsals. */
   readonly bundle?: Opened['bundle'] | undefined;
-  /** Default: all clusters are ours. */
+  /** By default, this watch owns all clusters. */
   readonly ownership?: Ownership | undefined;
   readonly actors?: readonly Actor[] | undefined;
 }

@@ -1,4 +1,4 @@
-/** Writes the add-ons of a running cluster into the draft of its file, with references in place of their secrets. */
+/** Adds a running cluster's add-ons to the draft cluster file, and replaces their secrets with references. */
 import { notReinstalled } from '../../../addons/reinstalled.ts';
 import { merge } from '../../../base/merge.ts';
 import { isRecord, type Fields } from '../../../base/record.ts';
@@ -17,7 +17,7 @@ export interface RunningAddons {
   readonly notes: readonly ImportNote[];
 }
 
-/** `file` is the encrypted file that gets the secrets. Without one they come from the environment. */
+/** `file` is the encrypted file that stores the secrets. If it is undefined, the secrets come from the environment. */
 export function withAddons(
   { draft, variables }: ReferringDraft,
   addons: RunningAddons | undefined,
@@ -44,7 +44,7 @@ export function withAddons(
   return { draft: { ...draft, values: merge(draft.values, keys) }, variables: all };
 }
 
-/** Returns the notes about the add-ons, and one about everything else that runs and is not in the imported `cluster`. */
+/** Returns the add-on notes, plus a note that lists other running software that the imported `cluster` would not reinstall. */
 export function addonNotes(addons: RunningAddons | undefined, cluster: Cluster | undefined): readonly ImportNote[] {
   if (addons === undefined || cluster === undefined) return addons?.notes ?? [];
   const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);

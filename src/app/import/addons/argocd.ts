@@ -79,7 +79,7 @@ async function readSource(reading: AddonReading, controller: LiveObject): Promis
   };
 }
 
-/** The root is the only Application that nothing else deploys, or the only such one that deploys other Applications. */
+/** Finds the root: the single Application that nothing else deploys. If there are several, exactly one must deploy other Applications. */
 function rootApplication({ installations, note }: AddonReading): LiveObject | undefined {
   const all = installations.filter(({ object }) => object.kind.startsWith('Application'));
   const roots = all

@@ -1,10 +1,10 @@
-/** Derives values of Cilium's chart from the objects that it has rendered, for installs that leave no Helm release. */
+/** Derives Cilium's chart values from the rendered objects, for installs that leave no Helm release. */
 import { merge } from '../../../base/merge.ts';
 import { fieldsOf, type Fields } from '../../../base/record.ts';
 import { listAt, textAt } from '../../../talos/effective/accessors.ts';
 import type { Data } from './reading.ts';
 
-/** Each key of the ConfigMap cilium-config, with the value that sets it and its default. The default also gives the type. */
+/** Maps each key of the cilium-config ConfigMap to the name and default of its chart value. The default also determines the type. */
 const SETTINGS: Readonly<Record<string, readonly [name: string, byDefault: string | number | boolean | readonly []]>> =
   {
     ipam: ['ipam.mode', ''],

@@ -120,7 +120,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
     );
     return undefined;
   }
-  // Pod Security refuses a CNI's pods in any other new namespace.
+  // The release goes into kube-system, because Pod Security would refuse a CNI's pods in a new namespace.
   noteRenamedRelease(reading, workload, chart.release, `kube-system/${product}`);
   return {
     chart: { name, repository, version: chart.version, values: publicValues(reading, chart.values, chart.secrets) },
@@ -133,7 +133,7 @@ function versionOrNote({ note }: AddonReading, workload: LiveObject): string | u
   return version;
 }
 
-/** Reports the CNI's settings that are objects of their own, unless GitOps deploys them. */
+/** Reports CNI settings that are stored as separate Kubernetes objects, unless GitOps deploys them. */
 async function noteOwnObjects({ list, note }: AddonReading, group: string, plurals: readonly string[]): Promise<void> {
   const names = (await Promise.all(plurals.map((plural) => list(group, plural))))
     .flat()

@@ -92,7 +92,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
   };
 }
 
-/** Flux prefers commit, name, semver and tag to the branch, whose default is master. */
+/** In Flux, commit, name, semver and tag take precedence over the branch. The default branch is master. */
 function branchOf({ commit, name, semver, tag, branch }: Fields): string | undefined {
   if (commit) return undefined;
   if (name) return /^refs\/heads\/(.+)/.exec(String(name))?.[1];

@@ -1,11 +1,11 @@
-/** The keys `repo` and `credentials` of a GitOps tool. */
+/** Builds the `repo` and `credentials` keys of a GitOps tool. */
 import { unescape } from 'node:querystring';
 import type { Fields } from '../../../base/record.ts';
 import { importedSecret } from './reading.ts';
 
 type Login = { readonly [key in 'username' | 'password' | 'sshKey' | 'knownHosts']?: string | undefined };
 
-/** A login in an HTTP URL moves into the credentials. A user name alone there may be a token, and is treated as one. */
+/** Moves a login from an HTTP URL into `credentials`. A user name without a password may be a token, so it is treated as a token. */
 export function repositoryKeys(url: string, login: Login): Fields {
   const [, scheme, user, word, rest] = /^(https?:\/\/)(?:([^/:]*)(?::([^/]*))?@)?(.*)$/.exec(url) ?? [];
   if (scheme === undefined)

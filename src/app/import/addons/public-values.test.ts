@@ -32,6 +32,6 @@ test.each([
   'configs: { cm: { oidc.config: "name: a\\nclientSecret: $oidc:secret" } }',
   'env: [{ name: API_TOKEN, valueFrom: { secretKeyRef: { name: a, key: token } } }]',
   'resources: {}',
-])('`%s` stays', (text) => {
+])('`%s` is kept', (text) => {
   expect(filtered(text)).toEqual({ values: parse(text), notes: [] });
 });

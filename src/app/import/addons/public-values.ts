@@ -11,7 +11,7 @@ export interface KnownSecrets {
   readonly texts: readonly string[];
 }
 
-/** The parts of the charts of Argo CD and Cilium that become Secrets, under keys of the user's choice. */
+/** Argo CD and Cilium chart values that become Secrets, and whose key names the user chooses. */
 const SECRET_PARTS =
   /^(configs\.(credentialTemplates|clusterCredentials|secret\.extra)|notifications\.secret\.items)$|^configs\.secret\.\w+(Secret|UUID)$/;
 const SECRET_NAMES =

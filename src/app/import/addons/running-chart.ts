@@ -20,7 +20,7 @@ export interface RunningChart {
   readonly values: Fields;
   /** The chart's source. Flux and Argo CD record it; Helm does not. */
   readonly location?: ChartLocation | undefined;
-  /** Inputs of the rendering that the cluster does not hold, or that the file cannot express. */
+  /** Chart inputs that cannot be read from the cluster, or that the cluster file cannot express. */
   readonly unknown: readonly string[];
   readonly isIchors?: boolean;
   readonly secrets?: KnownSecrets;
