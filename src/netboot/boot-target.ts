@@ -16,7 +16,7 @@ export interface NetbootImage {
   readonly schematicId: string;
   readonly arch: 'amd64' | 'arm64';
   readonly files: NetbootFiles;
-  /** The whole command line but for `initrd=`. */
+  /** The whole kernel command line except `initrd=`. */
   readonly args: readonly string[];
 }
 
@@ -145,7 +145,7 @@ function refuseSecret(node: string, argument: string): void {
   );
 }
 
-/** META values of a schematic come back in the factory's command line. */
+/** True if the argument holds a secret META value. The factory includes a schematic's META values in its kernel command line. */
 function hasSecretMeta(argument: string): boolean {
   const encoded = /^talos\.environment=INSTALLER_META_BASE64=(.+)$/.exec(argument)?.[1];
   if (encoded === undefined) return false;
@@ -170,7 +170,7 @@ export function parseCommandLine(text: string): readonly string[] {
     .filter((argument) => argument !== '' && !argument.startsWith('initrd=') && keyOf(argument) !== HALT_ARGUMENT);
 }
 
-/** Each image once, in the order of the nodes. */
+/** The distinct images, in node order. */
 export function imagesOf(targets: readonly BootTarget[]): readonly NetbootImage[] {
   return [...new Map(targets.map(({ image }) => [profileKey(image), image])).values()];
 }

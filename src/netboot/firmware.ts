@@ -1,6 +1,5 @@
 /**
- * Recognises firmware by the number that it sends (DHCP option 93, RFC 4578 and IANA's list), and chooses the binary of iPXE that it can
- * run.
+ * Identifies firmware by its architecture number (DHCP option 93, RFC 4578 and IANA's list), and chooses an iPXE binary that it can run.
  */
 
 export interface FirmwareKind {
@@ -37,7 +36,7 @@ export const FIRMWARE: readonly FirmwareKind[] = [
   },
 ];
 
-/** UEFI that fetches over HTTP by itself: the offer must call itself HTTPClient. */
+/** UEFI HTTP boot clients. The offer must have the vendor class HTTPClient. */
 export const HTTP_FIRMWARE: readonly Pick<FirmwareKind, 'name' | 'types' | 'file' | 'arch'>[] = [
   { name: 'http-x64', types: [16], file: 'snponly.efi', arch: 'amd64' },
   { name: 'http-arm64', types: [19], file: 'arm64/snponly.efi', arch: 'arm64' },
@@ -60,7 +59,7 @@ export interface ClientFirmware {
   readonly title: string;
   readonly isBios: boolean;
   readonly arch: 'amd64' | 'arm64';
-  /** The binary of iPXE, as a path under the root of TFTP and under `/ipxe/` of HTTP. */
+  /** The iPXE binary's path, relative to the TFTP root and to `/ipxe/` over HTTP. */
   readonly file: string;
 }
 

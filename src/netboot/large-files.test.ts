@@ -1,4 +1,4 @@
-/** Images arrive whole by HTTP and TFTP, over real sockets. */
+/** Tests that images arrive intact over HTTP and TFTP, using real sockets. */
 import { createCipheriv } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { EventEmitter, on, once } from 'node:events';
@@ -17,7 +17,7 @@ import { startTftpServer } from './tftp/server.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-send-'));
 const path = join(folder, 'image');
-// No two parts are alike, and it is more than a socket takes at once.
+// The content never repeats, and is larger than a socket's buffer.
 const image = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16)).update(Buffer.alloc(12_000_001));
 writeFileSync(path, image);
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -41,7 +41,7 @@ async function serve(sizeBytes = image.length) {
   return { port, url: `http://127.0.0.1:${port}/`, failure: once(ends, 'failed') };
 }
 
-/** As EDK2 does it. `lost`: this block does not arrive the first time. */
+/** Downloads the image as EDK2 does. The block numbered `lost` is dropped once. */
 async function fetchByTftp(sizeBytes: number, window: number, lost = 0) {
   return fetchFrom(await serveTftp(sizeBytes), window, lost);
 }
@@ -80,8 +80,8 @@ async function fetchFrom(server: { readonly port: number }, window: number, lost
   return Buffer.concat(blocks);
 }
 
-describe('an image', () => {
-  test('HTTP gives a whole image, and then a range that was asked for behind it on the same connection', async () => {
+describe('image downloads', () => {
+  test('HTTP serves a whole image and then a pipelined range request on the same connection', async () => {
     const socket = connect((await serve()).port, '127.0.0.1');
     const head = 'GET / HTTP/1.1\r\nHost: a\r\n';
     socket.write(`${head}\r\n${head}Range: bytes=70001-5000000\r\nConnection: close\r\n\r\n`);
@@ -94,7 +94,7 @@ describe('an image', () => {
     expect(answers.subarray(second).equals(image.subarray(70_001, 5_000_001))).toBe(true);
   });
 
-  test('HTTP ends with a machine that goes away in the middle', async () => {
+  test('HTTP keeps serving after a machine disconnects in mid-download', async () => {
     const { port } = await serve();
     const socket = connect(port, '127.0.0.1');
     socket.once('data', () => socket.resetAndDestroy()).write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
@@ -102,7 +102,7 @@ describe('an image', () => {
     expect((await (await fetch(`http://127.0.0.1:${port}/`)).arrayBuffer()).byteLength).toBe(image.length);
   });
 
-  test('HTTP breaks off an image that has become shorter', async () => {
+  test('HTTP aborts the download if the image was truncated', async () => {
     const { url, failure } = await serve(image.length + 1);
 
     await expect(fetch(url).then((answer) => answer.arrayBuffer())).rejects.toThrow(/terminated|fetch failed/);
@@ -117,7 +117,7 @@ describe('an image', () => {
     [1468 * 8, 4, 0],
     [200_000, 48, 0],
     [0, 4, 0],
-  ])('TFTP gives %i bytes in windows of %i (lost block: %i)', async (size, window, lost) => {
+  ])('TFTP delivers %i bytes with window size %i (lost block: %i)', async (size, window, lost) => {
     expect((await fetchByTftp(size, window, lost)).equals(image.subarray(0, size))).toBe(true);
   });
 });

@@ -1,6 +1,6 @@
-/** MAC addresses as machines and files write them. */
+/** Parses the MAC address formats that machines and files use. */
 
-/** Takes colons, hyphens or dots, as Go's `net.ParseMAC` does. Returns lower case with colons; undefined for any other text. */
+/** Accepts colons, hyphens or dots, like Go's `net.ParseMAC`. Returns the MAC in lower case with colons, or undefined if it is invalid. */
 export function parseMac(text: string): string | undefined {
   if (!/^(?:[0-9a-f]{2}([:-])(?:[0-9a-f]{2}\1){4}[0-9a-f]{2}|(?:[0-9a-f]{4}\.){2}[0-9a-f]{4})$/i.test(text))
     return undefined;

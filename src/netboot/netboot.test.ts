@@ -52,7 +52,7 @@ async function workerTarget(image: object, args?: readonly string[]): Promise<Bo
 }
 
 // @proves S0-39 S4-21
-test('the script of a machine names kernel, initramfs and the whole command line, after imgfree', async () => {
+test("a machine's script runs imgfree, then loads the kernel with its full command line, and the initramfs", async () => {
   const files = netbootFiles(await request());
   const script = files.get('ipxe/00-23-24-00-00-11.ipxe') ?? '';
   const lines = script.split('\n').filter((line) => !line.startsWith('#'));
@@ -68,7 +68,7 @@ test('the script of a machine names kernel, initramfs and the whole command line
 });
 
 // @proves S0-37
-test('every card has its script, and a machine without a known card one by its UUID', async () => {
+test('each MAC gets a script, and a machine without a known MAC gets a script named after its UUID', async () => {
   const names = [...netbootFiles(await request()).keys()].filter((name) => name.startsWith('ipxe/'));
 
   expect(names).toEqual([
@@ -82,7 +82,7 @@ test('every card has its script, and a machine without a known card one by its U
 
 describe('matchbox', () => {
   // @proves S4-15 S4-17 S4-20
-  test('groups choose by MAC and are called as their id; profiles have kernel, initrd and arguments', async () => {
+  test('groups select by MAC and are named after their id; profiles have a kernel, initrd and arguments', async () => {
     const files = netbootFiles(await request({ kind: 'matchbox' }));
     const group = JSON.parse(files.get('groups/w-1-2.json') ?? '');
     const profile = JSON.parse(files.get(`profiles/${group.profile}.json`) ?? '');
@@ -103,7 +103,7 @@ describe('matchbox', () => {
   });
 
   // @proves S4-23
-  test('machines with the same image share one profile, and the same image with other arguments has its own', async () => {
+  test('machines with the same image share a profile, unless their kernel arguments differ', async () => {
     const [one, two, three] = (await request()).targets;
     if (one === undefined || two === undefined || three === undefined) throw new Error('three nodes');
     const other = { ...three, image: { ...three.image, args: [...three.image.args, 'quiet'] } };
@@ -117,7 +117,7 @@ describe('matchbox', () => {
   });
 });
 
-test('every address in every file is the one server or the one TFTP address', async () => {
+test('every HTTP URL in the exported files points to the configured server', async () => {
   for (const kind of ['http', 'matchbox'] as const) {
     const text = [...netbootFiles(await request({ kind })).values()].join('\n');
     const urls = new Set(text.match(/http:\/\/[\w.:-]+\w/g));
@@ -127,7 +127,7 @@ test('every address in every file is the one server or the one TFTP address', as
 });
 
 // @proves S0-40
-test('dnsmasq as a proxy gives iPXE the server’s address with the script, and nobody else anything', async () => {
+test('the dnsmasq proxy config gives iPXE the script and the server address, and ignores unknown machines', async () => {
   const proxy = netbootFiles(await request()).get('dhcp/dnsmasq-proxy.conf') ?? '';
 
   expect(proxy).toContain('dhcp-range=10.0.4.0,proxy\n');
@@ -137,7 +137,7 @@ test('dnsmasq as a proxy gives iPXE the server’s address with the script, and 
 });
 
 // @proves S4-32
-test('every kind of DHCP server tells iPXE from firmware, and gives reserved addresses', async () => {
+test('every DHCP server config distinguishes iPXE from firmware, and includes the reserved addresses', async () => {
   const files = netbootFiles(await request());
 
   expect(files.get('dhcp/dnsmasq-dhcp.conf')).toContain('dhcp-host=00:23:24:00:00:11,set:talos,10.0.4.111,w-1\n');
@@ -164,14 +164,14 @@ test.each([
   ['talos.config=https://abc@10.0.4.2/config', 'carries a secret'],
   ['talos.config=https://10.0.4.2/config?access_token=abc', 'carries a secret'],
   [`talos.environment=INSTALLER_META_BASE64=${encodeMeta([{ key: 16, value: 'abc' }], 'v1.13.9')}`, 'carries a secret'],
-])('the argument %s is not served to anybody who asks', async (argument, why) => {
+])('the argument %s is refused, because anybody can read the scripts', async (argument, why) => {
   const given = workerTarget({ kernelArgs: [argument] });
 
   await expect(given).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining(why) });
   await expect(given).rejects.not.toThrow(/abc|pass@|KLUv/);
 });
 
-test('a command line that the kernel would cut off is refused, with its length', async () => {
+test('a command line that the kernel would truncate is refused, and the error gives its length', async () => {
   await expect(workerTarget({ kernelArgs: ['x='.padEnd(2000, 'y')] })).rejects.toMatchObject({
     code: 'invalid-input',
     message: expect.stringMatching(/has 2\d\d\d characters, but the limit is 2048/),
@@ -179,7 +179,7 @@ test('a command line that the kernel would cut off is refused, with its length',
 });
 
 // @proves S4-22
-test('the factory’s own command line is taken as it is, without what is iPXE’s or the ISO’s', async () => {
+test("the factory's command line is used as is, except for arguments specific to iPXE or the ISO", async () => {
   const args = parseCommandLine('talos.platform=metal  initrd=x talos.halt_if_installed=1 slab_nomerge pti=on\n');
   expect(args).toEqual(['talos.platform=metal', 'slab_nomerge', 'pti=on']);
 
@@ -190,7 +190,7 @@ test('the factory’s own command line is taken as it is, without what is iPXE�
 });
 
 test.each(['quiet && shell', 'a || b', 'x ; reboot', 'a #b', 'ip=${net0/ip}', 'a\nshell'])(
-  'a kernel argument that iPXE would read as its own is refused by name: %j',
+  'a kernel argument that contains iPXE syntax is refused, and quoted in the error: %j',
   async (argument) => {
     await expect(workerTarget({}, ['console=ttyS0', argument])).rejects.toMatchObject({
       code: 'invalid-input',
@@ -199,7 +199,7 @@ test.each(['quiet && shell', 'a || b', 'x ; reboot', 'a #b', 'ip=${net0/ip}', 'a
   },
 );
 
-test('signs that mean nothing to iPXE inside of a word pass', async () => {
+test('special characters are allowed inside a word, where iPXE ignores them', async () => {
   const { image } = await workerTarget({}, ['a=b;c', 'd=#e', 'f=g&&h']);
 
   expect(image.args).toEqual(expect.arrayContaining(['a=b;c', 'd=#e', 'f=g&&h']));
@@ -211,7 +211,7 @@ test.each([
   ['dnsmasq', 'dhcp-host=00:23:24:00:00:01,10.0.4.101,cp-1'],
   ['mikrotik', '/ip dhcp-server lease add address=10.0.4.101 mac-address=00:23:24:00:00:01 comment=cp-1'],
   ['openwrt', "config host\n\toption name 'cp-1'\n\toption mac '00:23:24:00:00:01'\n\toption ip '10.0.4.101'\n"],
-] as const)('a fixed lease in the words of %s', (router, line) => {
+] as const)('a fixed lease is rendered in the %s format', (router, line) => {
   const lease = { name: 'cp-1', mac: '00:23:24:00:00:01', address: '10.0.4.101' };
 
   expect(

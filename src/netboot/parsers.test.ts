@@ -1,4 +1,4 @@
-/** Any input from a network: the parsers read it without an error, and the result is harmless. */
+/** Fuzzes the network parsers: no input may cause an error or a harmful result. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -36,7 +36,7 @@ describe('DHCP', () => {
   const server = { address: '10.0.4.2', http: 'http://10.0.4.2:8080' };
 
   // @proves S4-3
-  test('a broken question is answered with a whole message, or not at all', () => {
+  test('a corrupt request gets a valid reply or none', () => {
     fc.assert(
       fc.property(almostFirmware, fc.constantFrom(67 as const, 4011 as const), (bytes, port) => {
         const message = parseDhcpMessage(bytes);
@@ -53,7 +53,7 @@ describe('DHCP', () => {
   });
 
   // @proves S2-42
-  test('with any requests in any order, no machine gets an address of another one', () => {
+  test("no sequence of requests gives a machine another machine's address", () => {
     const plan = {
       from: ipv4ToNumber('10.0.4.50'),
       to: ipv4ToNumber('10.0.4.52'),
@@ -61,7 +61,7 @@ describe('DHCP', () => {
       taken: new Set(['10.0.4.2']),
     };
     const network = { subnet: '10.0.4.0/24', nameservers: [], nameOf: () => 'cp-1' };
-    // A few machines and addresses, so that they meet.
+    // Use few machines and addresses, so that they collide.
     const step = fc.record({
       bytes: almostFirmware,
       machine: fc.constantFrom(1, 2, 3, 4),
@@ -102,7 +102,7 @@ describe('DHCP', () => {
     );
   });
 
-  test('what is written is read again as it was', () => {
+  test('messages round-trip', () => {
     const address = fc.tuple(fc.nat(255), fc.nat(255), fc.nat(255), fc.nat(255)).map((parts) => parts.join('.'));
     const message: fc.Arbitrary<DhcpMessage> = fc.record({
       op: fc.constantFrom(1, 2),
@@ -123,7 +123,7 @@ describe('DHCP', () => {
           selector: ([code]) => code,
           maxLength: 4,
         })
-        // Option 52 tells where other options are.
+        // Skip option 52 (overload), which changes where other options are stored.
         .map((options) => new Map(options.filter(([code]) => code !== 52))),
     });
     fc.assert(
@@ -135,7 +135,7 @@ describe('DHCP', () => {
 });
 
 describe('TFTP', () => {
-  test('any packet is read', () => {
+  test('the parser never throws', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1_200 }), (bytes) => {
         const packet = parseTftpPacket(bytes);
@@ -145,7 +145,7 @@ describe('TFTP', () => {
   });
 
   // @proves S4-30
-  test('a file arrives whole, with any packets lost on the way', () => {
+  test('a file arrives intact despite packet loss', () => {
     const run = fc.tuple(fc.nat(40_000), fc.integer({ min: 1, max: 8 }), fc.infiniteStream(fc.nat(9)));
     fc.assert(
       fc.property(run, ([sizeBytes, windowSize, luck]) => {
@@ -155,25 +155,25 @@ describe('TFTP', () => {
         let now = 0;
         let sent = transfer.start();
         while (transfer.state === 'open') {
-          // One in ten packets does not arrive. A client reports what it has, and a silent one is asked again.
+          // One packet in ten is lost. The client acknowledges the blocks it has, and the server retransmits if no ACK arrives.
           const arrives = (): boolean => (luck.next().value ?? 1) > 0;
           if (sent === 'options' && arrives()) has = Math.max(has, 0);
           else if (sent !== 'options')
             for (let block = sent.from; block <= sent.to; block += 1) if (block === has + 1 && arrives()) has = block;
-          // An old acknowledgement that was late must not be taken for one of a block that is still to come.
+          // A delayed old ACK must not be mistaken for the ACK of a future block.
           if (has > 1 && !arrives()) transfer.acknowledge(has - 2, now);
           const next = has >= 0 && arrives() ? transfer.acknowledge(has & 0xff_ff, now) : undefined;
           if (next === undefined) now += 1_000;
           sent = next ?? transfer.tick(now) ?? { from: 1, to: 0 };
         }
-        // Five packets in a row may be lost: then the client begins anew.
+        // The transfer may fail if five packets in a row are lost. The client would then start over.
         if (transfer.state === 'done') expect(has).toBe(transfer.lastBlock);
       }),
     );
   });
 });
 
-test('no path leads out of what is served', () => {
+test('no path escapes the served root', () => {
   const part = fc.constantFrom('..', '.', '', 'a', '%2e%2e', 'b\\..', 'assets');
   fc.assert(
     fc.property(fc.array(part), fc.constantFrom('/', '\\'), (parts, separator) => {
@@ -182,7 +182,7 @@ test('no path leads out of what is served', () => {
   );
 });
 
-test('a range is inside the file', () => {
+test('a parsed range always lies inside the file', () => {
   fc.assert(
     fc.property(fc.string(), fc.nat(100), fc.nat(100), fc.nat(100), (text, first, last, sizeBytes) => {
       for (const header of [text, `bytes=${first}-${last}`, `bytes=-${last}`, `bytes=${first}-`]) {
@@ -196,7 +196,7 @@ test('a range is inside the file', () => {
 });
 
 // @proves S4-36
-test('no text that a machine or a file brings along becomes a command of iPXE', async () => {
+test('text from a machine or a file cannot inject an iPXE command', async () => {
   const text = fc
     .array(fc.constantFrom('\n', '||', '&&', '${uuid}', ' ', 'exit', 'chain http://10.0.4.66/x', ';', '#', '\\', 'a'))
     .map((parts) => parts.join(''));
@@ -223,7 +223,7 @@ test('no text that a machine or a file brings along becomes a command of iPXE', 
 });
 
 // @proves F4-8
-test('any folder of matchbox is read, and chooses nothing that it does not hold', () => {
+test('any matchbox folder can be parsed, and a match is always one of its groups', () => {
   const labels = fc.dictionary(fc.constantFrom('mac', 'uuid', 'arch'), fc.constantFrom('00:23:24:00:00:01', 'x', ''));
   const group = fc
     .record({ profile: fc.constantFrom('a', 'b'), selector: fc.option(labels) })

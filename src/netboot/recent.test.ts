@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ExpiringMap } from './recent.ts';
 
-test('forgets what is old, and the oldest when there are too many', () => {
+test('the map drops expired entries, and evicts the oldest entry when full', () => {
   const recent = new ExpiringMap<number>(1_000, 2);
   recent.set('a', 1, 0);
   recent.set('b', 2, 10);

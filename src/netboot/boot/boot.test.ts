@@ -66,10 +66,10 @@ function desk(changes: Partial<BootDeciderOptions> = {}): BootDecider {
   });
 }
 
-describe('a machine is known', () => {
+describe('a machine is identified', () => {
   it.each([
-    ['its MAC in any case', { mac: '00:23:24:00:00:01' }, 'cp-1'],
-    ['a card that it has not booted from', { mac: '02:00:00:00:00:01', otherMacs: ['00:23:24:00:00:01'] }, 'cp-1'],
+    ['its MAC, ignoring case', { mac: '00:23:24:00:00:01' }, 'cp-1'],
+    ['a NIC other than its boot NIC', { mac: '02:00:00:00:00:01', otherMacs: ['00:23:24:00:00:01'] }, 'cp-1'],
     ['its UUID', { mac: '02:00:00:00:00:01', uuid: '4C4C4544-0042-3510-8052-B4C04F500001' }, 'w-1'],
     ['its serial number', { mac: '02:00:00:00:00:01', serial: 'SN-2' }, 'w-2'],
   ])('by %s', (_name, machine, node) => {
@@ -79,7 +79,7 @@ describe('a machine is known', () => {
     });
   });
 
-  it('only where its other cards are those of one node', () => {
+  it('unless its other NICs belong to different nodes', () => {
     const mixed = { mac: '02:00:00:00:00:01', otherMacs: ['00:23:24:00:00:01', '00:23:24:00:00:04'] };
 
     expect(createBootDirectory(NODES, 'cluster.yaml').find(mixed)).toEqual({
@@ -88,7 +88,7 @@ describe('a machine is known', () => {
     });
   });
 
-  it('only where nothing else that the file says speaks against it', () => {
+  it('unless another identifier in the cluster file contradicts the match', () => {
     const moved = { mac: '00:23:24:00:00:01', serial: 'SN-9' };
 
     expect(createBootDirectory(NODES, 'cluster.yaml').find(moved)).toEqual({
@@ -98,8 +98,8 @@ describe('a machine is known', () => {
   });
 });
 
-describe('the desk', () => {
-  it('says the same over DHCP and in the script', () => {
+describe('the boot decider', () => {
+  it('gives the same answer over DHCP and in the script', () => {
     expect(desk().planFor(client())).toEqual({ kind: 'script', why: 'it is cp-1' });
     expect(desk().scriptFor({ mac: '00:23:24:00:00:01' })).toMatchObject({ gives: 'talos', node: 'cp-1' });
 
@@ -109,7 +109,7 @@ describe('the desk', () => {
     expect(desk().scriptFor({ mac: '00:23:24:00:00:01' })).toMatchObject({ gives: 'disk', node: 'cp-1' });
   });
 
-  it('leads a node to its config only where it is armed', () => {
+  it('gives the config URL only to armed nodes', () => {
     const armed = desk({
       configArguments: (node) => (node === 'w-1' ? ['talos.config=https://10.0.4.2:8443/config'] : []),
     });
@@ -119,7 +119,7 @@ describe('the desk', () => {
   });
 
   // @proves S4-59
-  it('gives a node that boots from the network by design what its disk has, and never a config', () => {
+  it('serves the installed image, and never a config, to a node that always netboots', () => {
     const mac = '00:23:24:00:00:05';
     const talos = {
       ...target('diskless').image,
@@ -146,7 +146,7 @@ describe('the desk', () => {
     });
   });
 
-  it('wipes the disk of a node that is to be installed anew, and asks for no config meanwhile', () => {
+  it('serves a wipe script without a config URL to a node that is being reinstalled', () => {
     wiped.add('cp-1');
     const script = desk({ configArguments: () => ['talos.config=https://10.0.4.2:8443/config'] }).scriptFor({
       mac: '00:23:24:00:00:01',
@@ -158,7 +158,7 @@ describe('the desk', () => {
   });
 
   // @proves F4-8 S4-74
-  it('boots what a profile of matchbox says, and leads armed nodes to their guarded config there too', () => {
+  it("boots a matchbox profile, and adds the config server's URL for armed nodes", () => {
     const profile = { group: 'g', kernel: '/assets/k', initrd: ['/assets/i'], args: ['a=1'] };
     const served = desk({
       profileFor: (labels) => (labels.get('mac') === 'x' ? profile : undefined),
@@ -174,7 +174,7 @@ describe('the desk', () => {
     expect(served.scriptFor({ mac: '00:23:24:00:00:01' }, new Map([['mac', 'x']])).gives).toBe('disk');
   });
 
-  it('needs the image of the file for a node of matchbox only to wipe its disk, or once its profile is gone', () => {
+  it("needs a matchbox node's own image only for a wipe, or after its profile is removed", () => {
     const mac = '00:23:24:00:00:01';
     const nodes = NODES.map((node) => ({ ...node, isDeferred: true }));
     let fetched: BootTarget | undefined;
@@ -194,14 +194,14 @@ describe('the desk', () => {
     expect(byOtherCard().gives).toBe('wipe');
   });
 
-  it('gives firmware with Secure Boot the signed image itself', () => {
+  it('serves the signed image directly to Secure Boot firmware', () => {
     expect(desk().planFor(client({ mac: '00:23:24:00:00:04' }))).toMatchObject({
       kind: 'image',
       path: 'assets/uki.efi',
     });
   });
 
-  it('promises no binary that is not there; an iPXE in the card needs none', () => {
+  it('does not offer a missing iPXE binary, but still serves a NIC with iPXE in its ROM', () => {
     const bare = desk({ hasFile: () => false });
 
     expect(bare.planFor(client())).toEqual({
@@ -211,7 +211,7 @@ describe('the desk', () => {
     expect(bare.planFor(client({ ipxe: { hasHttp: true } }))).toMatchObject({ kind: 'script' });
   });
 
-  it('holds a stranger for ten minutes, and leaves it alone where that is wanted', () => {
+  it('holds an unknown machine for ten minutes, or ignores it if configured to', () => {
     const stranger = { mac: '02:00:00:00:00:99' };
     const asked = desk();
 
@@ -224,7 +224,7 @@ describe('the desk', () => {
     expect(desk({ unknown: 'ignore' }).scriptFor(stranger).gives).toBe('disk');
   });
 
-  it('leads every machine from one script to its own, in words that old iPXE knows', async () => {
+  it("chains from the first script to each machine's own, using commands that old iPXE supports", async () => {
     const scripts = desk();
     const fetch = async (url: string): Promise<Response> => {
       const { pathname, searchParams } = new URL(url);
@@ -239,8 +239,8 @@ describe('the desk', () => {
   });
 });
 
-describe('what is known of disks', () => {
-  it('outlives the server, and ends with the cluster', async () => {
+describe('the disk state store', () => {
+  it('survives a server restart, but starts empty for a recreated cluster', async () => {
     const journal = createMemoryJournal();
     const open = (id: string) => openDiskStateStore({ journal, cluster: { name: 'lab', id }, now: () => 0 });
     const first = await open('one');
@@ -263,7 +263,7 @@ describe('what is known of disks', () => {
     expect(second.stateOf('cp-1')).toBe('installed');
   });
 
-  it('keeps an order until the machine has started', async () => {
+  it('keeps a boot order until the machine has booted', async () => {
     const journal = createMemoryJournal();
     const open = () => openDiskStateStore({ journal, cluster: { name: 'lab', id: 'one' }, now: () => 0 });
     const first = await open();

@@ -36,7 +36,7 @@ export interface BootDeciderOptions {
 
 export interface BootScript {
   readonly text: string;
-  /** `wipe`: Talos, which wipes the disk and does nothing else. */
+  /** `wipe` boots Talos solely to wipe the disk. */
   readonly gives: 'talos' | 'wipe' | 'disk' | 'hold';
   readonly node?: string;
   readonly why: string;

@@ -7,24 +7,24 @@ const running = afterRunning(undefined, OLD, 'boot-1');
 const written = afterWriting(running, NEW, 'boot-1');
 
 // @proves S4-59
-describe('a node that boots from the network is given what its disk has', () => {
+describe('a node that always netboots', () => {
   it.each<readonly [string, DiskImages, string]>([
-    ['what it runs', running, OLD.talos],
+    ['the running version', running, OLD.talos],
     [
-      'the new version as soon as the disk is written, also when the node is looked at once more',
+      'the new version once the disk is written, even if the old version is still running',
       afterRunning(written, OLD, 'boot-1'),
       NEW.talos,
     ],
-    ['the new version after it was seen to run', afterRunning(written, NEW, 'boot-2'), NEW.talos],
-    ['the one before when the new one was started and never seen: Talos went back', afterStart(written), OLD.talos],
-    ['the one before after a rollback', afterReverting(afterRunning(written, NEW, 'boot-2'), 'boot-2'), OLD.talos],
-    ['the same after a restart in between', afterStart(running), OLD.talos],
-    ['what it runs after a rollback to something that nobody has seen', afterReverting(running, 'boot-1'), OLD.talos],
-  ])('%s', (_name, images, talos) => {
+    ['the new version after it was observed running', afterRunning(written, NEW, 'boot-2'), NEW.talos],
+    ['the old version if the new one never came up, since Talos has reverted', afterStart(written), OLD.talos],
+    ['the old version after a rollback', afterReverting(afterRunning(written, NEW, 'boot-2'), 'boot-2'), OLD.talos],
+    ['the same version after a reboot', afterStart(running), OLD.talos],
+    ['the running version after a rollback to an unknown image', afterReverting(running, 'boot-1'), OLD.talos],
+  ])('is served %s', (_name, images, talos) => {
     expect(imageToServe(images).talos).toBe(talos);
   });
 
-  it('remembers the other boot entry through restarts', () => {
+  it('keeps its fallback boot entry across reboots', () => {
     const restarted = afterRunning(afterRunning(written, NEW, 'boot-2'), NEW, 'boot-3');
 
     expect(restarted).toEqual({ current: NEW, before: OLD });

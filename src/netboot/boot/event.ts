@@ -3,7 +3,7 @@ import type { DescribedMachine } from '../http/boot-listener.ts';
 
 export type NetbootEvent = { readonly v: 1; readonly time: number } & NetbootFact;
 
-/** The machine of the event, as far as it is known. */
+/** The machine that the event is about, as far as it is known. */
 export interface Subject {
   readonly node?: string;
   readonly mac?: string;
@@ -20,7 +20,7 @@ export type NetbootFact =
       readonly file?: string;
       readonly why: string;
     })
-  /** Got an address from the DHCP server of the network. */
+  /** The machine got an address from the network's DHCP server. */
   | (Subject & { readonly kind: 'address'; readonly by: string })
   | (Subject & {
       readonly kind: 'script';

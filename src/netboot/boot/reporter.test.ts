@@ -3,7 +3,7 @@ import { createBootDirectory } from './directory.ts';
 import type { NetbootEvent } from './event.ts';
 import { Reporter } from './reporter.ts';
 
-it('a text of a client neither begins a line of the log nor looks like a suggested command', () => {
+it('text from a client cannot inject a log line or fake a suggested command', () => {
   const events: NetbootEvent[] = [];
   const directory = createBootDirectory([], 'cluster.yaml');
   const reporter = new Reporter({ directory: () => directory, now: () => 0, emit: (event) => events.push(event) });

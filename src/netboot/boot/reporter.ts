@@ -112,7 +112,7 @@ export class Reporter {
   }
 }
 
-/** File names and TFTP error texts come from the client: they must neither begin a line of the log nor look like a suggested command. */
+/** Sanitises file names and TFTP error texts from the client, so that they cannot inject a log line or fake a suggested command. */
 function quotable(text: string): string {
   return visibleText(text.slice(0, 500)).replaceAll('`', '?');
 }

@@ -44,7 +44,7 @@ export interface BootServerOptions {
   configArguments(node: string): readonly string[];
   /** The node's machine has been told to start Talos. */
   onTalos(node: string, address: string): void;
-  /** The node's machine has fetched all of the image that wipes its disk. */
+  /** Called once the node has downloaded the whole wipe image. */
   onWipe(node: string): void;
   /** Reloads other servers' records and returns false on failure. A wipe is served only after this succeeds. */
   catchUp?(): Promise<boolean>;

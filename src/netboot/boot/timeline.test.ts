@@ -24,7 +24,7 @@ const script = (gives: 'talos' | 'hold', subject: object = CP_1): NetbootFact =>
   ...subject,
 });
 
-/** One event a second. */
+/** Records the events one second apart, and returns the timelines. */
 async function follow(facts: readonly NetbootFact[], journal = createMemoryJournal(), from = 0): Promise<Timelines> {
   const timelines = await openTimelines(journal, 'lab');
   for (const [index, fact] of facts.entries()) await timelines.take({ v: 1, time: from + index * 1_000, ...fact });
@@ -44,9 +44,9 @@ const BOOT = [
   { kind: 'stage', ...CP_1, stage: 'maintenance' },
 ] as const satisfies readonly NetbootFact[];
 
-describe('the way of a machine', () => {
+describe('a boot timeline', () => {
   // @proves S4-3 S4-35
-  it('goes from its first packet to Talos, and begins anew with the next start', async () => {
+  it('runs from the first packet to Talos, and restarts at the next boot', async () => {
     const journal = createMemoryJournal();
     const first = await follow(BOOT, journal);
 
@@ -64,7 +64,7 @@ describe('the way of a machine', () => {
   });
 
   // @proves S4-36
-  it('of one that waits goes on under its name once it is in the file', async () => {
+  it('continues under the node name once a waiting machine is added to the cluster file', async () => {
     const unknown = { mac: MAC };
     const timelines = await follow([asked('BIOS', unknown), script('hold', unknown), script('talos')]);
 
@@ -80,7 +80,7 @@ describe('the way of a machine', () => {
     [4, 'told-talos', 'PXE-10'],
     [6, 'has-image', 'PXE-14'],
     [7, undefined, undefined],
-  ])('that ends after %i events stops at %s', async (count, step, symptom) => {
+  ])('that ends after %i events is stuck at %s', async (count, step, symptom) => {
     const timeline = (await follow(BOOT.slice(0, count))).get('cp-1');
     if (timeline === undefined) throw new Error('no timeline');
 
@@ -95,18 +95,18 @@ describe('the way of a machine', () => {
   it.each<[string, readonly NetbootFact[]]>([
     ['is sent to its disk by PXE', [{ ...ignored, file: '' }, address]],
     ['is sent to its disk by HTTP boot', [{ ...ignored, file: 'http://10.0.4.2:8080/boot-from-disk.efi' }, address]],
-    ['is left alone', [ignored, address]],
+    ['is ignored', [ignored, address]],
     ['renews its lease', [address]],
-    ['takes an address once Talos runs', [...BOOT, address]],
-    ['is known only once iPXE names its cards', [...BOOT, asked('UEFI', { mac: MAC }), ...BOOT.slice(3)]],
-  ])('does not stop where the machine %s', async (_name, facts) => {
+    ['leases an address once Talos runs', [...BOOT, address]],
+    ['is unknown until iPXE lists its NICs', [...BOOT, asked('UEFI', { mac: MAC }), ...BOOT.slice(3)]],
+  ])('is not stuck if the machine %s', async (_name, facts) => {
     const timelines = await follow(facts);
 
     expect([...timelines.values()].flatMap((one) => stuckMachine(one, 600_000) ?? [])).toEqual([]);
     expect(timelines.has(MAC)).toBe(false);
   });
 
-  it('does not fill the memory with machines that somebody makes up', async () => {
+  it('is kept for at most 256 unknown machines, so that fake machines cannot exhaust memory', async () => {
     const made = Array.from({ length: 300 }, (_, index) =>
       asked('BIOS', { mac: `02:00:00:00:${(index >> 8).toString(16)}:${(index & 255).toString(16)}` }),
     );

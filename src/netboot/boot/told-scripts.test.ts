@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ServedScripts } from './told-scripts.ts';
 
-test('the same script is told once for each start of a machine', () => {
+test('repeated requests for the same script are reported once per boot', () => {
   const scripts = new ServedScripts();
   const mac = '00:23:24:00:00:01';
   const ask = (time: number, { why = 'it is cp-1', address = '10.0.4.50' } = {}): boolean =>

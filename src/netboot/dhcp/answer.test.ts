@@ -27,7 +27,7 @@ function heard(answer: Answer): DhcpMessage {
   return message;
 }
 
-describe('the answer to firmware that wants to boot', () => {
+describe('the reply to a boot request', () => {
   it.each([
     ['ipxe-rom-bios', SCRIPT, 'PXEClient'],
     ['undionly-after-chain', SCRIPT, 'PXEClient'],
@@ -35,7 +35,7 @@ describe('the answer to firmware that wants to boot', () => {
     ['aavmf-pxe', 'arm64/snponly.efi', 'PXEClient'],
     ['ovmf-http', 'http://10.0.4.2:8080/ipxe/snponly.efi', 'HTTPClient'],
     ['aavmf-http', 'http://10.0.4.2:8080/ipxe/arm64/snponly.efi', 'HTTPClient'],
-  ])('%s is led to %s', (name, file, vendorClass) => {
+  ])('points %s to %s', (name, file, vendorClass) => {
     const message = heard(ask(sent(name)));
 
     expect(message).toMatchObject({ op: 2, xid: sent(name).xid, yiaddr: '0.0.0.0', siaddr: '10.0.4.2', file });
@@ -47,18 +47,18 @@ describe('the answer to firmware that wants to boot', () => {
     expect(message.options.get(OPTION.uuid)).toEqual(sent(name).options.get(OPTION.uuid));
   });
 
-  it('has a priority for iPXE, which would otherwise take the boot file of the router', () => {
+  it("sets a priority for iPXE, which would otherwise use the router's boot file", () => {
     expect(heard(ask(sent('undionly-after-chain'))).options.get(OPTION.ipxe)).toEqual(Uint8Array.of(1, 1, 1));
     expect(heard(ask(sent('ovmf-pxe'))).options.has(OPTION.ipxe)).toBe(false);
   });
 
-  it('names the machine as iPXE, dmidecode and Talos do', () => {
+  it('has the MAC and UUID in the format that iPXE, dmidecode and Talos use', () => {
     expect(ask(sent('ovmf-pxe'))).toMatchObject({
       client: { mac: '00:23:24:00:00:01', uuid: '4c4c4544-0042-3510-8052-b4c04f500001' },
     });
   });
 
-  it('is an acknowledgement to the sender on port 4011, with the file of the first answer', () => {
+  it('on port 4011 is an ACK to the sender, with the same file as the first reply', () => {
     const pastReplies: readonly PastReply[] = [{ file: 'other.efi', xid: 1, time: 0 }];
     const answer = ask(sent('ovmf-pxe-4011'), { port: 4011, pastReplies });
 
@@ -67,7 +67,7 @@ describe('the answer to firmware that wants to boot', () => {
     expect(ask(sent('ovmf-pxe-4011'))).toEqual({ kind: 'ordinary' });
   });
 
-  it('goes to the relay that passed the question on, with what the relay added', () => {
+  it('goes to the relay that forwarded the request, and echoes the relay agent option', () => {
     const relayed = sent('ovmf-pxe');
     const options = new Map(relayed.options).set(OPTION.relayAgent, Uint8Array.of(1, 1, 7));
     const answer = ask({ ...relayed, giaddr: '10.0.9.1', hops: 1, options });
@@ -77,7 +77,7 @@ describe('the answer to firmware that wants to boot', () => {
     expect(heard(answer).giaddr).toBe('10.0.9.1');
   });
 
-  it('is "boot from your disk" as PXE and HTTP boot understand it', () => {
+  it('can send both PXE and HTTP boot clients to their disk', () => {
     const planFor = (): BootPlan => ({ kind: 'disk', why: 'it is installed' });
     const pxe = heard(ask(sent('ovmf-pxe'), { planFor }));
 
@@ -89,21 +89,21 @@ describe('the answer to firmware that wants to boot', () => {
     expect(heard(ask(sent('ovmf-http'), { planFor })).file).toBe('http://10.0.4.2:8080/boot-from-disk.efi');
   });
 
-  it('is the signed image itself with Secure Boot, by the protocol that the firmware speaks', () => {
+  it("points Secure Boot firmware directly to the signed image, over the firmware's protocol", () => {
     const planFor = (): BootPlan => ({ kind: 'image', path: 'assets/talos/uki.efi', why: '' });
 
     expect(heard(ask(sent('ovmf-pxe'), { planFor })).file).toBe('assets/talos/uki.efi');
     expect(heard(ask(sent('ovmf-http'), { planFor })).file).toBe('http://10.0.4.2:8080/assets/talos/uki.efi');
   });
 
-  it('changes when the machine comes back again and again, and is its disk in the end', () => {
+  it('offers another file during a boot loop, and finally falls back to the disk', () => {
     const pastReplies: PastReply[] = [];
     const files: string[] = [];
     for (let xid = 1; xid <= 8; xid += 1) {
       const answer = ask({ ...sent('ipxe-rom-bios'), xid }, { pastReplies, now: xid * 1000 });
       if (answer.kind !== 'reply') throw new Error('silent');
       files.push(answer.file);
-      // Each question is sent twice, as firmware does when it heard nothing.
+      // Each request is sent twice, as firmware does when it gets no reply.
       for (let times = 0; times < 2; times += 1) pastReplies.push({ file: answer.file, xid, time: xid * 1000 });
     }
     const binary = 'tftp://10.0.4.2/chain/undionly.kpxe';
@@ -112,7 +112,7 @@ describe('the answer to firmware that wants to boot', () => {
     expect(ask(sent('ipxe-rom-bios'), { pastReplies, now: 120_000 })).toMatchObject({ file: SCRIPT });
   });
 
-  it('is the binary at once for an iPXE that was built without HTTP', () => {
+  it("offers our iPXE binary immediately if the client's iPXE lacks HTTP support", () => {
     const message = sent('ipxe-rom-bios');
     const options = new Map(message.options).set(OPTION.ipxe, Uint8Array.of(0x15, 1, 1));
 
@@ -120,8 +120,8 @@ describe('the answer to firmware that wants to boot', () => {
   });
 });
 
-describe('silence', () => {
-  it('has a reason where a machine wanted to boot', () => {
+describe('no reply is sent', () => {
+  it('to an unsupported or ignored boot client, and the reason is reported', () => {
     const message = sent('ovmf-pxe');
     const as = (type: number): DhcpMessage => ({
       ...message,
@@ -133,7 +133,7 @@ describe('silence', () => {
     expect(ask(message, { planFor: () => ({ kind: 'ignore', why: 'no node' }) })).toMatchObject({ why: 'no node' });
   });
 
-  it('is kept towards ordinary clients, servers, and requests that are for the DHCP server', () => {
+  it('to ordinary clients, to servers, or to requests meant for the DHCP server', () => {
     const message = sent('ovmf-pxe');
     const options = new Map(message.options);
     options.delete(OPTION.vendorClass);

@@ -60,7 +60,7 @@ export type Answer =
       readonly message: DhcpMessage;
       /** The reply's destination. A machine without an address is reached by broadcast or through its relay. */
       readonly to: 'everybody' | 'relay' | 'sender';
-      /** A file name or URL; empty: the machine's own disk. */
+      /** A file name or URL. Empty if the machine should boot from its disk. */
       readonly file: string;
       readonly why: string;
     };
@@ -113,7 +113,7 @@ function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): Choic
   if (isSecond && last !== undefined) return { file: last.file };
   const files = plan.kind === 'image' ? [imageAt(server, client, plan.path)] : filesFor(server, client);
   const times = (file: string): number => new Set(recent.filter((one) => one.file === file).map(({ xid }) => xid)).size;
-  // This request comes from our freshly loaded iPXE. Retry the script, which had failed only in another iPXE build.
+  // This request comes from our freshly loaded iPXE. Offer the script again, since the earlier failures were in a different iPXE build.
   const before = recent.findLast(({ xid }) => xid !== message.xid);
   const [script = '', binary] = files;
   if (binary !== undefined && before?.file === binary && times(binary) === 1) return { file: script };
@@ -187,18 +187,18 @@ function reply(query: DhcpQuery, client: BootClient, file: string): DhcpMessage 
 }
 
 /**
- * PXE's own option 43: discovery control (6) with "just download the file". Without it EDK2 goes on to ask on port 4011 (PxeBcDhcp4.c), and
- * old ROMs end there with PXE-E55.
+ * PXE's option 43, with discovery control (6) set to "just download the file". Without it, EDK2 sends a second request to port 4011
+ * (PxeBcDhcp4.c), and old ROMs fail at that step with PXE-E55.
  */
 const DOWNLOAD_THE_FILE = Uint8Array.of(6, 1, 8, 255);
 
 /**
- * iPXE's own option 175: priority (1) of 1. iPXE otherwise takes the boot file of the DHCP server before that of a proxy, and a router that names
- * `undionly.kpxe` makes it load itself without end (`reprioritise_settings` in iPXE's core/settings.c).
+ * iPXE's option 175, with priority (sub-option 1) set to 1. Without it, iPXE prefers the DHCP server's boot file to a proxy's, and reloads
+ * itself forever if the router offers `undionly.kpxe` (`reprioritise_settings` in iPXE's core/settings.c).
  */
 const IPXE_PRIORITY_OPTION = Uint8Array.of(1, 1, 1);
 
-/** A boot menu of one item, "local boot" (type 0), chosen at once: firmware goes on to its next boot entry within seconds. */
+/** A boot menu whose only item, "local boot" (type 0), is selected immediately. Firmware moves to its next boot entry within seconds. */
 function localBootMenu(address: string): Uint8Array {
   const text = latin1('Boot from the disk');
   return Buffer.concat([

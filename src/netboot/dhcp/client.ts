@@ -19,7 +19,7 @@ export interface IpxeClient {
 
 export type ClientReading =
   | { readonly kind: 'client'; readonly client: BootClient }
-  /** An ordinary DHCP client: a telephone, or a machine whose system is up. */
+  /** An ordinary DHCP client, such as a phone or a machine that has already booted. */
   | { readonly kind: 'ordinary' }
   /** A network boot client that this server does not support. */
   | { readonly kind: 'foreign'; readonly mac: string | undefined; readonly why: string };
@@ -68,7 +68,10 @@ function subOptions(bytes: Uint8Array = new Uint8Array()): ReadonlySet<number> {
   return found;
 }
 
-/** Type 0, then 16 bytes as in SMBIOS: the first three groups little-endian. Some firmware leaves it out or fills it with one value. */
+/**
+ * Parses the UUID option: type 0, then 16 bytes in SMBIOS order (the first three groups are little-endian). Some firmware omits the option, or
+ * fills it with 0x00 or 0xff.
+ */
 export function uuidOf(bytes: Uint8Array | undefined): string | undefined {
   if (bytes?.length !== 17 || bytes[0] !== 0) return undefined;
   const raw = Buffer.from(bytes.subarray(1));

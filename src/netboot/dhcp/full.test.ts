@@ -81,7 +81,7 @@ function send(
   return answerLeaseRequest(question);
 }
 
-/** As the machine reads it off the wire. */
+/** Returns the reply as the machine would parse it off the wire. */
 function heard(answer: LeaseAnswer): Readonly<Record<string, unknown>> {
   const message = answer.kind === 'reply' ? parseDhcpMessage(serializeDhcpMessage(answer.message)) : undefined;
   if (answer.kind === 'silent' || message === undefined) return { kind: 'silent' };
@@ -99,9 +99,9 @@ const { discover, offer, request, ack, nak, inform, decline, release } = MESSAGE
 const SILENT = { kind: 'silent' };
 const OURS = { to: '10.0.4.2' };
 
-describe('a server that gives out addresses', () => {
+describe('the full DHCP server', () => {
   // @proves S2-42
-  it('gives a node its own address and name, in all of RFC 2131’s four messages', () => {
+  it('gives a node its reserved address and name in the four-message exchange of RFC 2131', () => {
     const told = { yiaddr: '10.0.4.101', to: '255.255.255.255', mask: '255.255.255.0', name: 'cp-1' };
 
     expect(heard(send(CP_1, discover))).toEqual({ type: offer, ...told });
@@ -110,7 +110,7 @@ describe('a server that gives out addresses', () => {
     expect(answer.kind === 'reply' && answer.message.options.get(OPTION.clientIdentifier)).toEqual(Uint8Array.of(1, 2));
   });
 
-  it('gives others what is free in its range, each the same again, and says when nothing is left', () => {
+  it('gives other machines a stable address from the range, and reports when the range is exhausted', () => {
     const machines = [PHONE, '02:00:00:00:00:ab', '02:00:00:00:00:ac'];
     const given = machines.map((mac) => heard(send(mac, discover))['yiaddr']);
 
@@ -122,22 +122,22 @@ describe('a server that gives out addresses', () => {
   });
 
   it.each<[string, string, Sent, object]>([
-    ['another server’s offer is taken', PHONE, { asks: '10.0.4.50', to: '10.0.4.1' }, SILENT],
-    ['a machine comes back that is not known', PHONE, { asks: '10.0.4.50' }, SILENT],
-    ['a node comes back with its address', CP_1, { asks: '10.0.4.101' }, { type: ack }],
-    ['a node comes back with another one', CP_1, { asks: '10.0.4.52' }, { type: nak, yiaddr: NO_ADDRESS }],
+    ['the client accepts another server’s offer', PHONE, { asks: '10.0.4.50', to: '10.0.4.1' }, SILENT],
+    ['an unknown machine requests its previous address', PHONE, { asks: '10.0.4.50' }, SILENT],
+    ['a node requests its reserved address', CP_1, { asks: '10.0.4.101' }, { type: ack }],
+    ['a node requests a different address', CP_1, { asks: '10.0.4.52' }, { type: nak, yiaddr: NO_ADDRESS }],
     ['a lease is renewed', CP_1, { ciaddr: '10.0.4.101' }, { type: ack, to: '10.0.4.101' }],
     [
-      'it came through a relay',
+      'the request came through a relay',
       CP_1,
       { asks: '10.0.4.101', ...OURS, giaddr: '10.0.4.9' },
       { type: ack, to: '10.0.4.9' },
     ],
-  ])('answers as the RFC wants it when %s', (_name, mac, sent, wanted) => {
+  ])('replies as the RFC requires when %s', (_name, mac, sent, wanted) => {
     expect(heard(send(mac, request, sent))).toMatchObject(wanted);
   });
 
-  it('keeps an address that is somebody else’s out of use, frees what is given back, and informs without a lease', () => {
+  it('avoids a declined address, frees a released one, and answers DHCPINFORM without a lease', () => {
     expect(send(PHONE, decline, { asks: '10.0.4.50' })).toMatchObject({
       problem: expect.stringContaining('10.0.4.50'),
     });
@@ -147,7 +147,7 @@ describe('a server that gives out addresses', () => {
     expect(heard(send(PHONE, inform, { ciaddr: '10.0.4.77' }))).toMatchObject({ type: ack, yiaddr: NO_ADDRESS });
   });
 
-  it('knows after a restart who has what', () => {
+  it('remembers its leases after a restart', () => {
     send(PHONE, request, { asks: '10.0.4.52', ...OURS });
     book = open();
 
@@ -160,17 +160,17 @@ describe('networks behind relays', () => {
   const network = (subnet: string) => ({ network: { subnet, nameservers: [], nameOf: () => undefined }, book });
 
   it.each([
-    ['of its own network', { giaddr: NO_ADDRESS, ciaddr: NO_ADDRESS }, '10.0.4.0/24'],
+    ["in the server's own network", { giaddr: NO_ADDRESS, ciaddr: NO_ADDRESS }, '10.0.4.0/24'],
     ['behind a relay', { giaddr: '10.0.9.1', ciaddr: NO_ADDRESS }, '10.0.9.0/24'],
     ['that renews an address from behind a relay', { giaddr: NO_ADDRESS, ciaddr: '10.0.9.50' }, '10.0.9.0/24'],
     ['behind a relay of a network that another server serves', { giaddr: '10.9.0.1', ciaddr: NO_ADDRESS }, undefined],
-  ])('a machine %s', (_name, message, subnet) => {
+  ])('the network is looked up for a machine %s', (_name, message, subnet) => {
     const served = ['10.0.4.0/24', '10.0.9.0/24'].map(network);
 
     expect(networkOfClient(message, served)?.network.subnet).toBe(subnet);
   });
 
-  it('the relay is the router where the file names none, and a renewal that would take that away is left to the relay', () => {
+  it('the gateway defaults to the relay, and a renewal that bypasses the relay is ignored because it would drop the gateway', () => {
     const plan = { ...PLAN, from: ipv4ToNumber('10.0.9.50'), to: ipv4ToNumber('10.0.9.50'), reserved: new Map() };
     const far = new LeaseBook({ plan: () => plan, now: () => now, onLease: () => undefined });
     const ask = (type: number, fields: Sent) => send(PHONE, type, fields, { ...network('10.0.9.0/24'), book: far });

@@ -50,7 +50,7 @@ export interface LeaseQuery {
   readonly server: BootServer;
   readonly book: LeaseBook;
   readonly network: LeaseNetwork;
-  /** The boot answer for this machine, if it asked for one: its options and its file are added. */
+  /** The boot reply, if the machine asked to netboot. Its options and boot file are added to the lease reply. */
   readonly boot?: DhcpMessage;
 }
 
@@ -170,7 +170,7 @@ function refuse({ message, server }: LeaseQuery): LeaseAnswer {
   };
 }
 
-/** The identifiers that the client and a relay sent go back to them (RFC 6842, RFC 3046). */
+/** Builds a reply that echoes the client identifier and the relay agent option (RFC 6842, RFC 3046). */
 function answerTo(message: DhcpMessage, options: Map<number, Uint8Array>): DhcpMessage {
   for (const code of [OPTION.clientIdentifier, OPTION.relayAgent]) {
     const value = message.options.get(code);

@@ -31,11 +31,11 @@ test.each([
   ],
   ['iPXE', solicit(UUID, 'PXEClient:Arch:00007', 'iPXE'), 'fe80::1', undefined],
   ['an operating system', solicit(UUID, 'MSFT 5.0'), 'fe80::1', undefined],
-])('a DHCPv6 question: %s', (_, bytes, sender, boot) => {
+])('only firmware is detected as a DHCPv6 boot client: %s', (_, bytes, sender, boot) => {
   expect(readIpv6Boot(bytes, sender)).toEqual(boot);
 });
 
-test('no damage to a message makes it throw', () => {
+test('the parser never throws on a corrupt message', () => {
   fc.assert(
     fc.property(fc.nat(60), fc.nat(255), fc.nat(70), fc.string(), (at, byte, length, sender) => {
       const bytes = solicit(UUID, 'PXEClient:Arch:00007');

@@ -6,7 +6,7 @@ export interface LeasePlan {
   readonly to: number;
   /** Reservations by MAC. No other machine ever gets these addresses. */
   readonly reserved: ReadonlyMap<string, Reservation>;
-  /** Addresses that are in use already: of this server, of the gateway, a VIP. */
+  /** Addresses that are already in use: this server's, the gateway's and any VIP. */
   readonly taken: ReadonlySet<string>;
 }
 

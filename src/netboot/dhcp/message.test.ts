@@ -6,7 +6,7 @@ const byte = fc.integer({ min: 0, max: 255 });
 const address = fc.tuple(byte, byte, byte, byte).map((parts) => parts.join('.'));
 const text = (longest: number): fc.Arbitrary<string> =>
   fc.array(fc.integer({ min: 1, max: 255 }), { maxLength: longest }).map((codes) => String.fromCharCode(...codes));
-/** All but padding, the end, and the one that is about the message itself. */
+/** Any option code except pad, end and overload. */
 const code = fc.integer({ min: 1, max: 254 }).filter((value) => value !== OPTION.overload);
 
 const message: fc.Arbitrary<DhcpMessage> = fc.record({
@@ -29,7 +29,7 @@ const message: fc.Arbitrary<DhcpMessage> = fc.record({
 });
 
 describe('DHCP messages', () => {
-  it('are read as they were written, long options too', () => {
+  it('round-trip, including long options', () => {
     fc.assert(
       fc.property(message, (given) => {
         expect(parseDhcpMessage(serializeDhcpMessage(given))).toEqual(given);
@@ -37,7 +37,7 @@ describe('DHCP messages', () => {
     );
   });
 
-  it('never throw, for any message', () => {
+  it('never make the parser throw', () => {
     const noise = fc.uint8Array({ maxLength: 700 });
     const broken = fc
       .tuple(message, fc.nat({ max: 700 }), fc.array(fc.tuple(fc.nat({ max: 600 }), byte), { maxLength: 20 }))
@@ -56,7 +56,7 @@ describe('DHCP messages', () => {
     );
   });
 
-  it('hold options in the fields for names as well, where they say so', () => {
+  it('may hold options in the `sname` and `file` fields if the overload option is set', () => {
     const given = Buffer.alloc(300);
     given.writeUInt32BE(0x63_82_53_63, 236);
     given.set([OPTION.overload, 1, 3, 255], 240);
@@ -69,7 +69,7 @@ describe('DHCP messages', () => {
     expect(read?.options.get(OPTION.vendorClass)).toEqual(Uint8Array.of(80, 88, 69));
   });
 
-  it('name a card only where there is one', () => {
+  it('have a MAC only if the hardware type is Ethernet', () => {
     expect(macOf({ hardwareType: 1, chaddr: Uint8Array.of(0, 0x23, 0x24, 0, 0, 0xab) })).toBe('00:23:24:00:00:ab');
     expect(macOf({ hardwareType: 32, chaddr: new Uint8Array() })).toBeUndefined();
   });

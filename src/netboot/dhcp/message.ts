@@ -140,7 +140,7 @@ export function macOf({ hardwareType, chaddr }: Pick<DhcpMessage, 'hardwareType'
   return [...chaddr].map((byte) => byte.toString(16).padStart(2, '0')).join(':');
 }
 
-/** Texts in options may or may not end with a zero. */
+/** Decodes a text option, which may or may not end with a zero byte. */
 export function textOf(bytes: Uint8Array | undefined): string {
   const text = Buffer.from(bytes ?? []).toString('latin1');
   const end = text.indexOf('\0');
@@ -156,7 +156,7 @@ export function addressBytes(address: string): Uint8Array {
   return Uint8Array.from(address.split('.').map(Number));
 }
 
-/** Parts of the same option are one value (RFC 3396 §7). */
+/** Repeated instances of an option are concatenated into one value (RFC 3396 §7). */
 function readOptions(area: Uint8Array, into: Map<number, Uint8Array>): void {
   for (let at = 0; at < area.length;) {
     const code = area[at] ?? END;

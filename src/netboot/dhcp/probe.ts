@@ -133,7 +133,7 @@ function serverIn(message: DhcpMessage | undefined, xids: ReadonlyMap<number, nu
   };
 }
 
-/** Some servers answer twice: once with an address, once with what to boot. */
+/** Some servers reply twice: once with an address, and once with a boot file. */
 function merged(before: FoundDhcpServer | undefined, now: FoundDhcpServer): FoundDhcpServer {
   const both = now.biosFile === undefined ? { ...before, ...now } : { ...now, ...before };
   return { ...both, givesAddresses: now.givesAddresses || before?.givesAddresses === true };

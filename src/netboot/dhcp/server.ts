@@ -200,7 +200,10 @@ class DhcpCore implements DhcpServer {
     if (leased !== undefined) emit({ kind: 'address', ...leased, by: server.address });
   }
 
-  /** A second DHCP server that the startup probe missed (off, slow or behind a relay) only shows when a machine accepts its offer. */
+  /**
+   * Warns when a machine accepts another DHCP server's offer. This is the only sign of a server that the startup probe missed because it was
+   * off, slow or behind a relay.
+   */
   #warnOfSecondServer(request: DhcpMessage, now: number): void {
     const { server, emit } = this.#options;
     const other = chosenServer(request);

@@ -39,12 +39,12 @@ const unknown = (changes: Partial<NetbootEvidence>): readonly string[] =>
 
 const reached = (step: BootStep, time = 0): Timeline => ({ steps: [{ step, time }] });
 
-describe('what keeps machines from a boot server', () => {
-  it('is nothing where all is well', () => {
+describe('the netboot doctor', () => {
+  it('finds no problem in a healthy setup', () => {
     expect(judgeNetboot(WELL).map(({ state }) => state)).toEqual(Array.from({ length: 4 }, () => 'right'));
   });
 
-  it('is no container that hears the DHCP server, and not that the boot server itself gives out the addresses', () => {
+  it('accepts a container that receives DHCP replies, and a boot server that leases addresses itself', () => {
     expect(wrong({ isContained: true })).toEqual([]);
     expect(wrong({ offers: [{ address: '10.0.4.2', givesAddresses: true }] })).toEqual([]);
   });
@@ -54,11 +54,11 @@ describe('what keeps machines from a boot server', () => {
     ['/undionly.kpxe'],
     ['snponly.efi', 'undionly.kpxe'],
     ['http://10.0.4.2:8080/boot.ipxe'],
-  ])('is no router that sends machines here for %s', (file, biosFile?: string) =>
+  ])('accepts a router that points machines to %s on this server', (file, biosFile?: string) =>
     expect(wrong(sendsHere(file, biosFile))).toEqual([]),
   );
 
-  it('is not known for nodes in another network until one has come through, and they need no DHCP server here', () => {
+  it('reports a remote network as unknown until one of its nodes gets through, and requires no local DHCP server for it', () => {
     const remote = [{ network: '192.168.40.0/24', nodes: ['cp-1', 'w-1'] }];
     const far = { remote, hasLocalNodes: false, isContained: true, offers: WELL.offers?.slice(1) ?? [] };
 
@@ -69,7 +69,7 @@ describe('what keeps machines from a boot server', () => {
     expect(unknown({ ...far, timelines: new Map([['w-1', reached('installed')]]) })).toEqual([]);
   });
 
-  it('names the machines that wait or have stopped lately', () => {
+  it('lists machines that are waiting or recently got stuck', () => {
     const timelines = new Map([
       ['00:23:24:00:00:99', reached('waits')],
       ['cp-1', reached('told-talos')],
@@ -82,7 +82,7 @@ describe('what keeps machines from a boot server', () => {
     ]);
   });
 
-  it('asks only those for root who are not', () => {
+  it('asks for root only if the user is not root', () => {
     const { closed: _, ...unread } = WELL;
     const hints = (isRoot: boolean) => judgeNetboot({ ...unread, isRoot }).flatMap(({ hint }) => hint ?? []);
 
@@ -94,7 +94,7 @@ describe('what keeps machines from a boot server', () => {
 
   // @proves S4-51
   it.each<[string, Partial<NetbootEvidence>, string, string | undefined]>([
-    ['no DHCP server', { offers: [] }, 'No DHCP server assigns addresses', 'PXE-1'],
+    ['a missing DHCP server', { offers: [] }, 'No DHCP server assigns addresses', 'PXE-1'],
     [
       'another boot server',
       { offers: [{ address: '10.0.4.1', givesAddresses: true, bootFile: 'pxelinux.0' }] },
@@ -114,36 +114,36 @@ describe('what keeps machines from a boot server', () => {
       undefined,
     ],
     [
-      'a container',
+      'an isolated container',
       { address: '172.17.0.2', isContained: true, offers: [] },
       'container has an isolated network',
       'PXE-1',
     ],
-    ['no DHCP server beside a container', { isContained: true, offers: [] }, 'No DHCP server', 'PXE-1'],
-    ['no boot server', { server: 'none' }, 'No boot server runs', undefined],
-    ['what the server says itself', { problems: ['cluster.yaml was not reloaded'] }, 'not reloaded', undefined],
+    ['a missing DHCP server from a container', { isContained: true, offers: [] }, 'No DHCP server', 'PXE-1'],
+    ['a missing boot server', { server: 'none' }, 'No boot server runs', undefined],
+    ['a problem that the server reports', { problems: ['cluster.yaml was not reloaded'] }, 'not reloaded', undefined],
     [
       'a DHCP server beside ours',
       { offers: ['10.0.4.1', '10.0.4.2'].map((address) => ({ address, givesAddresses: true })) },
       'two machines may get the same one',
       undefined,
     ],
-    ['a file of the router that is not here', sendsHere('pxelinux.0'), 'which this server does not have', 'PXE-5'],
-    ['a file of the router for UEFI alone', sendsHere('snponly.efi'), 'including BIOS machines', 'PXE-6'],
+    ['a router that offers a missing file', sendsHere('pxelinux.0'), 'which this server does not have', 'PXE-5'],
+    ['a router that offers only a UEFI file', sendsHere('snponly.efi'), 'including BIOS machines', 'PXE-6'],
     [
-      'a URL of the router with another port',
+      'a router that offers a URL with the wrong port',
       sendsHere('http://10.0.4.2/boot.ipxe'),
       'to boot http://10.0.4.2/',
       'PXE-4',
     ],
     ['a firewall', { closed: ['UDP 4011'] }, 'has no rule for UDP 4011', 'PXE-4'],
     [
-      'a file that is not there',
+      'a missing file',
       { fetched: [{ url: 'http://10.0.4.2:8080/a', problem: 'status 404' }] },
       'http://10.0.4.2:8080/a: status 404',
       'PXE-10',
     ],
-  ])('may be %s', (_name, changes, message, symptom) => {
+  ])('detects %s', (_name, changes, message, symptom) => {
     expect(wrong(changes)).toEqual([[expect.stringContaining(message), symptom]]);
   });
 });
@@ -152,7 +152,7 @@ it.each([
   ['chain input { type filter hook input priority filter; policy drop; udp dport { 67, 69 } accept }', ['UDP 4011']],
   ['chain input { type filter hook input priority filter; policy accept; }', []],
   ['-P INPUT DROP\n-A INPUT -p udp -m udp --dport 67:69 -j ACCEPT', ['UDP 4011']],
-])('a firewall that lets in only what it names: %s', (rules, closed) => {
+])('finds the ports that a default-deny firewall blocks: %s', (rules, closed) => {
   expect(findClosedPorts(rules, ['UDP 67', 'UDP 69', 'UDP 4011'])).toEqual(closed);
 });
 
@@ -165,7 +165,7 @@ it.each([
   ['Realtek', ['PXE-20']],
   ['No bootable device.', ['PXE-19']],
   ['something else', []],
-])('"%s" on a screen is %j', (words, ids) => {
+])('maps the screen message "%s" to %j', (words, ids) => {
   expect(findNetbootSymptoms(words).map(({ id }) => id)).toEqual(ids);
   expect(NETBOOT_SYMPTOMS).toHaveLength(20);
 });

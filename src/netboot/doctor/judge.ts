@@ -23,7 +23,7 @@ export interface NetbootEvidence {
   readonly isRoot: boolean;
   /** The DHCP offers for a test boot request. Absent if the probe could not run. */
   readonly offers?: readonly FoundDhcpServer[];
-  /** Ports that a boot server needs and that another program has. */
+  /** Ports that the boot server needs but another program is using. */
   readonly taken: readonly TakenPort[];
   /** True in a container with its own network. */
   readonly isContained: boolean;
@@ -52,7 +52,7 @@ export interface NetbootCheck {
   readonly state: 'right' | 'wrong' | 'unknown';
   readonly message: string;
   readonly hint?: string;
-  /** For `ichor doctor netboot PXE-1`. */
+  /** A symptom id that the user can look up, as in `ichor doctor netboot PXE-1`. */
   readonly symptom?: string;
 }
 

@@ -22,6 +22,6 @@ it.each([
   ['10.0.4.130/25', [FAR]],
   ['10.0.112.2/9', []],
   ['192.168.1.2/24', [NEAR, FAR]],
-])('a server at %s names the nodes that are not on its link', async (cidr, remote) => {
+])('a server at %s lists the nodes outside its network', async (cidr, remote) => {
   expect(remoteNetworks(await loadSound(FILE), { address: cidr.split('/')[0] ?? '', cidr })).toEqual(remote);
 });

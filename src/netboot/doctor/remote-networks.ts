@@ -4,7 +4,7 @@ import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 
 export interface RemoteNetwork {
-  /** `192.168.40.0/24`, or an address where the file gives no prefix. */
+  /** A CIDR such as `192.168.40.0/24`, or a bare address if the cluster file gives no prefix length. */
   readonly network: string;
   readonly nodes: readonly string[];
 }

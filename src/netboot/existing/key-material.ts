@@ -7,7 +7,7 @@ import { constants, gunzipSync, inflateRawSync, type ZlibOptions } from 'node:zl
 /** How much of a file is searched. Configs, and archives of them, are far smaller. */
 export const SEARCHED_BYTES = 16 * 2 ** 20;
 
-/** Names what the content is ("a talosconfig"); undefined if no key was found. */
+/** Returns the kind of secret file, such as "a talosconfig". Undefined if no key was found. */
 export function findKeyMaterial(content: Buffer): string | undefined {
   for (const bytes of unpack(content)) {
     const found = findIn(bytes);
@@ -22,7 +22,7 @@ const BOLT_MAGIC = Buffer.from('edda0ced', 'hex');
 function findIn(bytes: Buffer): string | undefined {
   if (bytes.subarray(16, 20).equals(BOLT_MAGIC)) return 'an etcd database';
   const text = decode(bytes);
-  // The looser patterns would match the messages inside a kernel.
+  // Skip the looser text patterns for binary files: they would match message strings inside a kernel.
   const named = text.includes('\0') ? undefined : TEXT_FILES.find(([, matches]) => matches(text));
   return (named ?? KEYS.find(([, matches]) => matches(text)))?.[0];
 }
@@ -102,7 +102,7 @@ function inflateStart(inflate: (packed: Buffer, options: ZlibOptions) => Buffer,
         maxOutputLength: 2 * SEARCHED_BYTES,
       });
     } catch {
-      // Too large, or damaged further on: a shorter start is tried.
+      // The output is too large, or later data is corrupt. Retry with a shorter prefix.
     }
   }
   return Buffer.alloc(0);

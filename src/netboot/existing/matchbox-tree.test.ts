@@ -24,18 +24,18 @@ const find = (labels: Readonly<Record<string, string>>) => readMatchboxTree(TREE
 it.each([
   ['its MAC, however it is written', { mac: '0023.2400.0001' }, 'by-mac', '/assets/k'],
   ['the most selectors', { mac: '00:23:24:00:00:01', arch: 'arm64' }, 'by-both', '/assets/other'],
-])('chooses the group as matchbox does: by %s', (_name, labels, id, kernel) => {
+])("a machine's group is chosen as in matchbox: by %s", (_name, labels, id, kernel) => {
   expect(find(labels)).toMatchObject({ group: id, kernel });
 });
 
 // @proves S4-74
-it('leads no machine to a config that lies open', () => {
+it("a profile's unprotected config URL is removed and reported", () => {
   expect(find({ mac: '00:23:24:00:00:01' })?.args).toEqual(['a=1']);
   expect(readMatchboxTree(TREE).problems.join('\n')).toContain('profiles/talos.json sets talos.config');
 });
 
 // @proves F4-8
-it('names groups that can never be chosen, and profiles that are not there', () => {
+it('groups that can never match, and missing profiles, are reported', () => {
   expect(find({ mac: '00:00:00:00:00:99' })).toBeUndefined();
   const { problems } = readMatchboxTree(
     new Map([
@@ -69,7 +69,7 @@ it.each([
   { args: ['a=1 talos.config=http://10.0.4.2/cp.yaml', 'b=${uuid}'] },
   { args: ['talos.config.inline=KLUv  a=1', 'b=${uuid} "talos.config=x"'] },
   { kernel: '/assets/k talos.config=http://10.0.4.2/cp.yaml a=1', args: ['b=${uuid}'] },
-])('talos.config is taken out wherever it is on the line: %j', (boot) => {
+])('talos.config is removed from anywhere in the kernel command line: %j', (boot) => {
   expect(withBoot(boot).find(new Map())).toMatchObject({ kernel: '/assets/k', args: ['a=1', 'b=${uuid}'] });
 });
 
@@ -79,7 +79,7 @@ it.each(
     { initrd: [text] },
     { kernel: text },
   ]),
-)('a profile that would end the command of iPXE is named and not served: %j', (boot) => {
+)('a profile that would break out of its iPXE command is reported and not served: %j', (boot) => {
   const tree = withBoot(boot);
 
   expect(tree.find(new Map())).toBeUndefined();
@@ -87,7 +87,7 @@ it.each(
 });
 
 it.each([`${'['.repeat(200_000)}${']'.repeat(200_000)}`, '{"toString":1}'].map((value, index) => ({ value, index })))(
-  'a group with a value that is no text is a problem of the folder, and no crash: $index',
+  'a group with a non-string value is reported as a problem, without a crash: $index',
   ({ value }) => {
     const { problems } = readMatchboxTree(
       new Map([['groups/g.json', `{"profile":${value},"selector":{"mac":${value}}}`]]),

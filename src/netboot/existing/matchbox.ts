@@ -22,7 +22,7 @@ export function matchboxFiles(targets: readonly BootTarget[], server: string): R
   return files;
 }
 
-/** The image's own id, with a number where the same image is started with other arguments. */
+/** A profile's id is its image's id. A number is appended if the same image is used with different kernel arguments. */
 function profileIds(images: readonly NetbootImage[]): ReadonlyMap<string, string> {
   const used = new Map<string, number>();
   return new Map(

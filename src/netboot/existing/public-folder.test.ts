@@ -14,7 +14,7 @@ const PEM = String(generateKeyPairSync('ed25519').privateKey.export({ type: 'pkc
 const ENCODED = Buffer.from(PEM).toString('base64');
 const BUNDLE = fixture('a-contract-1.11.yaml');
 
-/** These give control of the cluster. */
+/** Files that give control of the cluster. */
 const CLUSTER_KEYS = {
   'a secrets bundle': BUNDLE,
   'a talosconfig': `context: lab\ncontexts:\n  lab:\n    endpoints: []\n    key: ${ENCODED}\n`,
@@ -55,7 +55,7 @@ function zip(text: string): Buffer {
 }
 
 describe.each(Object.entries(CLUSTER_KEYS))('%s', (what, text) => {
-  it('is withheld and named, whatever the file is called', () => {
+  it('is recognised and withheld, regardless of the file name', () => {
     expect(judge(text)).toEqual({ kind: 'keys', path: 'file', why: `looks like ${what}` });
   });
 
@@ -96,11 +96,11 @@ it.each([
   expect(judge(content).kind).toBe('file');
 });
 
-it('a file is judged again when it has changed', () => {
+it('a file is rescanned after it changes', () => {
   expect([judge('plain').kind, judge(BUNDLE).kind, judge('plain').kind]).toEqual(['file', 'keys', 'file']);
 });
 
-it('links work inside the folder, and never lead out of it or to a hidden file', () => {
+it('symlinks are followed inside the folder, but never out of it or to a hidden file', () => {
   put('outside/plain.txt', 'plain');
   put('assets-old/plain.txt', 'plain');
   put('assets/v1/vmlinuz', 'kernel');

@@ -1,4 +1,4 @@
-/** A folder whose files anybody on the network may fetch. It withholds keys, hidden files and everything that a link reaches outside of it. */
+/** A folder whose files anybody on the network may fetch. It withholds keys, hidden files, and symlinks that point outside the folder. */
 import { closeSync, openSync, readdirSync, readSync, realpathSync, statSync, type Dirent } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import type { ServedFile } from '../http/served-file.ts';
@@ -10,7 +10,7 @@ export interface Withheld {
   readonly kind: 'keys' | 'hidden' | 'link';
   /** The path relative to the folder. */
   readonly path: string;
-  /** Follows the path in a sentence: "looks like a talosconfig". */
+  /** The reason, worded to follow the path in a sentence: "looks like a talosconfig". */
   readonly why: string;
 }
 

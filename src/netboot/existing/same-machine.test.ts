@@ -3,7 +3,7 @@ import { sameMachines } from './same-machine.ts';
 
 const group = (selector: object): string => JSON.stringify({ profile: 'talos', selector });
 
-it('names old groups that choose a machine of the export, however its MAC is written', () => {
+it('existing groups that select an exported machine are found, whatever the MAC format', () => {
   const exported = new Map([
     ['groups/cp-1.json', group({ mac: '00:23:24:00:00:01' })],
     ['groups/w-1.json', group({ uuid: '4C4C4544-0001' })],

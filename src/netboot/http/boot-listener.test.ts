@@ -46,7 +46,7 @@ describe('the boot server over HTTP', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('sends a file as firmware wants it: HEAD with its length, its type by the ending of the URL, and parts', async () => {
+  it('supports HEAD with a content length, content types by file extension, and range requests', async () => {
     const head = await fetch(`${base}/assets/uki.efi`, { method: 'HEAD' });
     const part = await fetch(`${base}/assets/uki.efi`, { headers: { range: 'bytes=4-' } });
     const changed = await fetch(`${base}/assets/uki.efi`, { headers: { range: 'bytes=4-', 'if-range': '"old"' } });
@@ -64,7 +64,7 @@ describe('the boot server over HTTP', () => {
     expect([changed.status, await changed.text()]).toEqual([200, '0123456789']);
   });
 
-  it('reads what the machine says of itself, short and in plain characters', async () => {
+  it('truncates and sanitises the identity that a machine reports', async () => {
     const answer = await fetch(
       `${base}/ipxe?mac=00-23-24-00-00-AB&uuid=4C4C&serial=${'x'.repeat(99)}&product=a%1b%5b2J`,
     );
@@ -73,14 +73,14 @@ describe('the boot server over HTTP', () => {
     expect(asked.at(-1)).toEqual({ mac: '00:23:24:00:00:ab', uuid: '4c4c', serial: 'x'.repeat(64), product: 'a?[2J' });
   });
 
-  it('reads the other cards of a machine, and leaves out those that it does not have', async () => {
+  it("reads the MACs of a machine's other NICs, and skips empty or invalid entries", async () => {
     await fetch(`${base}/ipxe?mac=00-23-24-00-00-01&macs=00-23-24-00-00-01,00-23-24-00-00-0A,,x,`);
 
     expect(asked.at(-1)).toEqual({ mac: '00:23:24:00:00:01', otherMacs: ['00:23:24:00:00:0a'] });
   });
 
   it.each(['x ; shell #', '00:23:24:00:00:01 --role controlplane', '00:23:24:00:00'])(
-    'takes %j for no MAC: it would be part of the command that is suggested',
+    'ignores the invalid MAC %j, which would otherwise appear in a suggested command',
     async (mac) => {
       await fetch(`${base}/ipxe?${new URLSearchParams({ mac, serial: '`a`' })}`);
 
@@ -88,7 +88,7 @@ describe('the boot server over HTTP', () => {
     },
   );
 
-  it('goes on after a script that could not be made, and a file that has gone, and says why', async () => {
+  it('reports a script error or a deleted file, and keeps serving', async () => {
     expect((await fetch(`${base}/ipxe?serial=LONG`)).status).toBe(500);
     await expect(fetch(`${base}/gone`).then((answer) => answer.text())).rejects.toThrow();
     expect((await fetch(`${base}/boot.ipxe`)).status).toBe(200);
@@ -99,8 +99,8 @@ describe('the boot server over HTTP', () => {
     ]);
   });
 
-  it('has the first script also where iPXE 2 looks for it, and nothing else', async () => {
-    // It runs before iPXE has asked for an address.
+  it('also serves the first script as autoexec.ipxe for iPXE 2, and rejects unknown paths and methods', async () => {
+    // autoexec.ipxe runs before iPXE has requested an address.
     expect(await (await fetch(`${base}/ipxe/arm64/autoexec.ipxe`)).text()).toBe('#!ipxe\nifconf\nlead\n');
     expect(await (await fetch(`${base}/boot.ipxe`)).text()).toBe('#!ipxe\nlead\n');
     for (const path of ['/nothing', '/%2e%2e/etc/passwd', '/%zz', '/boot-from-disk.efi'])
@@ -116,5 +116,5 @@ describe('the boot server over HTTP', () => {
     ['bytes=5-2', undefined],
     ['bytes=0-1,4-5', undefined],
     [undefined, undefined],
-  ])('understands the range %s', (header, range) => expect(parseRange(header, 10)).toEqual(range));
+  ])('parses the range %s', (header, range) => expect(parseRange(header, 10)).toEqual(range));
 });

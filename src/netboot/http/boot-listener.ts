@@ -43,7 +43,7 @@ const LEAD_SCRIPTS: ReadonlySet<string> = new Set(['/boot.ipxe', '/boot.ipxe.0',
 const BROKEN_BY_CLIENT: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
 
 export interface BootListener {
-  /** Not listening yet. */
+  /** The caller must call `listen`. */
   readonly server: Server;
   /** Ends all connections too. */
   close(): void;

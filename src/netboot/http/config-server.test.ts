@@ -55,7 +55,7 @@ interface Asking {
   readonly neighbourError?: string;
 }
 
-/** One machine's way through the flow, step by step. */
+/** Simulates one machine, with a method for each step of the device flow. */
 function machine(server: ConfigServer, { mac, uuid = '', address, ...seen }: Asking) {
   const ask = (
     method: string,
@@ -87,7 +87,7 @@ function machine(server: ConfigServer, { mac, uuid = '', address, ...seen }: Ask
 }
 
 describe('the config server', () => {
-  it('gives an armed machine its config once, and then no more', async () => {
+  it("serves an armed machine's config exactly once", async () => {
     const server = await start('once');
     const w1 = machine(server, W_1);
     await server.arm('w-1', 30 * MINUTE);
@@ -110,7 +110,7 @@ describe('the config server', () => {
     ]);
   });
 
-  it('gives it again to the same machine alone where it hears of installs, also after a restart, and to nobody once that is seen', async () => {
+  it('with install tracking, lets only the same machine refetch its config until it is installed, even after a restart', async () => {
     const first = await start('installs', true);
     await first.arm('w-1', 30 * MINUTE);
     const given = async (server: ConfigServer, asking: Asking): Promise<string | undefined> => {
@@ -130,7 +130,7 @@ describe('the config server', () => {
     expect(await given(await start('installs', true), W_1)).toBeUndefined();
   });
 
-  it('knows a machine that comes back with another address by its network card, where that is seen', async () => {
+  it('recognises a machine with a new IP address by its MAC, if ARP shows the MAC', async () => {
     const server = await start('address', true);
     await server.arm('w-1', 30 * MINUTE);
     const has = async (asking: Asking): Promise<boolean> => {
@@ -144,14 +144,14 @@ describe('the config server', () => {
     expect(await has(seen)).toBe(true);
 
     expect(await has({ ...seen, address: '10.0.4.251' })).toBe(true);
-    // Who has its old address now, and says the same of themselves.
+    // Another machine now has the old address, and claims the same identity.
     expect(await has({ ...seen, neighbour: '02:00:00:00:00:66' })).toBe(false);
-    // Through a router.
+    // A request through a router, so ARP shows no MAC.
     expect(await has({ ...W_1, address: '10.0.4.252' })).toBe(false);
     expect(await has({ ...seen, address: '10.0.4.252' })).toBe(true);
   });
 
-  it('lets two who say that they are the same node have one config between them', async () => {
+  it('serves only one of two machines that claim to be the same node', async () => {
     const server = await start('two');
     await server.arm('w-1', 30 * MINUTE);
     const tokens = [
@@ -164,7 +164,7 @@ describe('the config server', () => {
     expect(answers.map(({ status }) => status).toSorted()).toEqual([200, 204]);
   });
 
-  it('gives it again when the connection broke before all of it was sent', async () => {
+  it('serves the config again if the connection broke during the download', async () => {
     const server = await start('broken');
     const w1 = machine(server, W_1);
     await server.arm('w-1', 30 * MINUTE);
@@ -175,7 +175,7 @@ describe('the config server', () => {
     expect(await w1.fetch(token)).toMatchObject({ status: 200, body: 'config of w-1' });
   });
 
-  it('gives an armed node no config by itself while its NIC cannot be checked, and says why', async () => {
+  it('does not auto-approve an armed node if its NIC cannot be checked, and reports why', async () => {
     const server = await start('unchecked');
     await server.arm('w-1', 30 * MINUTE);
 
@@ -184,7 +184,7 @@ describe('the config server', () => {
     expect(events.at(-1)).toMatchObject({ kind: 'waiting', why: expect.stringContaining('ARP table cannot be read') });
   });
 
-  it('lets a machine wait that is not armed, armed too long ago, or speaks through another card', async () => {
+  it('keeps a machine waiting if it is not armed, its window has expired, or its request comes from the wrong NIC', async () => {
     const server = await start('waiting');
     expect(await machine(server, W_1).token()).toBeUndefined();
     await server.arm('w-1', 30 * MINUTE);
@@ -200,7 +200,7 @@ describe('the config server', () => {
     ]);
   });
 
-  it('gives a control plane its config when the code on its console is typed in, in any form', async () => {
+  it("serves a control plane's config once its console code is entered, ignoring case and separators", async () => {
     const server = await start('code');
     const cp1 = machine(server, { ...W_1, mac: '00:23:24:00:00:01' });
     const { device_code, user_code } = await cp1.begin();
@@ -214,7 +214,7 @@ describe('the config server', () => {
     expect(await cp1.poll(device_code)).toEqual({ error: 'expired_token' });
   });
 
-  it('gives an unknown machine nothing, for any typed code, until the file knows it', async () => {
+  it('serves no config to an unknown machine until it is in the cluster file, even if its code is entered', async () => {
     const server = await start('unknown');
     const stranger = machine(server, { mac: '02:00:00:00:00:99', address: '10.0.4.66' });
     const { device_code, user_code } = await stranger.begin();
@@ -229,7 +229,7 @@ describe('the config server', () => {
     expect((await stranger.poll(device_code)).access_token).toBeDefined();
   });
 
-  it('sends a machine to maintenance with a document that holds nothing', async () => {
+  it('puts a machine in maintenance mode with a document that holds no secrets', async () => {
     const server = await start('maintenance');
     const stranger = machine(server, { mac: '02:00:00:00:00:99', address: '10.0.4.66' });
     const { device_code, user_code } = await stranger.begin();
@@ -240,7 +240,7 @@ describe('the config server', () => {
     expect(await stranger.fetch(access_token)).toMatchObject({ status: 200, body: 'nothing secret' });
   });
 
-  it('lets a machine wait while its config cannot be made, and says why once', async () => {
+  it('keeps a machine waiting while its config fails to render, and reports the reason once', async () => {
     const server = await start('faulty');
     await server.arm('w-1', 30 * MINUTE);
     const whole = source;
@@ -256,11 +256,11 @@ describe('the config server', () => {
     expect(events.filter(({ kind }) => kind === 'waiting')).toHaveLength(1);
   });
 
-  it('goes on after a restart with the windows and the memory of the one before', async () => {
+  it('remembers armed and served nodes after a restart', async () => {
     const before = await start('restart');
     await before.arm('w-1', 30 * MINUTE);
     await before.arm('cp-1', 30 * MINUTE);
-    // Killed while it sends: nobody knows whether w-1 has it.
+    // The server is killed while sending, so it is unknown whether w-1 got its config.
     await machine(before, W_1).fetch(await machine(before, W_1).token());
 
     const after = await start('restart');
@@ -269,10 +269,10 @@ describe('the config server', () => {
     expect(await machine(after, { ...W_1, mac: '00:23:24:00:00:01' }).token()).toBeDefined();
   });
 
-  describe('beside another one', () => {
+  describe('alongside a second server', () => {
     const thief = { ...W_1, address: '10.0.4.66' };
 
-    it('knows whom that has armed and served, and that the machine is installed', async () => {
+    it('knows which nodes the other server has armed, served or recorded as installed', async () => {
       const [one, other] = [await start('beside', true), await start('beside', true)];
       await one.arm('w-1', 30 * MINUTE);
       const answer = await machine(one, W_1).fetch(await machine(one, W_1).token());
@@ -290,7 +290,7 @@ describe('the config server', () => {
       expect([one.isArmed('w-1'), other.isArmed('w-1')]).toEqual([false, false]);
     });
 
-    it('gives one config to two machines that say that they are one node and ask both at the same moment', async () => {
+    it('serves only one of two machines that claim the same node at the same moment, one on each server', async () => {
       const [one, other] = [await start('moment', true), await start('moment', true)];
       await one.arm('w-1', 30 * MINUTE);
       const tokens = [await machine(one, W_1).token(), await machine(other, thief).token()];
@@ -302,7 +302,7 @@ describe('the config server', () => {
     });
   });
 
-  it('keeps no code, token or config', async () => {
+  it('never logs or stores a code, token or config', async () => {
     const server = await start('silent');
     await server.arm('w-1', 30 * MINUTE);
     const w1 = machine(server, W_1);

@@ -31,28 +31,28 @@ export interface ConfigServerOptions {
   readonly source: ConfigSource;
   readonly clock: Clock;
   readonly random: Random;
-  /** A document without any secret, with which Talos goes to maintenance. */
+  /** A document without secrets that puts Talos in maintenance mode. */
   readonly maintenance: string;
   /** State of an earlier server: windows that are still open, and nodes that got their config. */
   readonly deliveries?: DeliveryStates;
   /** Reads the current state shared by all servers of the cluster. Absent if this is the only server. */
   latest?(): Promise<DeliveryStates>;
-  /** Servers on other computers use the same records: no config is sent while `latest` fails. */
+  /** True if servers on other computers use the same records. In that case, no config is sent while `latest` fails. */
   readonly isShared?: boolean;
   /**
    * True if `installed` will be called for each installed node. A machine may then refetch its config until it is installed; otherwise the
    * config is served once.
    */
   readonly tracksInstalls?: boolean;
-  /** Resolves when the event is stored: nothing is sent before. */
+  /** Resolves once the event is stored. The server waits for this before it sends anything. */
   emit(event: ConfigServerEvent): Promise<void>;
 }
 
 export interface ConfigServer {
   answer(asked: ConfigRequest): Promise<Answer>;
-  /** Gives the machine that shows this code its config, or sends it to maintenance. Returns false if the code is unknown. */
+  /** Approves the machine that shows this code, either for its config or for maintenance mode. Returns false if the code is unknown. */
   approve(userCode: string, verdict: 'config' | 'maintenance'): boolean;
-  /** The next machine that asks as this node within the time gets its config, once. */
+  /** Arms the node for `ms`: the next machine that identifies as this node gets the config, once. */
   arm(node: string, ms: number): Promise<void>;
   /** Records that the node was observed running from its disk. */
   installed(node: string): Promise<void>;
@@ -178,7 +178,7 @@ class ConfigServerCore {
       if (approvalReason !== undefined) return { node, why: approvalReason };
       return { machine, node, config: await source.render(node), by: verdict === undefined ? 'window' : 'code' };
     } catch (reason) {
-      // A file that is being edited has errors for a while: the machine asks again.
+      // The cluster file may be invalid while it is being edited. The machine will retry.
       return { why: messageOf(reason) };
     }
   }
@@ -202,7 +202,7 @@ class ConfigServerCore {
     return this.#options.tracksInstalls === true && isGivenTo(delivery, machine);
   }
 
-  /** The same reason is reported once. */
+  /** Reports why the machine is waiting, unless the reason is unchanged. */
   async #reportWaiting(request: DeviceRequest, waiting: Waiting): Promise<void> {
     if (request.reportedReason === waiting.why) return;
     request.reportedReason = waiting.why;
@@ -222,8 +222,8 @@ class ConfigServerCore {
   }
 
   /**
-   * Talos treats "No content" as an error, after which it starts again and gets another token. With any other answer it tries this token again for
-   * three hours, with ever longer gaps (pkg/download; configloader.ErrNoConfig).
+   * Answers 204 No Content, which makes Talos restart the flow and get a new token. After any other response, Talos retries the same token for
+   * three hours with backoff (pkg/download; configloader.ErrNoConfig).
    */
   async #reject(address: string, why: string): Promise<Answer> {
     await this.#emit({ kind: 'turned-away', address, why });

@@ -1,10 +1,10 @@
-/** Every decision of the config server, as data: for the terminal, for NDJSON and for the journal. No code, token or config is in them. */
+/** The config server's decisions, as events for the terminal, NDJSON and the journal. They contain no code, token or config. */
 import type { AskingMachine } from './machine.ts';
 
 export type ConfigServerEvent = { readonly v: 1; readonly time: number } & ConfigServerFact;
 
 export type ConfigServerFact =
-  /** The first machine that asks as `node` before `until` gets the config, once. */
+  /** The first machine that identifies as `node` before `until` gets the config, once. */
   | { readonly kind: 'armed'; readonly node: string; readonly until: number }
   /** The machine waits until `why` is resolved or the user enters the code from its console. */
   | { readonly kind: 'waiting'; readonly machine: AskingMachine; readonly node?: string; readonly why: string }

@@ -8,7 +8,7 @@ export interface ConfigRequest {
   readonly form: URLSearchParams;
   readonly bearer?: string;
   readonly address: string;
-  /** The hardware address behind `address`, where it is known. */
+  /** The MAC that ARP reports for `address`, if known. */
   readonly neighbour?: string;
   /** Why this computer's ARP table could not be read. */
   readonly neighbourError?: string;
@@ -18,7 +18,7 @@ export interface Answer {
   readonly status: number;
   readonly type?: 'application/json' | 'application/yaml' | 'text/plain';
   readonly body?: string;
-  /** Called once it is known whether all of the answer went out. */
+  /** Called once it is known whether the whole response was sent. */
   readonly settled?: (isSent: boolean) => Promise<void>;
 }
 

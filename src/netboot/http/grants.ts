@@ -32,14 +32,14 @@ export class Grants {
     return token;
   }
 
-  /** Takes the grant away, so that the token works only once. */
+  /** Removes and returns the grant, so that the token works only once. */
   take(token: string, now: number): Grant | undefined {
     const grant = this.#held.get(token);
     this.#held.delete(token);
     return grant !== undefined && grant.expiresAt > now ? grant : undefined;
   }
 
-  /** Puts a grant back that could not be used after all. */
+  /** Restores a grant that was taken but could not be used. */
   putBack(token: string, grant: Grant, now: number): void {
     this.#held.set(token, { ...grant, expiresAt: now + LIFETIME_MS });
   }

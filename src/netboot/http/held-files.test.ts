@@ -34,7 +34,7 @@ async function read(taken: CachedFileHandle | undefined, from: number, to: numbe
   return Buffer.concat(pieces);
 }
 
-test('gives every part of a file, to several at once', async () => {
+test('the cache serves any range of a file to concurrent readers', async () => {
   const parts = [
     [0, content.length - 1],
     [2 ** 22 - 1, 2 ** 22],
@@ -47,7 +47,7 @@ test('gives every part of a file, to several at once', async () => {
     expect(given[index]?.equals(content.subarray(from, to + 1)), `${from}-${to}`).toBe(true);
 });
 
-test('forgets a file a minute after the last machine has it, and not while one is fetching it', async () => {
+test('a file is evicted a minute after its last download, and never during a download', async () => {
   const [first, second] = [held.take(file()), held.take(file())];
   const old = await read(first, 0, 9);
   first?.release();
@@ -62,12 +62,12 @@ test('forgets a file a minute after the last machine has it, and not while one i
   expect((await read(held.take(file()), 0, 9)).equals(old)).toBe(false);
 });
 
-test('holds no more than there is room for, and says when a file was cut off', async () => {
+test('the cache refuses a file above its size limit, and reports a truncated file', async () => {
   expect(held.take(file(600 * 2 ** 20))).toBeUndefined();
   await expect(read(held.take(file(content.length + 1)), 0, content.length)).rejects.toThrow('was truncated');
 });
 
-test('opens a file again that could not be opened, though machines go on asking for it', async () => {
+test('a failed open is retried, even while other downloads still hold the file', async () => {
   const [path, moved] = [join(folder, 'image'), join(folder, 'moved')];
   renameSync(path, moved);
   const first = held.take(file());

@@ -7,7 +7,7 @@ import type { Clock } from '../../base/system.ts';
 import type { ServedFile } from './served-file.ts';
 
 export interface CachedFileHandle {
-  /** From byte `from` to byte `to`, included. */
+  /** Reads bytes `from` to `to`, inclusive. */
   read(from: number, to: number): AsyncGenerator<Buffer>;
   /** Call once for each `take`. */
   release(): void;

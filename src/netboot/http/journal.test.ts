@@ -8,7 +8,7 @@ import { openServerJournal } from './journal.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ichor-server-journal-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it('does not arm a node again that got its config, when the order to arm it could not be written at first', async () => {
+it('an `armed` event whose first write failed does not rearm a node that has since been served', async () => {
   const journal = await openServerJournal(createFileJournal(folder), { name: 'home', id: 'id' });
   const machine = { mac: '00:23:24:00:00:11', address: '10.0.4.250' };
   writeFileSync(join(folder, 'home'), 'a file where a folder should be');

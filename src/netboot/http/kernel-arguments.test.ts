@@ -5,7 +5,7 @@ import { configArguments, inlineConfig, isTrustedRoot, trustedRoot } from './ker
 const AUTHORITY = '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n';
 
 describe('kernel arguments for the config server', () => {
-  it('name the server, what the machine is to say of itself, and whom to trust', () => {
+  it("give the server's URL, the identity fields to send, and the CA to trust", () => {
     const line = configArguments('https://10.0.4.2:8443', AUTHORITY);
 
     expect(line.slice(0, -1)).toEqual([
@@ -18,7 +18,7 @@ describe('kernel arguments for the config server', () => {
     expect(inlineConfigOf(line, 'talos.config.early')).toBe(trustedRoot(AUTHORITY));
   });
 
-  it('hold no secret, which a config in their place would', () => {
+  it('count as public only if the embedded config holds nothing but the CA certificate', () => {
     const [own = ''] = configArguments('https://10.0.4.2:8443', AUTHORITY).slice(-1);
     const early = (text: string): string => `talos.config.early=${inlineConfig(text)}`;
 
@@ -33,7 +33,7 @@ describe('kernel arguments for the config server', () => {
       expect(isTrustedRoot(other), other).toBe(false);
   });
 
-  it.for([0, 1, 131_072, 131_073, 400_000])('an inline config of %i characters is read as it was', (length) => {
+  it.for([0, 1, 131_072, 131_073, 400_000])('an inline config of %i characters round-trips', (length) => {
     const text = 'x'.repeat(length);
 
     expect(inlineConfigOf([`talos.config.inline=${inlineConfig(text)}`], 'talos.config.inline')).toBe(text);

@@ -30,7 +30,7 @@ export function isTrustedRoot(argument: string): boolean {
   return certificates !== '' && !certificates.includes('PRIVATE') && encoded === inlineConfig(text);
 }
 
-/** `talos.config.early` and `talos.config.inline` take a config as base64 over Zstandard. */
+/** Encodes a config for `talos.config.early` and `talos.config.inline`: Zstandard, then base64. */
 export function inlineConfig(text: string): string {
   return Buffer.from(zstandardFrame(Buffer.from(text))).toString('base64');
 }

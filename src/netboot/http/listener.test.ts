@@ -31,7 +31,7 @@ afterEach(() => {
 });
 
 describe('the listener of the config server', () => {
-  it('passes on who asks for what, and lets nobody keep the answer', async () => {
+  it("passes on the request and the client's address, and forbids caching of the response", async () => {
     const asked: ConfigRequest[] = [];
     const settled: boolean[] = [];
     const port = await open(async (question) => {
@@ -58,7 +58,7 @@ describe('the listener of the config server', () => {
     expect(settled).toEqual([true]);
   });
 
-  it('says that not all went out when the machine is gone before it was answered', async () => {
+  it('reports the response as not sent if the machine disconnects first', async () => {
     let tell: (isSent: boolean) => void = () => undefined;
     const isSent = new Promise<boolean>((resolve) => (tell = resolve));
     const port = await open(async () => {
@@ -75,7 +75,7 @@ describe('the listener of the config server', () => {
     expect(await isSent).toBe(false);
   });
 
-  it('takes no more than a machine has to say', async () => {
+  it('rejects an oversized request body', async () => {
     const port = await open(async () => ({ status: 200 }));
 
     const answer = await fetch(`http://127.0.0.1:${port}/token`, { method: 'POST', body: 'x'.repeat(10_000) });
@@ -83,7 +83,7 @@ describe('the listener of the config server', () => {
     expect(answer.status).toBe(413);
   });
 
-  it('reads the card behind an address, where the kernel has heard from it', () => {
+  it('finds the MAC for an IP address if its ARP entry is complete', () => {
     const table = `IP address       HW type     Flags       HW address            Mask     Device
 10.0.4.250       0x1         0x2         00:23:24:00:00:AA     *        eth0
 10.0.4.251       0x1         0x0         00:00:00:00:00:00     *        eth0
@@ -97,7 +97,7 @@ describe('the listener of the config server', () => {
   });
 });
 
-describe('the ARP table on other systems than Linux', () => {
+describe('the ARP table on non-Linux systems', () => {
   it.each([
     ['macOS', '? (10.0.4.25) at (incomplete) on en0\n? (10.0.4.250) at 0:23:24:0:a:11 on en0 ifscope [ethernet]\n'],
     ['Windows', 'Interface: 10.0.4.25 --- 0xb\r\n  10.0.4.250            00-23-24-00-0a-11     dynamic\r\n'],
@@ -106,7 +106,7 @@ describe('the ARP table on other systems than Linux', () => {
     expect(neighbourInArpOutput(output, '10.0.4.25')).toBeUndefined();
   });
 
-  it('reaches the server as an error if it has no entry', async () => {
+  it('is reported to the server as an error if it is empty', async () => {
     const port = await open(
       async ({ neighbourError = '' }) => ({ status: 200, type: 'text/plain', body: neighbourError }),
       async () => neighbourInArpOutput('', '10.0.4.250') ?? '',

@@ -8,9 +8,9 @@ import type { Answer, ConfigRequest } from './exchange.ts';
 
 export interface ListenerOptions {
   readonly server: Pick<ConfigServer, 'answer'>;
-  /** PEM; absent: plain HTTP. */
+  /** The certificate and key, as PEM. If absent, the server uses plain HTTP. */
   readonly tls?: { readonly cert: string; readonly key: string };
-  /** The hardware address behind an IP address, where it is known. */
+  /** Returns the MAC for an IP address, if known. */
   neighbourOf(address: string): Promise<string | undefined>;
   readonly onProblem: (reason: unknown) => void;
 }
@@ -52,7 +52,7 @@ async function handleRequest(
     form,
     address,
     ...(bearer !== undefined && { bearer }),
-    // Only a machine's first request identifies it, and the lookup may start a program.
+    // Look up the MAC only for the first request, which identifies the machine. The lookup may have to run a program.
     ...(path === '/device/code' && (await lookUpNeighbour(neighbourOf, address))),
   };
   await send(await server.answer(asked), response);

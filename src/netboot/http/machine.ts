@@ -1,4 +1,4 @@
-/** A machine that asks for its config: the identity that it claims, which anybody could claim, and the facts that the server sees. */
+/** A machine that requests its config: its claimed identity, which anybody could fake, and the facts that the server observes. */
 import type { ConfigRequest } from './exchange.ts';
 
 export interface AskingMachine {
@@ -8,13 +8,13 @@ export interface AskingMachine {
   readonly serial?: string;
   /** Where the request came from. */
   readonly address: string;
-  /** The hardware address behind `address`, if that is on a directly attached network. */
+  /** The MAC that ARP reports for `address`. Set only on a directly attached network. */
   readonly neighbour?: string;
   /** Why this computer's ARP table could not be read. */
   readonly neighbourError?: string;
 }
 
-/** The kernel arguments ask Talos for exactly these (`talos.config.oauth.extra_variable`). */
+/** The identity fields that the kernel arguments make Talos send (`talos.config.oauth.extra_variable`). */
 export const IDENTITY_VARIABLES = ['uuid', 'mac', 'serial'] as const;
 
 /** Values are shown to the user, so they are truncated. Real ones are shorter than this. */

@@ -1,4 +1,4 @@
-/** Finds the NIC behind an IP address in this computer's ARP table. */
+/** Looks up the MAC for an IP address in this computer's ARP table. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
@@ -16,8 +16,8 @@ export async function readNeighbour(address: string): Promise<string | undefined
 }
 
 /**
- * Reads `? (10.0.4.1) at 0:23:24:0:0:11 on en0` of macOS and BSD, and `10.0.4.1  00-23-24-00-00-11  dynamic` of Windows. Throws if no line
- * is an entry: the client or its router must have one, so the table is hidden or has an unknown format.
+ * Parses `? (10.0.4.1) at 0:23:24:0:0:11 on en0` (macOS, BSD) and `10.0.4.1  00-23-24-00-00-11  dynamic` (Windows). Throws if there are no
+ * entries. The client or its router must have an entry, so finding none means that the table is hidden or in an unknown format.
  */
 export function neighbourInArpOutput(output: string, address: string): string | undefined {
   const entries = [...output.matchAll(/(\d+(?:\.\d+){3})(?:\) at)? +((?:[\da-f]{1,2}[:-]){5}[\da-f]{1,2})\b/gi)];
@@ -30,7 +30,7 @@ export function neighbourInArpOutput(output: string, address: string): string | 
     .join(':');
 }
 
-/** Columns: IP address, type, flags, hardware address, mask, device. Flag 0x2 is an entry that was answered. */
+/** Columns: IP address, type, flags, hardware address, mask, device. Flag 0x2 marks a complete entry. */
 export function neighbourIn(table: string, address: string): string | undefined {
   for (const line of table.split('\n')) {
     const [ip, , flags, mac] = line.trim().split(/\s+/);

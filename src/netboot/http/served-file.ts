@@ -18,7 +18,7 @@ interface Range {
   readonly to: number;
 }
 
-/** With Node's 64 KiB a file goes out at a quarter of the speed. */
+/** Node's default of 64 KiB gives a quarter of the throughput. */
 const CHUNK_BYTES = 2 ** 20;
 
 /** Returns the number of bytes sent, or 0 if the response did not include the end of the file. */

@@ -8,7 +8,7 @@ const folder = mkdtempSync(join(tmpdir(), 'ichor-ipxe-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 // @proves S4-30
-it('finds iPXE for ARM64 under the name that Debian 13 gives it, and an own one first', () => {
+it("the ARM64 iPXE binary is found under Debian 13's file name, but arm64/snponly.efi takes precedence", () => {
   const found = () => findIpxeBinaries([folder]).map(({ name, path }) => [name, path]);
   writeFileSync(join(folder, 'snponly.efi'), '');
   writeFileSync(join(folder, 'ipxe-arm64.efi'), '');

@@ -14,7 +14,7 @@ export interface IpxeBinary {
 /** Debian's and Ubuntu's package `ipxe`. */
 export const SYSTEM_FOLDERS: readonly string[] = ['/usr/lib/ipxe'];
 
-/** Debian 13 has iPXE for ARM64 with its own drivers, and no `snponly.efi`. */
+/** Debian 13 has no `snponly.efi` for ARM64. It ships an iPXE build with native drivers instead. */
 const OTHER_NAMES: Readonly<Record<string, string>> = { 'arm64/snponly.efi': 'ipxe-arm64.efi' };
 
 /** Returns the binaries that exist. Earlier folders take precedence. */

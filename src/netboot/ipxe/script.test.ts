@@ -20,7 +20,7 @@ const TARGET: BootTarget = {
   },
 };
 
-/** The script for a path of a server; undefined: a binary. */
+/** Returns the script that a server has at a path, or undefined if the path is a binary. */
 type Scripts = (path: string, origin: string) => string | undefined;
 
 const served =
@@ -39,7 +39,7 @@ const profile = (origin: string) => ({ group: 'g', kernel: `${origin}/k`, initrd
 const live = served((origin) => machineScript(TARGET, origin));
 
 interface Outage extends Partial<IpxeMachine> {
-  /** The server goes away at the first request for this path. */
+  /** The server goes down at the first request for this path. */
   readonly at?: string;
   readonly forMs?: number;
 }
@@ -66,23 +66,23 @@ describe.each([
   ['the initramfs', live, '/i'],
   ['the kernel of a matchbox profile', served((origin) => profileScript(profile(origin), [], origin)), '/k'],
   ['the kernel of an exported script', exported, '/k'],
-] as const)('a download of %s that breaks', (_name, scripts, at) => {
+] as const)('an interrupted download of %s', (_name, scripts, at) => {
   it('is tried again until the server is back', async () => {
     expect(await start(scripts, { at, forMs: 150_000 })).toMatchObject({ kind: 'boot', kernel: `${SERVER}/k` });
   });
 
-  it('goes on at a second server that DHCP names', async () => {
+  it('fails over to a second server that DHCP offers', async () => {
     const configure = async () => ({ 'proxydhcp/filename': `${SECOND}/ipxe/boot.ipxe` });
 
     expect(await start(scripts, { at, configure })).toMatchObject({ kind: 'boot', kernel: `${SECOND}/k` });
   });
 
-  it('ends at the disk where the server stays away', async () => {
+  it('falls back to a disk boot if the server stays down', async () => {
     expect(await start(scripts, { at })).toMatchObject({ kind: 'local' });
   });
 });
 
-it('a machine that waits goes on waiting while the server is restarted', async () => {
+it('a held machine keeps waiting during a server restart', async () => {
   const answers = [holdScript('it is not in the file', SERVER), machineScript(TARGET, SERVER)];
 
   const outcome = await start(
@@ -93,7 +93,7 @@ it('a machine that waits goes on waiting while the server is restarted', async (
   expect(outcome.kind).toBe('boot');
 });
 
-it('a file that is missing for good ends at the disk, although every script is served', async () => {
+it('a machine falls back to its disk if a file stays missing, even though every script is served', async () => {
   const missing: Scripts = (path, origin) => {
     if (path === '/i') throw new Error('no such file');
     return live(path, origin);
@@ -102,7 +102,7 @@ it('a file that is missing for good ends at the disk, although every script is s
   expect(await start(missing, {})).toMatchObject({ kind: 'local' });
 });
 
-it('exported scripts find a machine by a card that it has not booted from', async () => {
+it('exported scripts identify a machine by a NIC other than its boot NIC', async () => {
   const settings = { 'netX/mac': OTHER, 'net0/mac': OTHER, 'net1/mac': MAC };
 
   expect(await start(exported, { settings })).toMatchObject({ kind: 'boot' });

@@ -1,6 +1,6 @@
 /**
- * iPXE scripts: one for each machine, and one that leads each machine to its own. They use only commands that iPXE has had since 2019, so
- * that the ROM in an old card runs them. None has a secret, because anybody may fetch them.
+ * Generates iPXE scripts: a script per machine, and a shared script that chains to it. They use only commands that iPXE has had since 2019, so
+ * that old NIC ROMs can run them. They contain no secrets, because anybody may fetch them.
  */
 import { hasConfigUrl, type BootTarget } from '../boot-target.ts';
 import type { MatchboxBoot } from '../existing/matchbox-tree.ts';
@@ -14,10 +14,10 @@ const LOCAL_BOOT = 'sanboot --no-describe --drive 0x80 || exit 1';
 /** `dhcp` alone would also wait for an IPv6 router. */
 const GET_ADDRESS = 'ifconf -c dhcp || goto failed';
 
-/** iPXE lists only the cards that it has a driver for: `snponly.efi` and `undionly.kpxe` know the one that booted. */
+/** iPXE lists only the NICs that it has a driver for. `snponly.efi` and `undionly.kpxe` see just the boot NIC. */
 const CARDS = Array.from({ length: 8 }, (_, index) => `net${index}`);
 
-/** Retries are ten seconds apart, so this many outlast a reboot of the server's computer. */
+/** Enough retries, ten seconds apart, to outlast a reboot of the server's computer. */
 const MOST_TRIES = 18;
 
 export interface ScriptNotes {

@@ -1,6 +1,6 @@
 /**
- * iPXE has no quotes and no escapes. It splits a line at blanks, takes `&&`, `||` and `;` for operators and `#…` for a comment, joins a line that
- * ends in a backslash to the next, and then expands `${…}` in each word (iPXE `core/exec.c`, `image/script.c`).
+ * iPXE has no quotes and no escapes. It splits a line at whitespace, and treats `&&`, `||` and `;` as operators and `#…` as a comment. A
+ * trailing backslash continues the line. Finally, it expands `${…}` in each word (iPXE `core/exec.c`, `image/script.c`).
  */
 
 /** Returns the first word in the text that would terminate an iPXE command. */

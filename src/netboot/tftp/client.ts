@@ -14,7 +14,7 @@ export interface TftpFetchOptions {
 }
 
 const BLOCK_BYTES = 512;
-/** A lost packet is sent again by the server within this time. */
+/** The server retransmits a lost packet within this time. */
 const TIMEOUT_MS = 5_000;
 
 /** Returns the file's size in bytes. */

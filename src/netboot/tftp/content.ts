@@ -1,4 +1,4 @@
-/** The content that TFTP serves: a text that was made for one request, or a file. */
+/** The content that TFTP serves: a file, or text generated for one request. */
 import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 
 export interface TftpContent {

@@ -1,4 +1,4 @@
-/** TFTP packets as bytes and as data (RFC 1350, options by RFC 2347). Reading never throws. */
+/** Parses and serializes TFTP packets (RFC 1350, options: RFC 2347). Parsing never throws. */
 
 export type TftpPacket =
   | {

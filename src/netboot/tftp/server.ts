@@ -206,7 +206,7 @@ class TftpCore {
     content.close();
   }
 
-  /** One timer for all transfers, while there are any. */
+  /** All transfers share one timer, which runs only while a transfer is active. */
   #keepTicking(): void {
     if (this.#cancelTick !== undefined) return;
     this.#cancelTick = this.#options.clock.setTimer(TICK_MS, () => {

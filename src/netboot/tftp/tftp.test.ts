@@ -13,23 +13,23 @@ import { negotiate, Transfer, type ToSend } from './transfer.ts';
 const asked = (options: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
   new Map(Object.entries(options));
 
-describe('options', () => {
+describe('option negotiation', () => {
   it.each([
-    ['none', {}, {}, [512, 1]],
+    ['no options', {}, {}, [512, 1]],
     [
-      'of EDK2',
+      "EDK2's options",
       { tsize: '0', blksize: '1468', windowsize: '4' },
       { tsize: '700000', blksize: '1468', windowsize: '4' },
       [1468, 4],
     ],
     [
-      'larger than a frame',
+      'blocks larger than a frame',
       { blksize: '65464', windowsize: '9999' },
       { blksize: '1468', windowsize: '64' },
       [1468, 64],
     ],
-    ['that make no sense', { blksize: '7', windowsize: '-1', timeout: 'x', multicast: '' }, {}, [512, 1]],
-  ])('%s', (_name, options, accepted, [blockSize, windowSize]) => {
+    ['invalid options', { blksize: '7', windowsize: '-1', timeout: 'x', multicast: '' }, {}, [512, 1]],
+  ])('handles %s', (_name, options, accepted, [blockSize, windowSize]) => {
     const agreed = negotiate(asked(options), 700_000);
 
     expect(Object.fromEntries(agreed.accepted)).toEqual(accepted);
@@ -38,7 +38,7 @@ describe('options', () => {
 });
 
 describe('a transfer', () => {
-  /** A client that loses packets on both ways and says, as RFC 7440 asks, what it has in order. */
+  /** Simulates a client with packet loss in both directions. It acknowledges the last block received in order, as RFC 7440 requires. */
   function deliver(sizeBytes: number, options: Readonly<Record<string, string>>, isLost: () => boolean): number {
     let time = 0;
     let has = 0;
@@ -82,7 +82,7 @@ describe('a transfer', () => {
     );
   });
 
-  it('ends with an empty block where the size is a multiple, and counts on past 65535', () => {
+  it('ends with an empty block if the size is a multiple of the block size, and continues past block 65535', () => {
     expect(deliver(1_024, {}, () => false)).toBe(3);
     expect(deliver(512 * 140_000, { windowsize: '64' }, () => false)).toBe(140_001);
   });
@@ -95,7 +95,7 @@ describe('a transfer', () => {
     expect(transfer.state).toBe('silent');
   });
 
-  it('does not answer a repeated acknowledgement in lock-step', () => {
+  it('ignores a duplicate ACK in lock-step mode', () => {
     const transfer = new Transfer(negotiate(asked({}), 5_000), 5_000, 0);
     transfer.start();
 
@@ -104,7 +104,7 @@ describe('a transfer', () => {
 });
 
 describe('packets and paths', () => {
-  it('never throw, for any packet', () => {
+  it('never make the parsers throw', () => {
     fc.assert(fc.property(fc.uint8Array({ maxLength: 1_100 }), (bytes) => void parseTftpPacket(bytes)));
     fc.assert(
       fc.property(fc.string({ maxLength: 600 }), (text) => {
@@ -120,7 +120,7 @@ describe('packets and paths', () => {
     ['a/../../b', undefined],
     ['a\0b', undefined],
     ['/', undefined],
-  ])('%j is %s', (text, path) => expect(servedPath(text)).toBe(path));
+  ])('the path %j resolves to %s', (text, path) => expect(servedPath(text)).toBe(path));
 });
 
 describe('the server', () => {
@@ -146,7 +146,7 @@ describe('the server', () => {
     return server.port;
   }
 
-  /** Gives what arrived, or the error. */
+  /** Returns the file's content, or the TFTP error code. */
   async function fetchFile(port: number, request: string): Promise<string> {
     const socket = createSocket('udp4');
     let text = '';
@@ -171,14 +171,14 @@ describe('the server', () => {
     return [bytes, from];
   }
 
-  it('sends to many at once, each from a port of its own', async () => {
+  it('serves many clients at once, each from a separate port', async () => {
     const port = await start();
     const texts = await Promise.all(Array.from({ length: 40 }, () => fetchFile(port, '\0\x01/autoexec.ipxe\0octet\0')));
 
     expect(new Set(texts)).toEqual(new Set(['x'.repeat(3_000)]));
   });
 
-  it('refuses what it does not have, text mode, and writing', async () => {
+  it('refuses unknown files, text mode and write requests', async () => {
     const port = await start();
 
     expect(await fetchFile(port, '\0\x01nothing\0octet\0')).toBe('error 1');
@@ -187,7 +187,7 @@ describe('the server', () => {
     expect(await fetchFile(port, '\0\x02autoexec.ipxe\0octet\0')).toBe('error 2');
   });
 
-  it('ends a transfer whose file cannot be read, and tells the network no path of this computer', async () => {
+  it('aborts a transfer whose file cannot be read, without revealing local paths', async () => {
     const port = await start();
 
     expect(await fetchFile(port, '\0\x01away\0octet\0')).toBe('error 0');
@@ -200,7 +200,7 @@ describe('the server', () => {
     ]);
   });
 
-  it('forgets a client that went away', async () => {
+  it('drops a client that stops responding', async () => {
     const clock = createManualClock();
     const port = await start(clock);
     const socket = createSocket('udp4');
