@@ -9,8 +9,8 @@ import { firstPemBlock, renderPem } from './pem.ts';
 const bundleText = readFileSync(new URL('../../test/fixtures/secrets/d-contract-1.14.yaml', import.meta.url), 'utf8');
 const now = new Date('2026-03-01T10:00:00Z');
 
-describe('authorities', () => {
-  test('the Talos authority that Talos made is rebuilt byte for byte from its key, serial number and key identifier', async () => {
+describe('certificate authorities', () => {
+  test('a Talos-generated OS CA is rebuilt byte for byte from its key, serial number and key identifier', async () => {
     const talos = pairOf('os');
     const facts = inspectCertificate(talos.crt);
 
@@ -29,7 +29,7 @@ describe('authorities', () => {
     ['k8s', 'kubernetes'],
     ['etcd', 'etcd'],
     ['k8saggregator', undefined],
-  ])('the signed part of the %s authority equals that of Talos byte for byte', async (name, organization) => {
+  ])("the signed part of the %s CA matches Talos' output byte for byte", async (name, organization) => {
     const talos = pairOf(name);
     const { notBefore } = inspectCertificate(talos.crt);
     const base = { algorithm: 'ecdsa-p256', now: notBefore, random: replay(talos.crt), key: talos.key } as const;
@@ -40,7 +40,7 @@ describe('authorities', () => {
     expect(isIssuedBy(rebuilt.crt, talos.crt)).toBe(true);
   });
 
-  test('a new authority lives ten years of 365 days and its key is in the form that Talos writes', async () => {
+  test("a new CA is valid for 3650 days, and its key is in Talos' format", async () => {
     const authority = await createAuthority({ algorithm: 'ed25519', organization: 'talos', now, random: systemRandom });
 
     const facts = inspectCertificate(authority.crt);
@@ -70,7 +70,7 @@ function pairOf(name: string): { readonly crt: string; readonly key: string } {
   return { crt: Buffer.from(pair.crt, 'base64').toString(), key: Buffer.from(pair.key, 'base64').toString() };
 }
 
-/** Gives back the random parts of a finished certificate, told apart by their length. */
+/** Returns a random source that replays a certificate's serial number or key identifier, depending on the requested length. */
 function replay(certificatePem: string): Random {
   const serial = Buffer.from(readCertificate(certificatePem).serialNumber.padStart(32, '0'), 'hex');
   const der = Buffer.from(firstPemBlock(certificatePem, 'CERTIFICATE').der);

@@ -13,7 +13,7 @@ export const AUTHORITY_LIFETIME_MS: number = 87_600 * HOUR_MS;
 
 export interface AuthorityOptions {
   readonly algorithm: KeyAlgorithm;
-  /** Absent = empty subject, as Talos writes its aggregator authority. */
+  /** If absent, the subject is empty, as in Talos' aggregator CA. */
   readonly organization?: string;
   readonly commonName?: string;
   readonly now: Date;

@@ -20,7 +20,7 @@ export type KeyUse = 'digitalSignature' | 'keyEncipherment' | 'keyCertSign';
 
 export interface CertificateContent {
   readonly subject: Subject;
-  /** DER of the issuer's name; absent = the subject itself (self-signed). */
+  /** The issuer's name, as DER. If absent, the certificate is self-signed. */
   readonly issuerName?: Uint8Array;
   /** DER of the SubjectPublicKeyInfo. */
   readonly publicKey: Uint8Array;
@@ -35,7 +35,7 @@ export interface CertificateContent {
   readonly ipAddresses?: readonly string[];
 }
 
-/** The two libraries that write DER; loaded when the first certificate is made, never by `--help`. */
+/** The two DER encoding libraries. They are loaded for the first certificate, so `--help` never loads them. */
 interface Asn1 {
   readonly x509: typeof X509Module;
   readonly schema: typeof SchemaModule;
@@ -95,7 +95,7 @@ function signatureAlgorithm({ x509 }: Asn1, key: KeyObject): AlgorithmIdentifier
   }
 }
 
-/** Go puts all organizations in one relative name; DER wants the members of a set in order of their encoding. */
+/** Go puts all organizations in one relative distinguished name. DER requires the members of that set to be sorted by their encoding. */
 function nameOf({ x509 }: Asn1, subject: Subject): Name {
   const sets: InstanceType<Asn1['x509']['RelativeDistinguishedName']>[] = [];
   const attribute = (type: string, value: string) =>
@@ -111,7 +111,7 @@ function nameOf({ x509 }: Asn1, subject: Subject): Name {
   return new x509.Name(sets);
 }
 
-/** The characters of ASN.1's PrintableString, in which Go writes a name when it can. */
+/** True if the text fits ASN.1's PrintableString, which Go uses for names when possible. */
 function isPrintable(text: string): boolean {
   return /^[A-Za-z0-9 '()+,\-./:=?]*$/.test(text);
 }

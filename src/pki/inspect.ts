@@ -1,6 +1,6 @@
 /**
- * Reads certificates: names, times, issuer, fingerprints, and whether a key belongs to one. Verdicts about a whole bundle are
- * `secrets/`'s business.
+ * Reads a certificate's names, validity period, issuer and fingerprint, and checks whether a key matches it. Checks of a whole bundle are in
+ * `secrets/`.
  */
 import { createHash, createPublicKey, X509Certificate } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
@@ -77,7 +77,7 @@ export function isIssuedBy(certificatePem: string, authorityPem: string): boolea
   return readCertificate(certificatePem).verify(authority.publicKey);
 }
 
-/** Node writes one attribute a line, joined by ` + ` within a set of several. */
+/** Node prints one attribute per line, but joins the attributes of a multi-valued set with ` + `. */
 function attributesOf(subject: string | undefined, type: string): string[] {
   const attributes = (subject ?? '').split(/\n| \+ (?=[A-Z]+=)/);
   return attributes.filter((line) => line.startsWith(`${type}=`)).map((line) => line.slice(type.length + 1));

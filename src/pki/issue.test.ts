@@ -41,7 +41,7 @@ describe('Talos client certificates', () => {
     expect(client.key).toContain('BEGIN ED25519 PRIVATE KEY');
   });
 
-  test('live a year unless told otherwise', async () => {
+  test('are valid for a year by default', async () => {
     const year = await issueTalosClientCertificate(talos, { ...options, roles: ['os:admin'] });
     const day = await issueTalosClientCertificate(talos, { ...options, roles: ['os:admin'], ttlMs: 86_400_000 });
 
@@ -56,8 +56,8 @@ describe('Talos client certificates', () => {
   });
 });
 
-describe('the Kubernetes administrator', () => {
-  test('is admin of system:masters, valid from ten seconds ago', async () => {
+describe('the Kubernetes admin certificate', () => {
+  test('is for admin in system:masters, and is backdated by ten seconds', async () => {
     const admin = await issueKubernetesClientCertificate(kubernetes, options);
 
     expect(inspectCertificate(admin.crt)).toMatchObject({
@@ -70,7 +70,7 @@ describe('the Kubernetes administrator', () => {
     expect(isIssuedBy(admin.crt, kubernetes.crt)).toBe(true);
   });
 
-  test('takes a key of the kind of its authority', async () => {
+  test('uses the same key algorithm as its CA', async () => {
     const admin = await issueKubernetesClientCertificate(talos, options);
 
     expect(admin.key).toMatch(/^-----BEGIN ED25519 PRIVATE KEY-----/);
@@ -78,7 +78,7 @@ describe('the Kubernetes administrator', () => {
 });
 
 describe('server certificates', () => {
-  test('are accepted in a mutual TLS handshake under the name they were made for', async () => {
+  test('are accepted in a mutual TLS handshake under the name they were issued for', async () => {
     const live = { now: new Date(Date.now() - 60_000), random: systemRandom };
     const authority = await createAuthority({ algorithm: 'ed25519', organization: 'talos', ...live });
     const server = await issueServerCertificate(authority, {
@@ -98,7 +98,7 @@ describe('server certificates', () => {
   });
 });
 
-test('an RSA authority signs too, as older Kubernetes clusters have', async () => {
+test('can be signed by an RSA CA, as older Kubernetes clusters have', async () => {
   const key = Buffer.from(parse(bundleText).certs.k8sserviceaccount.key, 'base64').toString();
   const rsa = await createAuthority({ algorithm: 'rsa-4096', organization: 'kubernetes', key, ...options });
 

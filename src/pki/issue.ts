@@ -34,7 +34,7 @@ export interface TalosClientOptions extends IssueOptions {
   readonly roles: readonly string[];
 }
 
-/** Subject is the roles and nothing else; the only purpose is client authentication (Talos checks for exactly that). */
+/** The subject holds only the roles, and the only key purpose is client authentication. Talos checks for exactly that. */
 export async function issueTalosClientCertificate(authority: PemPair, options: TalosClientOptions): Promise<PemPair> {
   if (options.roles.length === 0) {
     throw new IchorError('invalid-input', 'a Talos client certificate needs a role', {
@@ -97,7 +97,7 @@ async function issueForPublicKey(authority: PemPair, publicKey: Uint8Array, opti
   });
 }
 
-/** An intermediate certificate for the name and key of `other`: whoever trusts `authority` then also trusts what `other` issues. */
+/** Issues an intermediate certificate with the name and key of the other CA. A peer that trusts `authority` then trusts the other CA too. */
 export async function crossSign(authority: PemPair, otherPem: string, random: Random): Promise<string> {
   const { organization, commonName, notBefore, notAfter } = inspectCertificate(otherPem);
   const [{ key, issuerName, keyId }, other] = await Promise.all([readSigner(authority), readIssuer(otherPem)]);

@@ -55,7 +55,7 @@ export function readPrivateKey(pem: string): KeyObject {
   }
 }
 
-/** The same key under a label that OpenSSL knows: Node's TLS refuses `ED25519 PRIVATE KEY`, whose body is PKCS#8. */
+/** Relabels a key for OpenSSL. Node's TLS rejects the label `ED25519 PRIVATE KEY`, although the body is standard PKCS#8. */
 export function toOpenSslPem(pem: string): string {
   return pem.replaceAll('ED25519 PRIVATE KEY-----', 'PRIVATE KEY-----');
 }

@@ -1,5 +1,5 @@
 /**
- * PEM text (RFC 7468) to DER and back, in the line form that Go writes: 64 columns, a newline at the end.
+ * Converts between PEM (RFC 7468) and DER. Output is formatted as in Go: 64 columns and a trailing newline.
  */
 import { IchorError } from '../base/errors.ts';
 
