@@ -8,7 +8,7 @@ import type { DeviceAccess } from './transport.ts';
 
 type Message = (messages: { cim: Wsman.CIM.Messages; amt: Wsman.AMT.Messages }) => string;
 
-/** CIM's power states. 6 and 8 are "off"; the others between them are kinds of sleep. */
+/** CIM power states. 6 and 8 mean "off"; the other values between 2 and 8 are sleep states. */
 const [ON, OFF] = [2, 8] as const;
 /** Read-only settings. AMT rejects a Put that contains them. */
 const READ_ONLY =

@@ -202,7 +202,7 @@ export class PowerControl {
     if (refused !== undefined || method.read === undefined) return refused ?? able;
     try {
       const { boots = able.boots, ...reading } = await method.read(signal);
-      // A plug starts a machine by cutting its power, so it must know that the machine is off.
+      // A plug starts a machine by cycling its power, which is safe only if the machine is known to be off.
       const isBlind = method.outlet !== undefined && reading.state === 'unknown';
       return { ...able, boots, can: can.filter((verb) => verb !== 'on' || !isBlind), reading };
     } catch (reason) {

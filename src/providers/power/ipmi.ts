@@ -22,7 +22,7 @@ const DEVICES: readonly (readonly [BootSource, string, number])[] = [
 const SUPERMICRO = /^Manufacturer ID\s*: (10876|47488)\b/m;
 const SUPERMICRO_UEFI_DISK = ['raw', '0x00', '0x08', '0x05', '0xa0', '0x24', '0x00', '0x00', '0x00'];
 
-/** Retry delays while the BMC has no free session. It has few, but other clients' sessions expire. */
+/** Retry delays while the BMC has no free session. A BMC allows few sessions, but other clients' sessions expire. */
 const BUSY_PAUSES_MS = [2_000, 5_000, 10_000];
 
 export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
@@ -39,7 +39,7 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
       machine ??= await readMachine(tool, device, signal);
       const { stdout } = await tool.run(['chassis', 'bootparam', 'get', '5'], signal);
       const [, first = '0', second = '0'] = /Boot parameter data: (\w\w)(\w\w)/.exec(stdout) ?? [];
-      // The firmware clears the highest bit when it has used the choice. Some BMCs keep no flags at all.
+      // The firmware clears the highest bit once it has used the boot override. Some BMCs keep no flags at all.
       const selector =
         first === '00' || Number.parseInt(first, 16) >= 0x80 ? (Number.parseInt(second, 16) >> 2) & 15 : 0;
       const nextBoot = DEVICES.find(([, , code]) => code === selector)?.[0];

@@ -15,7 +15,10 @@ export interface NextBootOptions {
 
 const READ_BACK_MS = 20_000;
 
-/** The method for a machine that boots from the network first. It has no `set`: `NextBoot` instructs the boot server, as it does with a BMC. */
+/**
+ * The power method for a machine whose firmware tries network boot first. It needs no `set`, because `NextBoot` sends the order to the boot
+ * server, just as it does for a machine with a BMC.
+ */
 export function createNetboot(server: BootServer): PowerMethod {
   return {
     name: 'netboot',

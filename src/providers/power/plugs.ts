@@ -41,9 +41,9 @@ export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): P
   );
 }
 
-/** One `Delay` takes tenths of a second, and at most 3600. */
+/** Tasmota's `Delay` is given in tenths of a second, up to 3600. */
 const LONGEST_DELAY_MS = 360_000;
-/** A backlog holds 30 commands. */
+/** A Tasmota `Backlog` holds at most 30 commands. */
 const DELAY_COUNT = 20;
 const COMMANDS_OF_A_READ = 3;
 

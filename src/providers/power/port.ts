@@ -40,7 +40,7 @@ type Order = (signal: AbortSignal) => Promise<void>;
 /** Sets a one-time boot source in the firmware. */
 export interface BootControl {
   readonly sources: readonly BootSource[];
-  /** `read` shows the choice as `nextBoot`. */
+  /** True if `read` reports the chosen boot source as `nextBoot`. */
   readonly isReadBack: boolean;
   /** True if a warm reboot might ignore the boot override. */
   readonly needsPowerOff?: true;
@@ -60,7 +60,7 @@ export interface PowerReading {
   readonly host?: string;
   /** The outlet is off. */
   readonly isCut?: true;
-  /** Absent where the device cannot tell which machine it controls. */
+  /** Absent if the device cannot identify the machine that it controls. */
   readonly machine?: ControlledMachine;
   readonly nextBoot?: BootSource;
   /** The boot sources that this device offers, if it lists them. Reports expose these in their `boots` field. */

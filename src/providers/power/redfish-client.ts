@@ -69,7 +69,7 @@ export class RedfishClient {
     return this.#change('POST', { path, body }, signal);
   }
 
-  /** `what` follows "it refused". */
+  /** Builds the error for a refused request. `what` completes the message "it refused …". */
   refusal(what: string, { status, body }: HttpReply): IchorError {
     const error = fieldsOf(parseJson(body)?.['error']);
     const details = listField(error, '@Message.ExtendedInfo').flatMap(

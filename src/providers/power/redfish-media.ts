@@ -12,7 +12,7 @@ export interface VirtualMediaContext {
   readonly signal: AbortSignal;
 }
 
-/** Whatever is in the drive is ejected first: iDRAC reports an image for a while after it is gone. */
+/** Ejects any current image first, because iDRAC keeps reporting an image for a while after it is gone. */
 export async function insertMedia(context: VirtualMediaContext, url: string): Promise<void> {
   const { client, signal } = context;
   const drive = await eject(context, await findDrive(context));
@@ -23,7 +23,7 @@ export async function insertMedia(context: VirtualMediaContext, url: string): Pr
     TransferMethod: { TransferMethod: 'Stream' },
     UserName: { UserName: 'none', Password: 'none' },
   };
-  // Supermicro refuses `Inserted` and `WriteProtected` in the action; Lenovo has no action, and needs them.
+  // Supermicro rejects `Inserted` and `WriteProtected` in the insert action. Lenovo has no insert action, and needs both fields in a PATCH.
   const send = async (body: Fields): Promise<HttpReply> => {
     const reply = await (action === undefined
       ? client.patch(drive, { ...body, ...protocol, Inserted: true, WriteProtected: true }, signal)

@@ -18,7 +18,7 @@ const TARGETS: Readonly<Record<BootSource, readonly string[]>> = {
 };
 const SOURCES = ['disk', 'pxe', 'http', 'usb', 'cd', 'bios'] as const;
 
-/** A machine has power until it has reached `Off`. */
+/** Transitional states count as on: a machine has power until it reaches `Off`. */
 const STATES: Readonly<Record<string, PowerState>> = {
   On: 'on',
   PoweringOn: 'on',
@@ -109,7 +109,7 @@ class RedfishSystem {
       BootSourceOverrideEnabled: 'Once',
       ...(source === 'http' && optional('HttpBootUri', url)),
     };
-    // Supermicro and AMI forget the mode unless it is sent again; iLO refuses it.
+    // Supermicro and AMI forget the boot mode unless it is sent again, but iLO rejects that field.
     const mode = textField(boot, 'BootSourceOverrideMode');
     const forms = mode === undefined ? [wanted] : [{ ...wanted, BootSourceOverrideMode: mode }, wanted];
     await this.#writeBoot(forms, `to boot from ${source}`, signal);
@@ -168,7 +168,7 @@ class RedfishSystem {
     return system;
   }
 
-  /** Many BMCs know only the onboard ports, and some none. */
+  /** Many BMCs report only the onboard NICs, and some report no NICs at all. */
   async #readMacs(system: Fields, signal: AbortSignal): Promise<readonly string[]> {
     const ports = await this.#client.members(linkOf(system['EthernetInterfaces']), signal).catch(() => []);
     return ports.flatMap(({ fields }) => textField(fields, 'MACAddress')?.toLowerCase().replaceAll('-', ':') ?? []);

@@ -7,7 +7,7 @@ export type PowerTransportCall =
   | { readonly kind: 'run'; readonly command: readonly string[]; readonly env: Readonly<Record<string, string>> }
   | { readonly kind: 'broadcast'; readonly hex: string };
 
-/** Resolves with undefined where nothing is at that address. */
+/** Resolves with undefined if no device exists at the call's address. */
 export type Relay = (call: PowerTransportCall, signal?: AbortSignal) => Promise<unknown>;
 
 const reply = z.object({ status: z.number(), headers: z.record(z.string(), z.string()), body: z.string() });

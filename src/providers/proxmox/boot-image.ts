@@ -14,7 +14,7 @@ export interface ImageRequest {
 
 /** The factory may have to build the image first. */
 const DOWNLOAD_MS = 30 * 60_000;
-/** Talos' ISOs have 100 MB and more; an error page that was saved as an image has a few bytes. */
+/** Talos ISOs are at least 100 MB, whereas an error page saved as an image is tiny. */
 const LEAST_BYTES = 50_000_000;
 
 /** The volume's id, `local:iso/ichor-….iso`. */
@@ -51,13 +51,13 @@ export async function provideImage(
   return checked(loaded, Math.max(LEAST_BYTES, await sizeOf(deps, request, signal)));
 }
 
-/** The name includes schematic and version, so its content never has to change. */
+/** The name includes the schematic and version, so an existing file never has to be replaced. */
 function imageName(url: string): string {
   const [schematic = '', version = '', file = ''] = url.split('/').slice(-3);
   return `ichor-talos-${version}-${schematic.slice(0, 12)}-${file}`;
 }
 
-/** The size that the factory reports for the image; if it reports none, the least size of any image. */
+/** Returns the image size that the factory reports, falling back to `LEAST_BYTES`. */
 async function sizeOf(
   { session, report }: { readonly session: ProxmoxSession; readonly report: (message: string) => void },
   { host, url }: ImageRequest,

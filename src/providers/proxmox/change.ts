@@ -29,7 +29,7 @@ export async function changeLive(work: VmContext, planned: PlannedChange): Promi
   return ACCEPTED;
 }
 
-/** Changes the network cards, and changes them back unless `isReachable` finds the node on the new network. */
+/** Changes the VM's NICs, and reverts the change unless `isReachable` finds the node on the new network. */
 export async function changeNetwork(
   work: VmContext,
   planned: VmIdentity,
@@ -80,7 +80,7 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
     const why = retryIfLocked(first) ?? (await guest.clear());
     if (why !== undefined) return typeof why === 'string' ? { kind: 'retry', why } : why;
     const { machine, host } = await requireVm(work);
-    // An earlier step of the plan may have added the data disks of the file.
+    // An earlier step may have added data disks from the cluster file.
     const added = machine.disks.filter(({ serial }) => work.vm.disks?.some(({ name }) => name === serial));
     refuseIfChanged(
       work,

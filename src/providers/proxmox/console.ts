@@ -2,7 +2,7 @@
 import { socketKey } from '../../base/world.ts';
 import type { VirtualMachine } from '../../spec/virtual-machine.ts';
 
-/** `host`: where the VM is now, if it has moved. */
+/** `host` is the VM's current host, if it has moved. */
 export function consoleUrl(vm: VirtualMachine | undefined, host = vm?.host): string | undefined {
   if (vm?.api === undefined || vm.vmid === undefined || host === undefined) return undefined;
   return `https://${socketKey(vm.api.host, vm.api.port)}/?console=kvm&novnc=1&vmid=${vm.vmid}&node=${encodeURIComponent(host)}`;

@@ -1,4 +1,4 @@
-/** PCI and USB devices of a host, passed to a VM by Proxmox' resource mappings. A token may not pass a device by its address. */
+/** Passes a host's PCI and USB devices through to a VM, using resource mappings. An API token may not pass a device through by its address. */
 import { IchorError } from '../../base/errors.ts';
 import type { VirtualMachine, VmPciDevice } from '../../spec/virtual-machine.ts';
 import type { ProxmoxSession } from './port.ts';

@@ -1,4 +1,4 @@
-/** Everything that can go wrong with a call to a Proxmox API, translated once into Ichor's codes. */
+/** Translates Proxmox API failures into Ichor's error codes. */
 import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
 import { DeadlineExceeded } from '../../base/system.ts';
 import type { ProxmoxReply } from './transport.ts';

@@ -17,7 +17,7 @@ const WANTED: VirtualMachine = {
   tags: [],
 };
 const CARD = 'virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1';
-/** As Proxmox writes it back: in its own order and spelling. */
+/** A config that matches the file, in the order and spelling that Proxmox returns. */
 const SAME = {
   cores: 4,
   cpu: 'host,flags=+aes',
@@ -32,25 +32,25 @@ const DATA = { disks: [{ name: 'data1', sizeBytes: 100n * GIB }] };
 const NEW_DISK = 'local-lvm:100,discard=on,ssd=1,serial=data1';
 
 const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, readonly string[], PendingOptions?])[] = [
-  ['a VM as the file says has no differences', {}, {}, []],
+  ['a VM that matches the file has no differences', {}, {}, []],
   [
-    'cores and memory need a stop',
+    'changing cores or memory needs a power-off',
     { cores: 6, memoryBytes: 4n * GIB },
     {},
     ['cold set cores=6', 'cold set memory=4096'],
   ],
-  ['another processor keeps the flags', { cpu: 'x86-64-v3' }, {}, ['cold set cpu=x86-64-v3,flags=+aes']],
-  ['a pending value is not done', { cores: 6 }, {}, ['cold set cores=6'], { cores: '6' }],
-  ['a pending value against the file is taken back', {}, {}, ['live revert cores=4'], { cores: '6' }],
-  ['a pending value that the file does not name stays', {}, {}, [], { sockets: '2' }],
-  ['a card keeps its MAC on another VLAN', { vlan: 5 }, {}, [`network set net0=${CARD},tag=5`]],
+  ['changing the CPU type keeps its flags', { cpu: 'x86-64-v3' }, {}, ['cold set cpu=x86-64-v3,flags=+aes']],
+  ['a pending value does not count as applied', { cores: 6 }, {}, ['cold set cores=6'], { cores: '6' }],
+  ['a pending value that contradicts the file is reverted', {}, {}, ['live revert cores=4'], { cores: '6' }],
+  ['a pending value is kept if the file omits the setting', {}, {}, [], { sockets: '2' }],
+  ['a NIC keeps its MAC when its VLAN changes', { vlan: 5 }, {}, [`network set net0=${CARD},tag=5`]],
   ['VLAN 0 removes the tag', { vlan: 0 }, {}, [`network set net0=${CARD}`]],
-  ['the firmware needs a new VM', { bios: 'seabios' }, {}, ['replace set bios=seabios']],
+  ['changing the firmware needs a new VM', { bios: 'seabios' }, {}, ['replace set bios=seabios']],
   ['a smaller disk grows', { diskBytes: 80n * GIB }, {}, ['live grow scsi0=80']],
-  ['a larger disk is no difference', { diskBytes: 32n * GIB }, {}, []],
-  ['a volume of the CSI driver is no difference', {}, { scsi1: CSI }, []],
+  ['a larger disk is left alone', { diskBytes: 32n * GIB }, {}, []],
+  ['a CSI volume is left alone', {}, { scsi1: CSI }, []],
   [
-    'a new disk passes over the keys of the CSI driver',
+    'a new disk skips the slots that the CSI driver uses',
     DATA,
     { scsi1: CSI },
     [`live allocate scsi2=${NEW_DISK},wwn=0x35b41362bc82b7f3`],
@@ -68,7 +68,7 @@ const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, read
     ['live grow virtio1=100'],
   ],
   [
-    'a pending disk needs a stop',
+    'a pending disk needs a power-off',
     DATA,
     {},
     [`cold allocate scsi2=${NEW_DISK},wwn=0x35b41362bc82b7f3`],
@@ -87,10 +87,10 @@ const ROWS: readonly (readonly [string, Partial<VirtualMachine>, VmOptions, read
     { hostpci0: '0000:01:00', hostpci1: 'mapping=nic' },
     ['cold set hostpci2=mapping=gpu,pcie=1', 'cold delete hostpci1=none'],
   ],
-  ['devices stay where the file has no list', {}, { hostpci0: 'mapping=nic', usb0: 'mapping=zigbee' }, []],
-  ['a USB device is plugged in at once', { usb: ['zigbee'] }, {}, ['live set usb0=mapping=zigbee']],
+  ['devices are kept if the file has no list', {}, { hostpci0: 'mapping=nic', usb0: 'mapping=zigbee' }, []],
+  ['a USB device is hot-plugged', { usb: ['zigbee'] }, {}, ['live set usb0=mapping=zigbee']],
   ['a start order is compared by its values', { startup: 'up=30,2' }, { startup: 'order=2,up=30' }, []],
-  ['tags are added to those of others', { tags: ['K8s', 'a'] }, { tags: 'ichor;k8s' }, ['live set tags=ichor;k8s;a']],
+  ['tags are added to existing tags', { tags: ['K8s', 'a'] }, { tags: 'ichor;k8s' }, ['live set tags=ichor;k8s;a']],
   ['the guest agent follows the image', {}, { agent: '0,type=virtio' }, ['cold set agent=enabled=1,type=virtio']],
   ['the file overrides the image', { agent: false }, {}, ['cold set agent=enabled=0']],
 ];

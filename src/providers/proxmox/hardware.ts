@@ -17,8 +17,8 @@ export interface HardwareDifference {
   readonly from: string;
   readonly to: string;
   /**
-   * `live`: at once. `network`: at once, and the node may be cut off. `cold`: after a stop and a start; a reboot from inside is not enough.
-   * `replace`: only by a new VM.
+   * When the edit takes effect. `live`: immediately. `network`: immediately, and the node may lose its connection. `cold`: after a stop and a
+   * start; a guest reboot is not enough. `replace`: only when the VM is recreated.
    */
   readonly change: 'live' | 'network' | 'cold' | 'replace';
 }
@@ -26,10 +26,10 @@ export interface HardwareDifference {
 export interface HardwareEdit extends HardwareDifference {
   /** Proxmox' name: `net0`. */
   readonly option: string;
-  /** `allocate` sets a value that creates a volume, and `grow` has the size in GiB. */
+  /** For `allocate`, setting `value` creates a volume. For `grow`, `value` is the size in GiB. */
   readonly action: 'set' | 'allocate' | 'delete' | 'revert' | 'grow';
   readonly value: string;
-  /** `value` is only this property of the option. An empty value removes the property. */
+  /** If set, `value` applies to this one property of the option. An empty value removes the property. */
   readonly property?: string;
 }
 
@@ -297,7 +297,7 @@ function growth(key: string, disk: VmDisk | undefined, bytes: bigint | undefined
   return editIfDifferent(key, [from, `${value} GiB`], 'live', { option: disk.key, action: 'grow', value });
 }
 
-/** Devices that root has passed by address are left alone. */
+/** Ignores devices that root has passed through by address instead of by mapping. */
 function deviceEdits(
   key: 'hostpci' | 'usb',
   wanted: readonly string[] | undefined,

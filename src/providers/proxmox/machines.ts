@@ -26,7 +26,7 @@ export interface NodeMachinesOptions {
 }
 
 export interface BootImage {
-  /** The address at the Image Factory of the ISO, or of the disk image with `source: qcow2`. */
+  /** The Image Factory URL of the ISO, or of the disk image with `source: qcow2`. */
   readonly iso: string;
   /** Whether the image contains qemu-guest-agent; undefined if only the schematic's id is known. */
   readonly hasGuestAgent?: boolean;
@@ -38,7 +38,7 @@ export interface Caller {
   report(message: string): void;
 }
 
-/** `off` cuts the power, and `shutdown` asks the guest. */
+/** `off` cuts the power, and `shutdown` asks the guest to shut down. */
 export type PowerAction = 'on' | 'off' | 'shutdown' | 'reset';
 
 /** A call resolves when Proxmox shows its effect, or with the reason why it cannot continue for now. */
@@ -142,7 +142,7 @@ async function power(work: VmContext, action: PowerAction): Promise<void> {
   else if (action !== 'on') await stop(work, host, action === 'shutdown');
 }
 
-/** A failed attempt is not kept: the next caller tries again. */
+/** A failure is not cached, so the next caller retries. */
 function cacheUnlessFailed<Value>(
   made: Map<string, Promise<Value>>,
   key: string,

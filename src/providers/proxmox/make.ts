@@ -35,7 +35,7 @@ export function retryIfLocked({ machine: { lock, vmid }, host }: VmReading): VmO
   return lock === undefined ? undefined : { kind: 'retry', why: `VM ${vmid} on ${host} to be unlocked (${lock})` };
 }
 
-/** Checks rights, storages and devices, and resolves with the volume of the image once the host has it. */
+/** Checks privileges, storages and devices. Resolves with the image's volume id once the image is on the host. */
 export async function prepare(work: VmContext, host: string): Promise<string> {
   const { session, signal } = work;
   const place = { ...work, host };

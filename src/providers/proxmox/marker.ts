@@ -24,13 +24,13 @@ export function markedCluster(description: Description): string | undefined {
   return notesOf(description, 'cluster')[0]?.split(' ')[0];
 }
 
-/** The description of an adopted VM. Its UUID is noted because it does not follow from the file, and a clone would have another. */
+/** Marks the description of an adopted VM. Also records the VM's UUID, which cannot be derived from the file and distinguishes it from a clone. */
 export function withMark(description: Description, owner: Owner, uuid: string): string {
   const kept = linesOf(description).filter((line) => !line.trim().startsWith(PREFIX));
   return `${[...kept, '', markOf(owner), `${PREFIX}uuid=${uuid}`].join('\n').trim()}\n`;
 }
 
-/** `replaced`: a former system disk that is still to be deleted. */
+/** Reads the values that Ichor recorded in the description. `replaced` lists former system disks that await deletion. */
 export function notesOf(description: Description, name: 'cluster' | 'uuid' | 'replaced'): readonly string[] {
   const start = `${PREFIX}${name}=`;
   return linesOf(description).flatMap((line) => (line.trim().startsWith(start) ? line.trim().slice(start.length) : []));

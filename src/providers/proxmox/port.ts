@@ -29,8 +29,7 @@ export interface ProxmoxCallOptions {
 export type VmOptions = Readonly<Record<string, string | number>>;
 
 /**
- * Every failure is an `IchorError`: `unreachable` also for a server that is busy, `permission-denied` with the name of the missing
- * privilege.
+ * Every failure is an `IchorError`. A busy server counts as `unreachable`. A `permission-denied` error names the missing privilege.
  */
 export interface ProxmoxSession {
   /** The privileges that the token has at a path such as `/vms/301`, `VM.Allocate` … */
@@ -38,13 +37,13 @@ export interface ProxmoxSession {
   version(options?: ProxmoxCallOptions): Promise<{ readonly major: number; readonly minor: number }>;
   /** Undefined when the token may not see the host's memory. Up to 10 s old. */
   load(host: string, options?: ProxmoxCallOptions): Promise<HostLoad | undefined>;
-  /** The resource mappings that the token has a right on. */
+  /** The resource mappings that the token has permissions for. */
   mappings(kind: 'pci' | 'usb', host: string, options?: ProxmoxCallOptions): Promise<readonly Mapping[]>;
   /** The MTU of each bridge or other interface of the host, if known from its configuration. */
   interfaceMtus(host: string, options?: ProxmoxCallOptions): Promise<ReadonlyMap<string, number>>;
   /** True if no VM or container in the cluster has this id, including those hidden from the token. */
   isFree(vmid: number, options?: ProxmoxCallOptions): Promise<boolean>;
-  /** The host of the machine; undefined when the token sees none. Up to 10 s old. */
+  /** The VM's host. Undefined if the token sees no VM with this id. The data may be up to 10 s old. */
   hostOf(vmid: number, options?: ProxmoxCallOptions): Promise<string | undefined>;
   /** The VMs that the token may see, without containers. Up to 10 s old. */
   machines(options?: ProxmoxCallOptions): Promise<readonly { readonly vmid: number; readonly host: string }[]>;
@@ -70,13 +69,13 @@ export interface ProxmoxSession {
   update(host: string, vmid: number, update: VmUpdate, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
   /** Grows a disk to an absolute size, so the call is idempotent. Undefined if it finished without a task. */
   grow(host: string, vmid: number, growth: DiskGrowth, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
-  /** Deletes a stopped VM and the volumes that it owns and names. Its backup jobs and all other volumes stay. */
+  /** Deletes a stopped VM, and the volumes in its config that it owns. Its backup jobs and all other volumes are kept. */
   destroy(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
   storages(host: string, options?: ProxmoxCallOptions): Promise<readonly Storage[]>;
   volumes(host: string, storage: string, content: Content, options?: ProxmoxCallOptions): Promise<readonly Volume[]>;
   /** The size in bytes of the file at the URL, as queried by the host. */
   sizeOfUrl(host: string, url: string, options?: ProxmoxCallOptions): Promise<number>;
-  /** The host downloads by itself. An existing file of that name makes the task fail. */
+  /** Makes the host download a file. The task fails if a file with that name exists. */
   download(host: string, order: DownloadOrder, options?: ProxmoxCallOptions): Promise<TaskId>;
   task(task: TaskId, options?: ProxmoxCallOptions): Promise<TaskState>;
 }

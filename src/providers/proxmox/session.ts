@@ -93,7 +93,7 @@ function clusterCalls(
     },
     async interfaceMtus(host, options) {
       const rows = await caller.get(`/nodes/${encodeSegment(host)}/network`, interfaces, options);
-      // A bridge without an MTU of its own follows its ports.
+      // A bridge without a configured MTU inherits the MTU of its ports.
       const usual = rows.every(({ mtu }) => mtu === undefined) ? 1500 : undefined;
       return new Map(rows.flatMap(({ iface, mtu = usual }) => (mtu === undefined ? [] : [[iface, mtu] as const])));
     },
@@ -152,7 +152,7 @@ function machineCalls(
     async replicationJobs(vmid, options) {
       const request: ProxmoxRequest = { method: 'GET', path: '/cluster/replication' };
       const reply = await caller.send(request, options);
-      // Some versions refuse the whole list if it has a job of a guest that the token may not see.
+      // Some versions deny access to the whole list if any job belongs to a guest that the token may not see.
       if (reply.status === 403) return [];
       return caller.read(reply, request, replicationJobs).flatMap(({ id, guest }) => (guest === vmid ? id : []));
     },
@@ -200,7 +200,7 @@ function changingCalls(caller: Caller): Calls<'start' | 'stop' | 'shutdown' | 'r
       const request = post(`${vm(host, vmid)}/resize`, { disk, size: `${gibibytes}G`, digest });
       return (await ask({ ...request, method: 'PUT' }, upid.nullable(), options)) ?? undefined;
     },
-    // Never `purge`, which ends backup jobs, nor `destroy-unreferenced-disks`, which deletes volumes that no plan has named.
+    // Never pass `purge`, which ends backup jobs, or `destroy-unreferenced-disks`, which deletes volumes that the plan did not list.
     destroy: (host, vmid, options) => ask({ method: 'DELETE', path: vm(host, vmid) }, upid, options),
   };
 }

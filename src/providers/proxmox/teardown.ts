@@ -85,7 +85,7 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
   return ACCEPTED;
 }
 
-/** The description notes the old volume, so that the next run can tell it from a data disk that somebody has detached. */
+/** Records the old volume in the description, so that the next run can distinguish it from a detached data disk. */
 function newSystemDiskOptions({ vm }: VmContext, { config, machine: { disks } }: VmReading, source: string): VmOptions {
   const key = disks.find(({ role }) => role === 'system')?.key ?? 'scsi0';
   const old = ownedVolumes(disks.filter(({ role }) => role === 'system' || role === 'replaced'));

@@ -25,7 +25,7 @@ async function optionsOf(node: string, vm?: string): Promise<VmOptions> {
 }
 
 // @proves S2-22 S2-3
-test('a nocloud machine: q35 and UEFI without foreign keys, a virtio card, its address from the first moment on, disk before ISO', async () => {
+test('a nocloud VM gets q35, UEFI without pre-enrolled keys, a virtio NIC, its address at first boot, and boots disk before ISO', async () => {
   expect(await optionsOf('platform: nocloud\n    address: 10.0.4.101')).toEqual({
     name: 'cp-1',
     description: expect.stringContaining('ichor/1 cluster=home node=cp-1'),
@@ -40,7 +40,7 @@ test('a nocloud machine: q35 and UEFI without foreign keys, a virtio card, its a
     memory: 8192,
     balloon: 0,
     scsihw: 'virtio-scsi-pci',
-    // 64 GB are 59.6 GiB: never less than was asked for.
+    // 64 GB is 59.6 GiB, and sizes are rounded up.
     scsi0: 'local-lvm:60,discard=on,ssd=1',
     ide0: 'local:iso/t.iso,media=cdrom',
     ide2: 'local-lvm:cloudinit',
@@ -55,7 +55,7 @@ test('a nocloud machine: q35 and UEFI without foreign keys, a virtio card, its a
   });
 });
 
-test('a metal image reads no cloud-init drive, and gets none; what the file names wins over every default', async () => {
+test('a VM with a metal image gets no cloud-init drive, and settings in the file override the defaults', async () => {
   const options = await optionsOf(
     'address: dhcp',
     ', bios: seabios, scsihw: virtio-scsi-single, storage: tank, vlan: 4, agent: false, tags: [lab], pool: k8s, onboot: false',
@@ -73,7 +73,7 @@ test('a metal image reads no cloud-init drive, and gets none; what the file name
   for (const key of ['efidisk0', 'ide2', 'ipconfig0', 'nameserver']) expect(options).not.toHaveProperty(key);
 });
 
-test('what is going to be made, in a line', async () => {
+test('a planned VM is described in one line', async () => {
   const { cluster } = await load(FILE('mac: "00:23:24:00:00:01"'));
   const [node] = cluster?.nodes ?? [];
 

@@ -140,7 +140,7 @@ export function firstAddress(cluster: Cluster, node: NodeSpec): VmOptions {
   const six = ip.includes(':') ? '6' : '';
   return {
     ipconfig0: renderProperties(`ip${six}=${ip}/${prefix}`, { [`gw${six}`]: gateway }),
-    // Without nameservers Proxmox writes those of its own host.
+    // If no nameservers are set, Proxmox uses the host's nameservers.
     ...(nameservers.length === 0 ? {} : { nameserver: nameservers.join(' ') }),
   };
 }
