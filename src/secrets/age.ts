@@ -48,7 +48,7 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
     try {
       encrypter.addRecipient(recipient);
     } catch (cause) {
-      // The user may have given the identity by mistake: only text that looks public is quoted.
+      // Quote the text only if it looks like a public key, since the user may have passed a private key by mistake.
       const shown = /^(?:age1|ssh-)/.test(recipient) ? `"${recipient}"` : 'a value that does not begin with age1';
       throw new IchorError('invalid-input', `${shown} is not a supported age recipient`, {
         hint: 'Recipients begin with age1; SSH keys and plugins are not supported.',
@@ -59,7 +59,7 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
   return encrypter;
 }
 
-/** Opens a binary or armoured file. Undefined when none of the identities fits; a damaged file is an error. */
+/** Decrypts a binary or armoured file. Returns undefined if no identity matches, and throws if the file is damaged. */
 export async function decryptAge(file: Uint8Array, identities: readonly string[]): Promise<Uint8Array | undefined> {
   const { Decrypter, armor } = await import('age-encryption');
   const text = new TextDecoder().decode(file.slice(0, 64));

@@ -18,14 +18,14 @@ describe('from a machine config', () => {
     ['config/1.14-controlplane', 'a-contract-1.11'],
     ['config/1.14-d-controlplane', 'd-contract-1.14'],
     ['config/1.2-c-controlplane', 'c-contract-1.2'],
-  ])('%s gives back the very bundle %s', (config, bundle) => {
+  ])('%s yields exactly the bundle %s', (config, bundle) => {
     expect(bundleFromMachineConfig(fixture(config), config)).toEqual({
       kind: 'bundle',
       bundle: parseBundle(fixture(bundle)),
     });
   });
 
-  test('an AES-CBC secret comes back from 1.14 documents as a secretbox secret, under which Talos wrote it', () => {
+  test('an AES-CBC secret is extracted from 1.14 documents as a secretbox secret, because Talos wrote it that way', () => {
     const { secrets, ...rest } = parseBundle(fixture('c-contract-1.2'));
 
     expect(bundleFromMachineConfig(fixture('config/1.14-c-controlplane'), 'f')).toEqual({
@@ -49,39 +49,42 @@ describe('from a machine config', () => {
   });
 
   // @proves F1-17
-  test.each(['1.11', '1.14'])('a worker of %s gives what it has, and says what it cannot give and why', (minor) => {
-    const extraction = bundleFromMachineConfig(fixture(`config/${minor}-worker`), 'worker.yaml');
+  test.each(['1.11', '1.14'])(
+    'a %s worker config yields a partial bundle, with the missing fields and the reason',
+    (minor) => {
+      const extraction = bundleFromMachineConfig(fixture(`config/${minor}-worker`), 'worker.yaml');
 
-    expect(extraction).toMatchObject({
-      kind: 'partial',
-      machineType: 'worker',
-      found: expect.arrayContaining([
-        'trustdinfo.token',
-        'secrets.bootstraptoken',
-        'cluster.id',
-        'cluster.secret',
-        'certs.os.crt',
-        'certs.k8s.crt',
-      ]),
-      missing: expect.arrayContaining([
-        'certs.os.key',
-        'certs.k8s.key',
-        'certs.etcd.crt',
-        'certs.etcd.key',
-        'certs.k8sserviceaccount.key',
-        'secrets.secretboxencryptionsecret',
-      ]),
-      explanation: expect.stringContaining('is a worker'),
-    });
-  });
+      expect(extraction).toMatchObject({
+        kind: 'partial',
+        machineType: 'worker',
+        found: expect.arrayContaining([
+          'trustdinfo.token',
+          'secrets.bootstraptoken',
+          'cluster.id',
+          'cluster.secret',
+          'certs.os.crt',
+          'certs.k8s.crt',
+        ]),
+        missing: expect.arrayContaining([
+          'certs.os.key',
+          'certs.k8s.key',
+          'certs.etcd.crt',
+          'certs.etcd.key',
+          'certs.k8sserviceaccount.key',
+          'secrets.secretboxencryptionsecret',
+        ]),
+        explanation: expect.stringContaining('is a worker'),
+      });
+    },
+  );
 
-  test('what Talos left out when it generated is missing: an AES-CBC secret under contract 1.11', () => {
+  test('the encryption secret is reported missing if Talos omitted it, as with AES-CBC under contract 1.11', () => {
     const extraction = bundleFromMachineConfig(fixture('config/1.11-c-controlplane'), 'f');
 
     expect(extraction).toMatchObject({ kind: 'partial', missing: ['secrets.secretboxencryptionsecret'] });
   });
 
-  test('starred-out secrets are missing ones', () => {
+  test('secrets masked with asterisks count as missing', () => {
     const starred = fixture('config/1.11-controlplane').replace(/^( +)key: LS0.*$/gm, '$1key: "******"');
 
     expect(bundleFromMachineConfig(starred, 'f')).toMatchObject({
@@ -111,7 +114,7 @@ describe('from a Kubernetes PKI folder', () => {
   };
   const options = { talos: 'v1.13', now, random: systemRandom, bootstrapToken: 'abcdef.0123456789abcdef' };
 
-  test('its authorities are taken and the rest is made new', async () => {
+  test('the CAs are imported, and the other secrets are generated', async () => {
     const readFile = async (path: string) => (files[path] === undefined ? undefined : decodePem(files[path]));
 
     const bundle = await bundleFromKubernetesPki('pki', { ...options, readFile });
@@ -122,7 +125,7 @@ describe('from a Kubernetes PKI folder', () => {
     expect(checkBundle(bundle, { now })).toEqual([]);
   });
 
-  test('a missing file is named', async () => {
+  test('the error names a missing file', async () => {
     const readFile = async (path: string) =>
       path.endsWith('sa.key') || files[path] === undefined ? undefined : decodePem(files[path]);
 

@@ -170,7 +170,7 @@ function takeLegacy(config: Document, put: Put): void {
   put('certs.etcd.key', textAt(config, 'cluster', 'etcd', 'ca', 'key'));
 }
 
-/** The documents of 1.14 hold PEM as text where the old form holds base64. */
+/** Talos 1.14 documents hold plain PEM, whereas the legacy format holds base64-encoded PEM. */
 function takeDocument(kind: string, document: Document, put: Put): void {
   const pem = (...path: string[]): string | undefined => {
     const text = textAt(document, ...path);
@@ -217,7 +217,7 @@ function firstAccepted(document: Document): string | undefined {
   return typeof first === 'string' ? encodePem(first) : undefined;
 }
 
-/** The first key of the first provider of the first resource that covers Secrets, as talosctl 1.14 takes it. */
+/** Like talosctl 1.14, finds the first resource that covers Secrets, and reads the first key of its first provider. */
 function takeEncryption(document: Document, put: Put): void {
   const config = document['config'];
   const resources = listAt(isRecord(config) ? config['resources'] : undefined);

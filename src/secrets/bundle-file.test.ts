@@ -23,9 +23,9 @@ beforeEach(async () => {
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('a bundle that is made', () => {
+describe('a new bundle', () => {
   // @proves S3-11
-  test('is encrypted before it touches the disk, mode 0600, and opens to the same bundle', async () => {
+  test('is encrypted before it is written, has mode 0600, and decrypts to the same bundle', async () => {
     const path = join(folder, 'talsecret.sops.yaml');
 
     const created = await createBundle({
@@ -41,7 +41,7 @@ describe('a bundle that is made', () => {
     expect(await loadBundle({ path, identities })).toMatchObject({ origin: 'loaded', isEncrypted: true, bundle });
   });
 
-  test('may name variables of the environment, which are asked for by name when they are missing', async () => {
+  test('may refer to environment variables, and the error lists any that are unset', async () => {
     const path = join(folder, 'talsecret.yaml');
     const identities = () => Promise.reject(new Error('it is not encrypted'));
     const secrets = secretValuesOf(bundle);
@@ -90,7 +90,7 @@ describe('a bundle that is made', () => {
   });
 
   // @proves S3-29
-  test('is not written without recipients unless the clear is asked for, and never under an encrypted name', async () => {
+  test('is written unencrypted only on request, and never to a *.sops.yaml file', async () => {
     const clear = { kind: 'plaintext' } as const;
 
     await expect(createBundle(options(join(folder, 'secrets.yaml')))).rejects.toMatchObject({
@@ -108,7 +108,7 @@ describe('a bundle that is made', () => {
   });
 
   // @proves S3-10
-  test('is never made again: an existing file is kept, with any content', async () => {
+  test('never overwrites an existing file, whatever its content', async () => {
     const path = join(folder, 'secrets.yaml');
     writeFileSync(path, 'not a bundle');
 
@@ -119,7 +119,7 @@ describe('a bundle that is made', () => {
   });
 
   // @proves S4-60
-  test('is one for all who ask for it, also when they ask at the same time', async () => {
+  test('is created by exactly one of several concurrent callers', async () => {
     const path = join(folder, 'secrets.yaml');
     const content = { kind: 'new', talos: 'v1.2' } as const;
     const make = () => createBundle({ ...options(path), content, protection: { kind: 'plaintext' } });
@@ -131,7 +131,7 @@ describe('a bundle that is made', () => {
     expect(readdirSync(folder)).toEqual(['secrets.yaml']);
   });
 
-  test('leaves nothing on the disk before it is kept', async () => {
+  test('is not written to disk until `keep` is called', async () => {
     const path = join(folder, 'secrets.yaml');
 
     const draft = await draftBundle({ ...options(path), protection: { kind: 'plaintext' } });
@@ -142,8 +142,8 @@ describe('a bundle that is made', () => {
   });
 });
 
-describe('a bundle that is loaded', () => {
-  test('in the clear comes with a warning, and another when others may read it', async () => {
+describe('loading a bundle', () => {
+  test('warns if it is unencrypted, and again if other users can read it', async () => {
     const path = join(folder, 'talsecret.yaml');
     writeFileSync(path, renderBundle(bundle).replaceAll('    ', '  '), { mode: 0o644 });
 
@@ -153,7 +153,7 @@ describe('a bundle that is loaded', () => {
     expect(loaded?.warnings).toEqual([expect.stringContaining('in the clear'), expect.stringContaining('chmod 600')]);
   });
 
-  test('is refused when a key belongs to another certificate, and warned of when an authority ends', async () => {
+  test('fails if a key does not match its certificate, and warns about an expired CA', async () => {
     const path = join(folder, 'secrets.yaml');
     const ending = { path, identities, now: new Date('2036-01-01') };
 
@@ -172,7 +172,7 @@ describe('a bundle that is loaded', () => {
     await expect(loadBundle(ending)).rejects.toThrow('certs.etcd.key: does not match its certificate');
   });
 
-  test('without its key says so, and without a file says what to do', async () => {
+  test('reports a missing age key and a missing file differently', async () => {
     const path = join(folder, 's.sops.yaml');
     await createBundle({ ...options(path), protection: { kind: 'recipients', recipients: [identity.recipient] } });
     const nobody = async (): Promise<Identities> => ({ keys: [], looked: ['SOPS_AGE_KEY (no key)'] });

@@ -21,7 +21,7 @@ export interface LoadedBundle {
   readonly path: string;
   readonly origin: 'loaded' | 'created';
   readonly isEncrypted: boolean;
-  /** Problems for the user that do not keep the bundle from working. */
+  /** Non-fatal problems to show to the user. */
   readonly warnings: readonly string[];
 }
 
@@ -34,11 +34,11 @@ export interface LoadBundleOptions {
   readonly path: string;
   /** The values of `${NAME}` in a bundle. */
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Runs vals for a bundle of `ref+…` values. Without it such a bundle is refused. */
+  /** Runs `vals` to resolve `ref+…` values. If absent, a bundle that contains them is refused. */
   readonly exec?: RunSecretCommand | undefined;
   /** Called only when the file turns out to be encrypted. */
   readonly identities: () => Promise<Identities>;
-  /** If given, there are warnings about authorities that have expired or will soon. */
+  /** If set, CAs that have expired or will expire soon cause warnings. */
   readonly now?: Date;
 }
 
@@ -53,7 +53,7 @@ export interface CreateBundleOptions {
     | { readonly kind: 'given'; readonly bundle: SecretsBundle };
 }
 
-/** Undefined when there is no such file. A bundle that no machine would accept (a key of another certificate …) is an error. */
+/** Returns undefined if the file does not exist. Throws if no machine would accept the bundle, as when a key does not match its certificate. */
 export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBundle | undefined> {
   const text = await readOptionalFile(options.path);
   if (text === undefined) return undefined;
@@ -132,13 +132,13 @@ export interface BundleDraft {
   readonly keep: () => Promise<LoadedBundle>;
 }
 
-/** Writes a new bundle; `refused` when there is a file already, with any content. */
+/** Writes a new bundle. Throws `refused` if the file already exists, whatever its content. */
 export async function createBundle(options: CreateBundleOptions): Promise<LoadedBundle> {
   if ((await readOptionalFile(options.path)) !== undefined) throw existsAlready(options.path);
   return (await draftBundle(options)).keep();
 }
 
-/** Rejects when there is no recipient; a rule that leaves secrets in clear text is found only when the bundle is complete. */
+/** Rejects if there is no recipient. A rule that would leave secrets unencrypted is not detected until the bundle is complete. */
 export async function draftBundle(options: CreateBundleOptions): Promise<BundleDraft> {
   const { path, content } = options;
   const encryption = await encryptionFor(path, options.protection);
@@ -214,7 +214,7 @@ async function encryptionFor(
     return undefined;
   }
   const rule = await findCreationRule(path, readOptionalFile);
-  // Recipients given by hand replace those of the rule; its other settings stay.
+  // Explicit recipients replace the rule's recipients. The rule's other settings still apply.
   if (protection?.kind === 'recipients') return { ...rule, recipients: protection.recipients };
   if (rule !== undefined) return rule;
   throw new IchorError(

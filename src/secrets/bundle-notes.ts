@@ -78,7 +78,7 @@ function retiredKey(name: string, entry: unknown, file: string): RetiredKey {
   });
 }
 
-/** Empty when there is nothing to note: the file is then exactly talosctl's. */
+/** Empty if there is no rotation state, so that the file is identical to talosctl's output. */
 export function renderNotes({ rotation, secretsKeyName, retired = [], digestKey }: BundleNotes = {}): string {
   const document = new Document({ ichor: { v: VERSION } });
   let isEmpty = true;

@@ -19,11 +19,11 @@ describe('bundle files', () => {
     expect(renderBundle(parseBundle(text))).toBe(text);
   });
 
-  test.each(FIXTURES)('%s has nothing to find fault with', (name) => {
+  test.each(FIXTURES)('%s passes the bundle check', (name) => {
     expect(checkBundle(parseBundle(fixture(name)), { now })).toEqual([]);
   });
 
-  test("keys that are not the bundle's own are refused with their place", () => {
+  test('unknown keys are refused, with their position', () => {
     const text = fixture('d-contract-1.14').replace('trustdinfo:', 'argocd:\n    password: hunter2\ntrustdinfo:');
 
     expect(() => parseBundle(text, 'talsecret.yaml')).toThrow(
@@ -35,7 +35,7 @@ describe('bundle files', () => {
     );
   });
 
-  test('a missing value is named', () => {
+  test('the error names a missing value', () => {
     const text = fixture('d-contract-1.14').replace(/ {4}token: .*\n/, '    token: ""\n');
 
     expect(() => parseBundle(text)).toThrow('trustdinfo.token is missing or empty');
@@ -43,7 +43,7 @@ describe('bundle files', () => {
 
   test('strings that would be read as another type are quoted', () => {
     const token = fc.stringMatching(/^[0-9a-z]{6}\.[0-9a-z]{16}$/);
-    // Beyond its float64, Go takes and writes such a token as the text that it is.
+    // Keep the exponent small: Go reads and writes a token that overflows float64 as a plain string.
     const number = fc.stringMatching(/^[0-9]{6}\.[0-9]{12}e[0-9]{1,2}$/);
     const base64 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
@@ -66,7 +66,7 @@ describe('bundle files', () => {
 });
 
 describe('a new bundle', () => {
-  test("has authorities of Talos' kinds whose keys belong to them, and passes its own check", async () => {
+  test('has the same kinds of CA as Talos generates, with matching keys, and passes the bundle check', async () => {
     const bundle = await generateBundle({ talos: 'v1.13.9', ...quick });
 
     expect(checkBundle(bundle, { now })).toEqual([]);
@@ -101,7 +101,7 @@ describe('a new bundle', () => {
     expect(checkBundle(old, { now })).toEqual([]);
   });
 
-  test('draws tokens evenly: bytes that would favour some letters are thrown away', () => {
+  test('has uniformly random tokens: bytes that would cause modulo bias are discarded', () => {
     const bytes = Uint8Array.from([255, 254, 253, 252, 251, 36, 35, 0]);
     const random = {
       bytes: (length: number) => Uint8Array.from({ length }, (_, index) => bytes[index % bytes.length] ?? 0),
@@ -110,13 +110,13 @@ describe('a new bundle', () => {
     expect(generateToken(random)).toBe('z0z0z0.z0z0z0z0z0z0z0z0');
   });
 
-  test('is refused for what is no Talos version', async () => {
+  test('is refused for an invalid Talos version', async () => {
     await expect(generateBundle({ talos: '13', ...quick })).rejects.toMatchObject({ code: 'invalid-input' });
   });
 });
 
-describe('the check', () => {
-  test('finds a key that belongs to another certificate, and names its place', () => {
+describe('the bundle check', () => {
+  test('finds a key that does not match its certificate, and reports its position', () => {
     const text = fixture('d-contract-1.14');
     const other = parseBundle(fixture('a-contract-1.11'));
     const mixed = text.replace(parseBundle(text).certs.os.key, other.certs.os.key);
@@ -130,7 +130,7 @@ describe('the check', () => {
     ]);
   });
 
-  test('finds a service-account key with one wrong letter, as Go does', () => {
+  test('finds a service-account key with one corrupted character, as Go does', () => {
     const { certs, ...bundle } = parseBundle(fixture('d-contract-1.14'));
     const damaged = (line: number): readonly string[] => {
       const lines = decodePem(certs.k8sserviceaccount.key).split('\n');
@@ -142,11 +142,11 @@ describe('the check', () => {
       );
     };
 
-    // In the modulus, the private exponent, a prime, and the last of the shortcuts.
+    // These lines are in the modulus, the private exponent, a prime, and the last CRT value.
     for (const line of [3, 15, 28, 45]) expect(damaged(line)).toEqual(['bundle-key']);
   });
 
-  test('tells what has ended, what has not begun and what ends soon', () => {
+  test('reports CAs that are expired, not yet valid or about to expire', () => {
     const bundle = parseBundle(fixture('d-contract-1.14'));
     const rulesAt = (date: string) => checkBundle(bundle, { now: new Date(date) }).map((finding) => finding.rule);
 
@@ -155,7 +155,7 @@ describe('the check', () => {
     expect(new Set(rulesAt('2035-11-01'))).toEqual(new Set(['bundle-expires']));
   });
 
-  test('refuses both or none of the encryption secrets, and secrets of the wrong size', () => {
+  test('requires exactly one encryption secret, and refuses secrets of the wrong size', () => {
     const bundle = parseBundle(fixture('d-contract-1.14'));
     const { bootstraptoken } = bundle.secrets;
     const rules = (changed: Partial<typeof bundle>) =>

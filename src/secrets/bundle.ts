@@ -14,13 +14,13 @@ import { positionOf, readYaml, type YamlSource } from './yaml-source.ts';
 import { parseNotes, renderNotes } from './bundle-notes.ts';
 
 export interface GenerateBundleOptions {
-  /** The version contract (`v1.13` or `v1.13.9`): which encryption secret and which kind of service-account key. */
+  /** The version contract (`v1.13` or `v1.13.9`). It determines the kind of encryption secret and service-account key. */
   readonly talos: string;
   readonly now: Date;
   readonly random: Random;
   /** An existing token to use, like `talosctl gen secrets --kubernetes-bootstrap-token`. */
   readonly bootstrapToken?: string;
-  /** Authorities that exist already, for example of a Kubernetes cluster that moves to Talos. */
+  /** Existing CAs to reuse, for example from a Kubernetes cluster that is migrating to Talos. */
   readonly certs?: Partial<SecretsBundle['certs']>;
   /** Defaults to the contract's algorithm. An RSA key takes a second to generate, so throwaway bundles can use ECDSA. */
   readonly serviceAccountKey?: 'rsa-4096' | 'ecdsa-p256';
@@ -94,7 +94,7 @@ export function bundleContract(talos: string): BundleContract {
   };
 }
 
-/** `[0-9a-z]{6}.[0-9a-z]{16}`, each letter equally likely: bytes from 252 on are thrown away before the division by 36. */
+/** Generates a uniformly random `[0-9a-z]{6}.[0-9a-z]{16}` token. Bytes of 252 and above are discarded to avoid modulo bias. */
 export function generateToken(random: Random): string {
   const alphabet = '0123456789abcdefghijklmnopqrstuvwxyz';
   let letters = '';

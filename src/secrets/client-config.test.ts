@@ -62,7 +62,7 @@ describe('talosconfig', () => {
   });
 
   // @proves F4-12
-  test('is issued again from the bundle alone, for the asked roles and time', async () => {
+  test('is issued from the bundle alone, with the requested roles and lifetime', async () => {
     const reader = await createTalosContext(bundle, {
       ...live,
       roles: ['os:reader'],
@@ -102,7 +102,7 @@ contexts:
     expect(merged.text.match(/#.*/g)).toEqual(existing().match(/#.*/g));
   });
 
-  test('becomes the current one when asked, or when there is none', () => {
+  test('becomes the current context on request, or if there is no current context', () => {
     const options = { file: 'config', name: 'homelab' };
 
     expect(parse(mergeTalosconfig(existing(), ours, { ...options, activate: true }).text).context).toBe('homelab');
@@ -114,7 +114,7 @@ contexts:
     );
   });
 
-  test('of the same cluster is renewed in place: nodes and further keys stay', async () => {
+  test('is renewed in place for the same cluster, keeping `nodes` and other keys', async () => {
     const renewed = await createTalosContext(other, live);
 
     const merged = mergeTalosconfig(existing(), renewed, { file: 'config', name: 'work', activate: false });
@@ -128,7 +128,7 @@ contexts:
   });
 
   // @proves F0-10
-  test('under a name that belongs to another cluster is refused, renamed or replaced, as asked', () => {
+  test('is refused, renamed or replaced according to `onConflict` if another cluster has its name', () => {
     const options = { file: 'config', name: 'work', activate: false };
 
     expect(() => mergeTalosconfig(existing(), ours, options)).toThrow(expect.objectContaining({ code: 'refused' }));
@@ -143,7 +143,7 @@ contexts:
     });
   });
 
-  test('lies where talosctl looks', () => {
+  test('is at the path that talosctl uses', () => {
     expect(talosconfigPath({ HOME: '/h', TALOSCONFIG: '/t', TALOS_HOME: '/x' }, '/flag')).toBe('/flag');
     expect(talosconfigPath({ HOME: '/h', TALOSCONFIG: '/t', TALOS_HOME: '/x' })).toBe('/t');
     expect(talosconfigPath({ HOME: '/h', TALOS_HOME: '/x' })).toBe('/x/config');
@@ -152,7 +152,7 @@ contexts:
   });
 });
 
-test('a file of the other kind is not written into', async () => {
+test('is never merged into a kubeconfig, nor the reverse', async () => {
   const entry = await createKubeconfig(bundle, { clusterName: 'a', endpoint: 'https://10.0.4.100:6443', ...live });
   const options = { file: 'config', activate: true } as const;
   const talos = renderTalosconfig('a', ours);
@@ -164,7 +164,7 @@ test('a file of the other kind is not written into', async () => {
 });
 
 describe('kubeconfig', () => {
-  test("is that of the administrator, trusted by the cluster's authority", () => {
+  test("has an admin certificate issued by the cluster's CA", () => {
     const config = parse(renderKubeconfig(admin));
 
     expect(config).toEqual({
@@ -189,7 +189,7 @@ describe('kubeconfig', () => {
     expect(isIssuedBy(decodePem(admin.crt), decodePem(bundle.certs.k8s.crt))).toBe(true);
   });
 
-  test('trusts all accepted authorities, its own last', async () => {
+  test("trusts all accepted CAs, and lists the cluster's own CA last", async () => {
     const entry = await createKubeconfig(bundle, {
       ...live,
       clusterName: 'c',
@@ -222,7 +222,7 @@ describe('kubeconfig', () => {
     );
   });
 
-  test('of the same cluster is renewed in place and keeps the chosen namespace', async () => {
+  test('is renewed in place for the same cluster, keeping the chosen namespace', async () => {
     const renewed = await createKubeconfig(other, { ...live, clusterName: 'work', endpoint: 'https://192.0.2.9:6443' });
 
     const merged = mergeKubeconfig(existing(), renewed, { file: 'config', activate: false });
@@ -240,7 +240,7 @@ describe('kubeconfig', () => {
   });
 
   // @proves F0-10
-  test('under a name of another cluster is refused, renamed or replaced, as asked', () => {
+  test('is refused, renamed or replaced according to `onConflict` if another cluster has its name', () => {
     const clash = { ...admin, clusterName: 'work' };
 
     expect(() => mergeKubeconfig(existing(), clash, { file: 'config', activate: false })).toThrow(
@@ -258,14 +258,14 @@ describe('kubeconfig', () => {
     expect(replaced.users).toHaveLength(1);
   });
 
-  test('lies where kubectl looks', () => {
+  test('is at the paths that kubectl uses', () => {
     expect(kubeconfigPaths({ HOME: '/h', KUBECONFIG: ':/a:/b:/a' })).toEqual(['/a', '/b']);
     expect(kubeconfigPaths({ HOME: '/h' })).toEqual(['/h/.kube/config']);
   });
 });
 
 describe('several files in KUBECONFIG', () => {
-  test('are written as kubectl does: entries stay in their file, new ones and the context go to the first that exists', async () => {
+  test('are updated as by kubectl: entries stay in their file; new entries and the current context go to the first existing file', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ichor-kube-'));
     const paths = ['gone', 'main', 'second'].map((name) => join(folder, name));
     const [, main = '', second = ''] = paths;
@@ -283,8 +283,8 @@ describe('several files in KUBECONFIG', () => {
   });
 });
 
-describe('the files', () => {
-  test('have all entries of commands that add theirs at the same moment', async () => {
+describe('client config files', () => {
+  test('lose no entries when several commands merge concurrently', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ichor-client-'));
     const path = join(folder, 'config');
     const names = ['a', 'b', 'c', 'd', 'e'];
@@ -299,7 +299,7 @@ describe('the files', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('are written whole, mode 0600, in a folder closed to others; a link stays a link', async () => {
+  test('are written atomically with mode 0600 in a private folder, and symlinks are preserved', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ichor-client-'));
     const path = join(folder, 'new', '.talos', 'config');
 

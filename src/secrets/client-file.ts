@@ -25,7 +25,7 @@ export interface MergedFile extends Merged {
   readonly copy?: string;
 }
 
-/** Applies whenever an entry is overwritten by one with other CAs. A renewal under the same CAs cannot lose access. */
+/** Runs before an entry is replaced by one with different CAs. A renewal under the same CAs needs no check, since it cannot lose access. */
 export interface ReplacementCheck {
   /** Rejects if the entry must stay. `previous` is undefined for an entry without an embedded client certificate. */
   verify(previous: ClientCredential | undefined, next: ClientCredential, path: string): Promise<void>;

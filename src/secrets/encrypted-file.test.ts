@@ -19,8 +19,8 @@ beforeEach(async () => {
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-describe('a file', () => {
-  test('keeps its recipients when it gets a new data key, and names those that .sops.yaml has dropped', async () => {
+describe('file encryption', () => {
+  test('rotation keeps the recipients, and reports any that .sops.yaml no longer lists', async () => {
     const path = file('keys.yaml', 'a: 1\n');
     await encryptFile({ path, recipients: [alice.recipient], ...at });
     file('.sops.yaml', `creation_rules: [{ age: ${bob.recipient} }]\n`);
@@ -33,7 +33,7 @@ describe('a file', () => {
   test.each([
     ['keys.yaml', 'a: 1 # note\nb: two\n', 'sops'],
     ['kubeconfig', 'any text\n', 'age'],
-  ] as const)('%s is encrypted in place, opened, and given a new key', async (name, text, form) => {
+  ] as const)('%s is encrypted in place, rotated and decrypted', async (name, text, form) => {
     const path = file(name, text);
 
     const encrypted = await encryptFile({ path, recipients: [alice.recipient], ...at });
@@ -58,7 +58,7 @@ describe('a file', () => {
     expect(await decryptFile(path, keysOf(alice))).toEqual(content);
   });
 
-  test('follows .sops.yaml when its recipients change, and says when there is nothing to do', async () => {
+  test('recipients are updated from .sops.yaml, and the result shows whether they changed', async () => {
     const path = file('keys.yaml', 'a: 1\n');
     file('.sops.yaml', `creation_rules: [{ age: ${alice.recipient} }]\n`);
     await encryptFile({ path, ...at });
@@ -71,7 +71,7 @@ describe('a file', () => {
     expect(new TextDecoder().decode(await decryptFile(path, keysOf(bob)))).toBe('a: 1\n');
   });
 
-  test('gets one value set', async () => {
+  test('a single value can be set', async () => {
     const path = file('keys.yaml', '# head\na: 1\n');
     await encryptFile({ path, recipients: [alice.recipient], ...at });
 
@@ -80,7 +80,7 @@ describe('a file', () => {
     expect(new TextDecoder().decode(await decryptFile(path, keysOf(alice)))).toBe('# head\na: 1\nb:\n    c: x\n');
   });
 
-  test('has all values that several commands set at once', async () => {
+  test('no value is lost when several commands set values concurrently', async () => {
     const path = file('keys.yaml', 'a: 1\n');
     await encryptFile({ path, recipients: [alice.recipient], ...at });
     const keys = ['b', 'c', 'd', 'e'];
@@ -92,7 +92,7 @@ describe('a file', () => {
     expect(readdirSync(folder)).toEqual(['keys.yaml']);
   });
 
-  test('without anybody to encrypt for stays as it is', async () => {
+  test('a file is left unchanged if there are no recipients', async () => {
     const path = file('keys.yaml', 'a: 1\n');
 
     await expect(encryptFile({ path, ...at })).rejects.toMatchObject({ code: 'secret-unavailable' });

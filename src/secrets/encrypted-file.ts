@@ -81,7 +81,7 @@ export async function writeEncrypted(text: string, options: EncryptFileOptions):
   await replacePrivateFile(path, await encryptSops(text, { recipients, rule }, { file: path, now, random }));
 }
 
-/** The content in the clear; nothing is written. */
+/** Returns the decrypted content. Writes nothing. */
 export async function decryptFile(path: string, identities: () => Promise<Identities>): Promise<Uint8Array> {
   const content = readBytes(path);
   if (isAgeFile(content)) {

@@ -44,7 +44,7 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   return { keys: [...new Set(found.flatMap(({ keys }) => keys))], looked: found.map(({ summary }) => summary) };
 }
 
-/** The file that sops reads, and in which a new key belongs. */
+/** The key file that sops reads. New keys are saved there. */
 export function keyFileOf({ env, platform }: Pick<IdentitySources, 'env' | 'platform'>): string | undefined {
   const folder = configFolder(env, platform);
   return env['SOPS_AGE_KEY_FILE'] || (folder && `${folder}/sops/age/keys.txt`);
@@ -65,7 +65,7 @@ async function readKeySource({ name, read }: KeySource): Promise<Found> {
   try {
     text = await read();
   } catch (reason) {
-    // The error of a command holds what it printed, which may be the key.
+    // A command's error includes its output, which may be the key.
     return { keys: [], summary: `${name} (${name === 'SOPS_AGE_KEY_CMD' ? 'the command failed' : messageOf(reason)})` };
   }
   if (text === undefined) return { keys: [], summary: `${name} (${name.includes('/') ? 'no such file' : 'not set'})` };
@@ -121,7 +121,7 @@ function parseIdentities(text: string): {
   return { keys, others: [...new Set(others)] };
 }
 
-/** Words as a shell would split them, with quotes and backslashes but without any expansion. */
+/** Splits a command into words like a shell. Handles quotes and backslashes, but expands nothing. */
 export function splitWords(command: string): readonly string[] {
   const words: string[] = [];
   const pattern = /(?:[^\s"'\\]|\\.|"(?:[^"\\]|\\.)*"|'[^']*')+/gs;

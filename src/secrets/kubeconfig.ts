@@ -24,7 +24,7 @@ import {
 export interface KubeconfigEntry {
   readonly clusterName: string;
   readonly server: string;
-  /** PEM in base64: all authorities that may have signed the certificate of the cluster's API server. */
+  /** All CAs that may have signed the API server's certificate, as base64-encoded PEM. */
   readonly ca: string;
   readonly crt: string;
   readonly key: string;
@@ -38,7 +38,7 @@ export interface KubeconfigOptions {
   readonly random: Random;
   /** Default one year. */
   readonly ttlMs?: number;
-  /** PEM of authorities that are trusted beside the bundle's, for example while one is rotated. */
+  /** CAs to trust in addition to the bundle's, as PEM, for example during a CA rotation. */
   readonly acceptedAuthorities?: readonly string[];
 }
 
@@ -147,7 +147,7 @@ export function kubeconfigPaths(env: Readonly<Record<string, string | undefined>
   return named.length > 0 ? [...new Set(named)] : [join(requireHome(env), '.kube', 'config')];
 }
 
-/** Whether the file has an entry of this cluster. An unreadable file has none. */
+/** True if the file has an entry for this cluster. False if the file cannot be parsed. */
 export function hasKubeconfigEntry(text: string | undefined, clusterName: string): boolean {
   try {
     const document = openForMerge(text, '');

@@ -18,9 +18,9 @@ const bundleText = fixture('d-contract-1.14');
 const bundle = parseBundle(bundleText);
 const live = { now: new Date('2026-03-01'), random: systemRandom };
 
-describe('the check before a commit', () => {
+describe('the pre-commit check', () => {
   // @proves S3-9 S3-29
-  test('refuses a bundle in the clear, and passes it encrypted', async () => {
+  test('refuses a plaintext bundle, and accepts an encrypted one', async () => {
     const { recipient } = await generateIdentity();
     const encrypted = await encryptSops(bundleText, { recipients: [recipient] }, { file: 'f', ...live });
 
@@ -39,14 +39,14 @@ describe('the check before a commit', () => {
   });
 
   // @proves S3-11
-  test('refuses a plain file under the name of an encrypted one', () => {
+  test('refuses a plaintext file named *.sops.yaml', () => {
     expect(checkPlaintextSecrets([{ path: 'a/talsecret.sops.yaml', text: 'password: x\n' }])).toMatchObject([
       { rule: 'not-encrypted' },
     ]);
   });
 
   // @proves S3-29
-  test('refuses what else carries keys', async () => {
+  test('refuses other files that contain keys', async () => {
     const { identity } = await generateIdentity();
     const kubeconfig = renderKubeconfig(
       await createKubeconfig(bundle, { ...live, clusterName: 'c', endpoint: 'https://x:6443' }),
@@ -69,14 +69,14 @@ describe('the check before a commit', () => {
     ]);
   });
 
-  test('leaves alone what is public or only speaks of keys', () => {
+  test('accepts public certificates, and text that merely mentions keys', () => {
     const text = `${Buffer.from(bundle.certs.os.crt, 'base64').toString()}\nca: ${bundle.certs.os.crt}\nA key begins with -----BEGIN PRIVATE KEY----- and so on.\ntoken: \${TOKEN}\nclusterID: ${bundle.cluster.id}\n`;
 
     expect(checkPlaintextSecrets([{ path: 'README.md', text }])).toEqual([]);
   });
 
   // @proves S3-9
-  test('looks at what Git would commit, not at the disk', async () => {
+  test("reads Git's index, not the working tree", async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ichor-git-'));
     const run = (...args: readonly string[]): string =>
       execFileSync('git', args, {

@@ -17,7 +17,7 @@ export function checkPlaintextSecrets(files: Iterable<TrackedFile>): readonly Fi
 }
 
 /**
- * The files of the next commit, as they are in Git's index (not on the disk). With `scope: 'staged'` only those that the commit changes.
+ * Reads the files of the next commit from Git's index, not the working tree. `scope: 'staged'` limits this to changed files.
  * `git` runs git with these arguments and returns its output.
  */
 export async function readTrackedFiles(
@@ -29,7 +29,7 @@ export async function readTrackedFiles(
   const paths = (await git(list)).split('\0').filter((path) => path !== '');
   const files: TrackedFile[] = [];
   for (const path of paths) {
-    // A submodule has no content here; an entry that cannot be shown is not a file.
+    // Skip entries that `git show` cannot read, such as submodules. They are not files.
     const text = await git(['show', `:./${path}`]).catch(() => undefined);
     if (text !== undefined && !text.slice(0, 8000).includes('\0')) files.push({ path, text });
   }

@@ -32,7 +32,7 @@ export function ensurePrivateFolder(path: string): Promise<void> {
   return makeFolder(path, { mode: 0o700, hint: 'Choose another file with --to, or print the config with --print.' });
 }
 
-/** Whether others than the owner may read the file; undefined where the system has no such permissions. */
+/** True if users other than the owner can read the file. Undefined on systems without Unix permissions. */
 export async function isOpenToOthers(path: string): Promise<boolean | undefined> {
   if (process.platform === 'win32') return undefined;
   return (lstatSync(path).mode & 0o077) !== 0;

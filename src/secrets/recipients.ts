@@ -1,4 +1,4 @@
-/** The recipients that can open the secrets of a cluster: other files of the cluster are encrypted for them too. */
+/** Finds the recipients that can decrypt a cluster's secrets. The cluster's other files are encrypted for the same recipients. */
 import { recipientOf } from './age.ts';
 import type { Identities } from './identities.ts';
 import { readSopsDocument } from './sops/document.ts';

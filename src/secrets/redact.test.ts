@@ -13,7 +13,7 @@ const key = decodePem(bundle.certs.os.key);
 
 describe('the redactor', () => {
   // @proves S1-54
-  test("leaves none of a bundle's secrets in a text that holds them all, and keeps what is public", () => {
+  test("removes all of a bundle's secrets, and keeps its public values", () => {
     const shown = redactor.redact(renderBundle(bundle));
 
     for (const secret of secretValuesOf(bundle)) expect(shown).not.toContain(secret);
@@ -24,13 +24,13 @@ describe('the redactor', () => {
 
   test.each([
     ['PEM text', key],
-    ['one line of it', key.split('\n')[1] ?? ''],
+    ['one line of PEM', key.split('\n')[1] ?? ''],
     ['a JSON string', JSON.stringify({ key })],
     ['a YAML block', stringify({ deep: { key } })],
     ['base64 of a longer text', Buffer.from(`machine:\n  ca:\n    key: ${bundle.certs.os.key}\n`).toString('base64')],
     ['base64 of a text with the token', Buffer.from(`x token: ${bundle.trustdinfo.token}`).toString('base64url')],
     ['the secret half of a token', bundle.secrets.bootstraptoken.slice(7)],
-    ['an address', `https://h/?t=${encodeURIComponent(bundle.cluster.secret)}`],
+    ['a URL', `https://h/?t=${encodeURIComponent(bundle.cluster.secret)}`],
   ])('finds a key within %s', (_, text) => {
     const shown = redactor.redact(text);
 
@@ -40,7 +40,7 @@ describe('the redactor', () => {
   });
 
   // @proves S1-54
-  test('hides any value at any place, in text and in data', () => {
+  test('redacts any secret at any position, in text and in JSON', () => {
     const value = fc.string({ minLength: 4, maxLength: 60 }).filter((text) => !REDACTED.includes(text));
 
     fc.assert(

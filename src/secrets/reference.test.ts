@@ -39,7 +39,7 @@ describe('references', () => {
     },
   );
 
-  test('each is resolved once a run, also when many ask at once', async () => {
+  test('each reference is resolved once per run, even with concurrent callers', async () => {
     const calls: string[] = [];
     const resolver = createSecretResolver({
       ...sources(),
@@ -67,7 +67,7 @@ describe('references', () => {
     [{ kind: 'sops', path: 'keys.sops.yaml', key: 'bmc.empty' }, 'is empty'],
     [{ kind: 'exec', command: ['fails'] }, 'the command failed'],
   ] satisfies readonly (readonly [SecretReference, string])[])(
-    '%j that gives nothing is an error that names it',
+    '%j has no value, and the error names the reference',
     async (reference, why) => {
       const failure = createSecretResolver(sources()).resolve(reference);
 
@@ -79,7 +79,7 @@ describe('references', () => {
     },
   );
 
-  test('no message carries a value', async () => {
+  test('errors never contain a secret value', async () => {
     const secret = 'SECRET-OUTPUT';
     const resolver = createSecretResolver({
       ...sources(),
@@ -96,7 +96,7 @@ describe('references', () => {
 
 describe('placeholders', () => {
   // @proves S1-13
-  test('a variable that nobody filled in is found with its place', () => {
+  test('an unsubstituted variable is reported with its position', () => {
     const text = 'a: 1\nkey: "x ${TAILSCALE_AUTHKEY}"\nshell: $${HOME} $HOME ${}\n';
 
     expect(findUnresolved(text)).toEqual([{ text: '${TAILSCALE_AUTHKEY}', line: 2, column: 9 }]);
@@ -104,7 +104,7 @@ describe('placeholders', () => {
 });
 
 describe('identities', () => {
-  test('come from every place where sops looks', async () => {
+  test('come from every source that sops reads', async () => {
     const [file, command, home] = await Promise.all([generateIdentity(), generateIdentity(), generateIdentity()]);
 
     const found = await findIdentities({
@@ -122,7 +122,7 @@ describe('identities', () => {
     expect(found.keys).toEqual([made.identity, file.identity, command.identity, home.identity]);
   });
 
-  test('a place that cannot be used is no error beside one that can, and is told without being shown', async () => {
+  test('an unusable source is listed without its content, and causes no error if another source works', async () => {
     const found = await findIdentities({
       env: { SOPS_AGE_KEY: 'AGE-SECRET-KEY-1QQQQ', SOPS_AGE_KEY_FILE: '/gone', XDG_CONFIG_HOME: '', HOME: '/home/me' },
       readFile: async (path) =>

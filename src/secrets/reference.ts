@@ -11,7 +11,7 @@ import { readSopsValue } from './sops/edit.ts';
 import { openSops, type OpenedSops } from './sops/file.ts';
 
 export interface SecretResolverOptions {
-  /** Paths in references are relative to this folder: that of the cluster file. */
+  /** The cluster file's folder. Paths in references are relative to it. */
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Undefined when there is no such file. */

@@ -32,7 +32,7 @@ export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after:
   });
 }
 
-/** The text that `rewriteBundle` would write. Rejects where the file cannot be written with its present protection. */
+/** Returns the text that `rewriteBundle` would write. Rejects if the file's current encryption cannot be preserved. */
 export async function protectedText(file: BundleRewrite, bundle: SecretsBundle): Promise<string | Uint8Array> {
   const { path, now, random } = file;
   const [present, plain] = [(await readOptionalFile(path)) ?? '', renderBundle(bundle)];

@@ -24,7 +24,7 @@ interface GenerationContext {
   readonly random: Random;
 }
 
-/** The bundle with a new value beside each of these secrets. `request` is the word after `ichor rotate`. */
+/** Returns the bundle with a new value stored next to each secret in `names`. `request` is the argument of `ichor rotate`. */
 export async function beginRotation(
   bundle: SecretsBundle,
   { request, names }: { readonly request: string; readonly names: readonly SecretName[] },
@@ -34,7 +34,7 @@ export async function beginRotation(
   return { ...bundle, ichor: { ...bundle.ichor, rotation: { request, next: Object.fromEntries(next) } } };
 }
 
-/** Keys are of the same kind as the old ones. */
+/** A new key has the same type as the key that it replaces. */
 async function newSecret(
   bundle: SecretsBundle,
   name: SecretName,
@@ -72,7 +72,7 @@ export function pendingRotations(bundle: SecretsBundle): readonly SecretChange[]
   });
 }
 
-/** Taking a retired Secrets key off the nodes is the last stage of its rotation. The id is the key's name. */
+/** Returns the changes that remove retired Secrets keys from the nodes, the last stage of a rotation. Each id is the key's name. */
 export function retirementsOf(bundle: SecretsBundle): readonly SecretChange[] {
   return (bundle.ichor?.retired ?? []).map(({ name, provider, secret }) => ({
     id: name,
@@ -82,7 +82,7 @@ export function retirementsOf(bundle: SecretsBundle): readonly SecretChange[] {
   }));
 }
 
-/** Keeps only these of the new secrets, and notes the others as skipped. */
+/** Keeps the new secrets listed in `ids`, and records the others as skipped. */
 export function skipOthers(bundle: SecretsBundle, ids: readonly string[]): SecretsBundle {
   const { rotation } = bundle.ichor ?? {};
   const skipped = [

@@ -12,11 +12,11 @@ export interface SystemSourcesOptions {
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal?: AbortSignal;
-  /** Default one minute: a password manager may ask the person first. */
+  /** Defaults to one minute, since a password manager may prompt the user. */
   readonly timeoutMs?: number;
 }
 
-/** Options for `createSecretResolver`; identities are looked for once, when the first encrypted file is met. */
+/** Builds the options for `createSecretResolver`. Identities are looked up once, when the first encrypted file is read. */
 export function createSystemSources(options: SystemSourcesOptions): SecretResolverOptions {
   let identities: Promise<Identities> | undefined;
   const exec = (command: readonly string[], extra: Readonly<Record<string, string>> = {}): Promise<string> =>

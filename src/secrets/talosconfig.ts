@@ -69,7 +69,7 @@ export function renderTalosconfig(name: string, context: TalosContext): string {
   );
 }
 
-/** Contexts without certificates (another way to log in) are left out. */
+/** Skips contexts that authenticate without certificates. */
 export function parseTalosconfig(text: string, file: string): Talosconfig {
   const source = readYaml(text, file);
   const value: unknown = source.document.toJS();
@@ -122,7 +122,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
   };
   if (change === 'renewed') {
     for (const [key, value] of Object.entries(fields)) {
-      // Endpoints that a person has set stay when none are given.
+      // Keep the user's existing endpoints if no new ones are given.
       if (value !== undefined && !(Array.isArray(value) && value.length === 0))
         document.setIn(['contexts', name, key], document.createNode(value));
     }
@@ -156,7 +156,7 @@ export function requireHome(env: Readonly<Record<string, string | undefined>>): 
 
 export type AuthorityState = 'absent' | 'same' | 'other';
 
-/** The name to write under: the wanted one, or `name-1`, `name-2` … as talosctl numbers them. */
+/** Chooses the context name: the requested name, or `name-1`, `name-2` … numbered as talosctl does. */
 export function chooseContextName(
   options: MergeOptions,
   stateOf: (name: string) => AuthorityState,
@@ -182,12 +182,12 @@ export function chooseContextName(
   );
 }
 
-/** Compares authorities by their keys: a renewed certificate of the same key is the same cluster. */
+/** Compares CAs by their keys, so that a renewed CA certificate still identifies the same cluster. */
 export function isSameAuthority(left: string, right: string): boolean {
   try {
     return inspectCertificate(left).fingerprint === inspectCertificate(right).fingerprint;
   } catch {
-    // An unreadable authority is not this cluster's; the caller asks before it changes the entry.
+    // Treat an unreadable CA as another cluster's, so that the caller asks before it changes the entry.
     return false;
   }
 }

@@ -1,4 +1,4 @@
-/** Bundles whose values are references of vals (`ref+op://…`), as topf reads them. */
+/** Resolves `vals` references (`ref+op://…`) in a bundle, as topf does. */
 import { visit } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { readYamlDocument } from '../base/yaml-text.ts';
@@ -10,7 +10,7 @@ export function hasValsReferences(text: string): boolean {
   return /^[^#\n]*:\s+["']?ref\+[a-z0-9]+:\/\//m.test(text);
 }
 
-/** The text with each reference replaced by its value. They are fetched in turn, since a password manager may ask for each. */
+/** Replaces each reference with its value. Values are fetched one at a time, since a password manager may prompt for each. */
 export async function withValsValues(text: string, path: string, run: RunSecretCommand | undefined): Promise<string> {
   const document = readYamlDocument(text);
   if (document.errors.length > 0) return text;

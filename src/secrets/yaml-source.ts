@@ -53,7 +53,7 @@ function positionOfNode(source: YamlSource, node: unknown): SourcePosition {
   return { file: source.file, line, column: col };
 }
 
-/** The text of a map's key, as YAML means it: `1:` is the key `1`. */
+/** Returns a map key as a string: `1:` has the key `1`. */
 function keyText(key: unknown): string {
   return isScalar(key) ? String(key.value) : String(key);
 }

@@ -17,7 +17,7 @@ export interface CreationRule extends SopsEncryption {
 
 const MAX_DEPTH = 100;
 
-/** Undefined when there is no `.sops.yaml` above the file. One without a fitting rule is an error, as for `sops`. */
+/** Returns undefined if no `.sops.yaml` exists above the file. Like `sops`, throws if `.sops.yaml` has no matching rule. */
 export async function findCreationRule(
   path: string,
   readFile: (path: string) => Promise<string | undefined>,

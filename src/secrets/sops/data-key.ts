@@ -25,7 +25,7 @@ export async function wrapKey(
   return entries;
 }
 
-/** The error says which keys would fit and where keys were looked for. */
+/** If no key matches, the error lists the file's recipients and the key sources that were searched. */
 export async function unwrapKey(metadata: SopsMetadata, file: string, identities: Identities): Promise<Uint8Array> {
   const { groups, threshold } = metadata.keyGroups ?? { groups: [metadata.age], threshold: 1 };
   const shares = (await Promise.all(groups.map((group) => openFirst(group, identities)))).filter(

@@ -67,7 +67,7 @@ const METADATA_KEY = 'sops';
 
 export function readSopsDocument(text: string, file: string): SopsDocument {
   readYaml(text, file);
-  // All scalars as text: Go decides their types, not this library.
+  // Parse all scalars as strings. Their types must follow Go's rules, not this library's.
   const document = parseDocument(text, { schema: 'failsafe', keepSourceTokens: true });
   const root = document.contents;
   if (root === null) return { text, leaves: [], comments: [], collections: [], metadata: undefined };
@@ -194,7 +194,8 @@ function commentTokens(text: string): readonly (readonly [number, string])[] {
   let isScalarNext = false;
   for (const source of new Lexer().lex(text)) {
     const kind = CST.tokenType(source);
-    // The lexer marks a scalar and the rest of a document by control characters that are not in the text.
+    // The lexer emits control characters to mark a scalar or the rest of a document. They are not in the text, so they do not advance the
+    // offset.
     const isMark = kind === 'scalar' || kind === 'doc-mode' || kind === 'flow-error-end';
     if (kind === 'comment' && !isScalarNext) found.push([offset, source]);
     isScalarNext = kind === 'scalar' && !isScalarNext;
@@ -216,9 +217,9 @@ function contentBefore(text: string, comments: readonly (readonly [number, strin
 }
 
 /**
- * The collection that yaml.v3 attaches a comment to. A comment after content on the same line belongs to the collection around that
- * content. A comment on its own line belongs to the collection of the next entry if that is in the same column, else to the innermost open
- * one that does not begin further right.
+ * The collection that yaml.v3 attaches a comment to. A trailing comment belongs to the collection around the content on its line. A comment on
+ * its own line belongs to the next entry's collection, if that entry starts in the same column. Otherwise it belongs to the innermost open
+ * collection that is not indented further than the comment.
  */
 function ownerOf(walk: Walk, offset: number, lastContentBefore: (offset: number) => number): Collection {
   const { text, collections } = walk;

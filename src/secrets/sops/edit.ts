@@ -7,7 +7,7 @@ import { encryptLeaf, requireMatcher, resealSops, type MacLeaf, type OpenedSops,
 import { applySplices, plainScalar, type Splice } from './splice.ts';
 import { valueOf, type SopsValue } from './value.ts';
 
-/** The text of one value, found by its keys. Items of a list cannot be addressed: they share the keys of the list. */
+/** Returns the value at a key path, as text. List items cannot be addressed, because they share their list's path. */
 export function readSopsValue(opened: OpenedSops, path: readonly string[]): string | undefined {
   const found = opened.values.filter(({ leaf, value }) => isSamePath(leaf.path, path) && value.type !== 'comment');
   const [first] = found;
@@ -15,7 +15,7 @@ export function readSopsValue(opened: OpenedSops, path: readonly string[]): stri
   return first.value.type === 'bool' ? first.value.text.toLowerCase() : first.value.text;
 }
 
-/** Sets a scalar in place; a key that is not there yet is added at the end of its map, with the maps above it. */
+/** Sets a scalar in place. A new key is appended to its map, and missing parent maps are created. */
 export function setSopsValue(
   opened: OpenedSops,
   path: readonly string[],
@@ -35,7 +35,7 @@ export function setSopsValue(
   return resealSops(opened, [keepLineEnd(opened.text, { start: leaf.start, end: leaf.end, text })], leaves, context);
 }
 
-/** The file with `plain` as its whole content. The data key stays, so every key that opened the file still does, PGP and KMS too. */
+/** Replaces the file's content with `plain`, encrypted under the same data key. Every key that could decrypt it still can, even PGP and KMS. */
 export function replaceSopsContent(opened: OpenedSops, plain: string, context: SopsContext): string {
   const isEncrypted = requireMatcher(opened.metadata.rule, opened.file);
   const leaves = readSopsDocument(plain, opened.file).leaves.map((leaf) => ({
@@ -57,7 +57,7 @@ export function replaceSopsContent(opened: OpenedSops, plain: string, context: S
   );
 }
 
-/** Every leaf as the MAC includes it; comments that are list items do not count. */
+/** The leaves that the MAC covers. Comments stored as list items do not count. */
 function macLeaves(opened: OpenedSops): MacLeaf[] {
   return opened.values.map(({ value, isEncrypted }) => ({
     value: value.type === 'comment' ? ({ type: 'null' } satisfies SopsValue) : value,
@@ -118,7 +118,7 @@ function deepestMap(collections: readonly Collection[], path: readonly string[])
   return deepest;
 }
 
-/** The end of a collection's last line, with the comments that belong to it; its range may reach further. */
+/** The offset at which a collection's last line ends, including its comments. The collection's range may extend further. */
 function lastContent(opened: OpenedSops, collection: Collection): number {
   const inside = opened.document.leaves.filter((leaf) => leaf.start >= collection.start && leaf.start < collection.end);
   const last = inside.at(-1);

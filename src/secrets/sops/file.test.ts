@@ -42,7 +42,7 @@ flow: {n: 1, on: [true, 2.50, 0x1f, 2024-01-01]}
 
 describe('encrypting', () => {
   // @proves S3-11
-  test('no value and no comment is left in the clear, and the order of the lines stays', async () => {
+  test('leaves no value or comment in plaintext, and keeps the line order', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
     expect(encrypted).toContain('plain_unencrypted: stays');
@@ -54,7 +54,7 @@ describe('encrypting', () => {
     );
   });
 
-  test('opens again to the same values and comments', async () => {
+  test('round-trips values and comments', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient, bob.recipient] }, context);
 
     const plain = await decryptSops(encrypted, 'k', bob.identities);
@@ -63,7 +63,7 @@ describe('encrypting', () => {
     expect(plain.match(/#.*/g)).toEqual(SAMPLE.match(/#.*/g));
   });
 
-  test('is read by an independent program', async () => {
+  test('produces a file that an independent implementation can read', async () => {
     const encrypted = await encryptSops(SAMPLE.replace(', 2024-01-01', ''), { recipients: [alice.recipient] }, context);
 
     const read = await readBySopsAge(encrypted, { fileType: 'yaml', secretKey: alice.identities.keys[0] ?? '' });
@@ -91,7 +91,7 @@ describe('encrypting', () => {
     expect(await decryptSops(encrypted, 'k', alice.identities)).toBe(text);
   });
 
-  test('any map of strings, numbers and lists comes back equal', async () => {
+  test('round-trips any map of strings, numbers and lists', async () => {
     const key = fc
       .stringMatching(/^[a-z][a-z0-9-]{0,8}$/)
       .filter((text) => !['sops', 'y', 'n', 'null', 'true', 'false'].includes(text));
@@ -127,7 +127,7 @@ describe('encrypting', () => {
 
   test.each([
     ['already encrypted', (text: string) => encryptSops(text, { recipients: [alice.recipient] }, context)],
-    ['nobody', () => encryptSops(SAMPLE, { recipients: [] }, context)],
+    ['no recipients', () => encryptSops(SAMPLE, { recipients: [] }, context)],
   ])('refuses: %s', async (_, again) => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
@@ -143,8 +143,8 @@ describe('encrypting', () => {
   });
 });
 
-describe('opening', () => {
-  test('says for whom the file is and where keys were looked for', async () => {
+describe('decrypting', () => {
+  test("lists the file's recipients and the searched key sources if no key matches", async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
     await expect(
@@ -219,7 +219,7 @@ describe('editing in place', () => {
 });
 
 describe('keys', () => {
-  test('recipients change without touching a value; who is gone cannot open it any more', async () => {
+  test('changing recipients leaves the values untouched, and a removed recipient can no longer decrypt', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
 
     const changed = await changeRecipients(await openSops(encrypted, 'k', alice.identities), [bob.recipient]);
@@ -229,7 +229,7 @@ describe('keys', () => {
     await expect(decryptSops(changed, 'k', bob.identities)).resolves.toContain('hunter2');
   });
 
-  test('rotation makes a new data key and encrypts everything again', async () => {
+  test('rotation generates a new data key and re-encrypts everything', async () => {
     const encrypted = await encryptSops(SAMPLE, { recipients: [alice.recipient] }, context);
     const before = await openSops(encrypted, 'k', alice.identities);
 

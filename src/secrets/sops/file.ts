@@ -27,7 +27,7 @@ export interface SopsContext {
   readonly random: Random;
 }
 
-/** An encrypted file that has been opened: its key is known and its MAC was right. */
+/** A decrypted file, with its data key. Its MAC has been verified. */
 export interface OpenedSops {
   readonly text: string;
   readonly file: string;
@@ -91,7 +91,7 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
   return `${body.endsWith('\n') ? body : `${body}\n`}${renderMetadata(metadata)}`;
 }
 
-/** Opens the file and proves its MAC; the error says which keys would fit and where keys were looked for. */
+/** Decrypts the file and verifies its MAC. If no key matches, the error lists the recipients and the key sources that were searched. */
 export async function openSops(text: string, file: string, identities: Identities): Promise<OpenedSops> {
   const [opened] = await openDocuments([text], file, identities);
   if (opened === undefined) throw new IchorError('internal', `${file}: a SOPS file without a document`);
@@ -347,7 +347,7 @@ function commentItem(text: string, leaf: Leaf, comment: string): Splice {
 
 const MAC_ONLY_ENCRYPTED_PREFIX = createHash('sha256').update('sops').digest();
 
-/** SHA-512 over all values in order, or over the encrypted ones behind a fixed prefix. */
+/** SHA-512 over all values in order. With `isOnlyEncrypted`, hashes a fixed prefix followed by just the encrypted values. */
 function macOf(leaves: readonly MacLeaf[], isOnlyEncrypted: boolean): string {
   const hash = createHash('sha512');
   if (isOnlyEncrypted) hash.update(MAC_ONLY_ENCRYPTED_PREFIX);

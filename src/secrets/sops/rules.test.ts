@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { goRegExp } from './rules.ts';
 
-describe('expressions of SOPS rules, as Go reads them', () => {
+describe('regular expressions in SOPS rules behave as in Go', () => {
   it.each([
     ['(?i)(pass|key)', 'PassWord', true],
     ['((?i)(pass|secret($|[^N])|^data$))', 'mySECRETs', true],
@@ -10,7 +10,7 @@ describe('expressions of SOPS rules, as Go reads them', () => {
     ['((?i)a)b', 'Ab', true],
     ['(?i:[a-c])d', 'Bd', true],
     ['(?i:[a-c])d', 'BD', false],
-  ])('%s on %s: %s', (pattern, text, isMatch) => {
+  ])('%s matches %s: %s', (pattern, text, isMatch) => {
     expect(goRegExp(pattern).test(text)).toBe(isMatch);
   });
 });

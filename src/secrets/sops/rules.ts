@@ -1,5 +1,5 @@
 /**
- * Decides which values of a file are encrypted: by the rule of its metadata or of `.sops.yaml`. SOPS allows one rule a file.
+ * Decides which values of a file are encrypted, using the rule in its metadata or in `.sops.yaml`. SOPS allows one rule per file.
  */
 import { IchorError } from '../../base/errors.ts';
 
@@ -22,7 +22,7 @@ export interface EncryptionRule {
 /** The default of SOPS. */
 export const DEFAULT_RULE: EncryptionRule = { key: 'unencrypted_suffix', value: '_unencrypted' };
 
-/** A predicate over the keys of a value. Undefined for rules over comments, which do not depend on keys. */
+/** Returns a function that tests whether a key path is encrypted. Undefined for comment-based rules, which do not depend on keys. */
 export function ruleMatcher(rule: EncryptionRule): ((path: readonly string[]) => boolean) | undefined {
   switch (rule.key) {
     case 'unencrypted_suffix':

@@ -1,6 +1,6 @@
 /**
- * Shamir's secret sharing as SOPS uses it for files with several key groups (hashicorp/vault, `shamir.Combine`): each byte of the secret is
- * the value at 0 of a polynomial over GF(2⁸); a share has its values at one x, and x itself at the end.
+ * Shamir's secret sharing, as SOPS uses it for files with several key groups (hashicorp/vault, `shamir.Combine`). Each byte of the secret is the
+ * value at 0 of a polynomial over GF(2⁸). A share holds the polynomials' values at one x, followed by x itself.
  */
 
 /** Recovers the secret. Too few shares give a wrong result, which the caller detects through the MAC. */

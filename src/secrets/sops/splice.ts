@@ -43,7 +43,7 @@ export interface ScalarContext {
   readonly isFollowed?: boolean;
 }
 
-/** A value in clear text, in the form that Go and YAML 1.2 read back as the same value. */
+/** Formats a plaintext value so that both Go and YAML 1.2 read it back unchanged. */
 export function plainScalar(value: SopsValue, place: ScalarContext): string {
   switch (value.type) {
     case 'null':
@@ -87,7 +87,7 @@ function stringScalar(text: string, place: ScalarContext): string {
   return isQuoted ? quoted(text) : stringify(text, { compat: 'yaml-1.1', lineWidth: 0 }).trimEnd();
 }
 
-/** Double quotes; characters that YAML 1.1 treats as line ends or refuses are escaped, which JSON alone does not do. */
+/** Double-quotes a string. Unlike JSON, also escapes characters that YAML 1.1 rejects or treats as line breaks. */
 function quoted(text: string): string {
   return JSON.stringify(text).replaceAll(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => {
     const code = character.codePointAt(0) ?? 0;
