@@ -30,7 +30,7 @@ export function calicoRecipe(cluster: Cluster, { version, values = {}, manifests
 
 function installation({ network }: Cluster, values: Readonly<Record<string, unknown>>): Manifest {
   const spec = {
-    // The paths of volume plugins are read-only on Talos, and that of FlexVolume is gone in 1.14.
+    // The volume plugin paths are read-only on Talos, and the FlexVolume path no longer exists in 1.14.
     flexVolumePath: 'None',
     kubeletVolumePluginPath: 'None',
     calicoNetwork: {

@@ -6,7 +6,7 @@ import type { Cluster, CniWants } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';
 import type { ChartSource, Recipe } from './recipe.ts';
 
-/** The chart's own list without SYS_MODULE: Talos lets no workload load kernel modules. */
+/** The chart's default capabilities, minus SYS_MODULE: Talos does not let workloads load kernel modules. */
 const AGENT_CAPABILITIES = [
   'CHOWN',
   'KILL',
@@ -69,7 +69,7 @@ export function missingForTalos({ network }: Cluster, values: Fields): readonly 
   ];
 }
 
-/** The default release for a Kubernetes version, chosen from those that Cilium tests with it. */
+/** The default Cilium release for a Kubernetes version, chosen from the releases that upstream tests against that version. */
 export function ciliumFor(kubernetes: string): string {
   if (isAtLeastMinor(kubernetes, '1.36')) return '1.20.0';
   return isAtLeastMinor(kubernetes, '1.34') ? '1.19.6' : '1.18.12';

@@ -12,7 +12,7 @@ let folder = '';
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ichor-gitops-'));
   mkdirSync(join(folder, 'bin'));
-  // Both programs write down how they were called; a Secret is there from the second run on.
+  // The fake kubectl and helm log their calls. `get` finds a Secret once an earlier call has created it.
   const program = `#!/bin/sh\n[ "$1" = get ] && exec grep -q "create secret generic $3" "${folder}/calls"\necho "$(basename "$0") $*" >> "${folder}/calls"\n`;
   for (const name of ['kubectl', 'helm']) {
     writeFileSync(join(folder, 'bin', name), program);
@@ -29,7 +29,7 @@ async function write(gitops: string): Promise<void> {
   for (const { name, text } of addonFiles(recipe, (place) => `../${place}`)) writeFileSync(join(folder, name), text);
 }
 
-/** The calls of the script, run from another folder than its own. */
+/** Runs the script from a different folder, and returns the kubectl and helm calls that it made. */
 function run(env: Readonly<Record<string, string>>): readonly string[] {
   writeFileSync(join(folder, 'last'), readFileSync(join(folder, 'calls')));
   execFileSync('sh', [join(folder, 'install.sh')], {
@@ -45,7 +45,7 @@ function run(env: Readonly<Record<string, string>>): readonly string[] {
 
 const REPOSITORY = 'repo: https://git.example/ops, credentials: { username: "a b", password: { env: TOKEN } }';
 
-test('a second run of the script takes a new secret over and keeps the password that the first one made', async () => {
+test('rerunning the script applies a changed secret and keeps the generated password', async () => {
   await write(`{ argocd: { ${REPOSITORY} } }`);
 
   const made = (calls: readonly string[]): readonly string[] =>
@@ -59,7 +59,7 @@ test('a second run of the script takes a new secret over and keeps the password 
   expect(second.some((call) => call.startsWith('helm upgrade --install argocd'))).toBe(true);
 });
 
-test('Argo CD by its own manifest goes into its namespace, with the settings that Ichor adds', async () => {
+test("Argo CD's manifest is applied to the argocd namespace, along with Ichor's settings", async () => {
   await write('{ argocd: { manifests: [flux.yaml] } }');
 
   expect(run({})).toEqual([
@@ -71,7 +71,7 @@ test('Argo CD by its own manifest goes into its namespace, with the settings tha
   ]);
 });
 
-test('without a secret the script stops before it changes anything', async () => {
+test('if a secret is missing, the script stops before it changes anything', async () => {
   await write(`{ flux: { ${REPOSITORY}, manifests: [flux.yaml] } }`);
 
   expect(() => run({})).toThrow('FLUX_SYSTEM_PASSWORD');
@@ -82,13 +82,16 @@ test('without a secret the script stops before it changes anything', async () =>
 test.each([
   ['its chart', '', 'values.yaml'],
   ['its manifest', 'manifests: [flux.yaml], ', 'settings.yaml'],
-])('Argo CD by %s pulls with the pull secret, and the cluster has its annotations', async (_, source, file) => {
-  const login = '{ registry: ghcr.io, username: me, password: { env: GHCR } }';
-  await write(`{ argocd: { ${source}pullSecrets: { ghcr: ${login} }, annotations: { addons_repo_url: x } } }`);
+])(
+  'Argo CD installed from %s uses the pull secret, and the cluster Secret gets the annotations',
+  async (_, source, file) => {
+    const login = '{ registry: ghcr.io, username: me, password: { env: GHCR } }';
+    await write(`{ argocd: { ${source}pullSecrets: { ghcr: ${login} }, annotations: { addons_repo_url: x } } }`);
 
-  expect(run({ GHCR_PASSWORD: 'one' }).join('\n')).toContain(
-    'create secret docker-registry ghcr --namespace argocd --docker-server=ghcr.io --docker-username=me --docker-password=one',
-  );
-  expect(readFileSync(join(folder, file), 'utf8')).toMatch(/imagePullSecrets:\s+- name: ghcr/);
-  expect(readFileSync(join(folder, 'sync.yaml'), 'utf8')).toMatch(/annotations:\s+addons_repo_url: x/);
-});
+    expect(run({ GHCR_PASSWORD: 'one' }).join('\n')).toContain(
+      'create secret docker-registry ghcr --namespace argocd --docker-server=ghcr.io --docker-username=me --docker-password=one',
+    );
+    expect(readFileSync(join(folder, file), 'utf8')).toMatch(/imagePullSecrets:\s+- name: ghcr/);
+    expect(readFileSync(join(folder, 'sync.yaml'), 'utf8')).toMatch(/annotations:\s+addons_repo_url: x/);
+  },
+);

@@ -1,4 +1,4 @@
-/** Checks the Application that Ichor makes against Argo CD's schema. Flux' objects meet their definitions in test/real/kubernetes/kinds.ts. */
+/** Validates Ichor's Application against Argo CD's schema. The Flux objects are validated in test/real/kubernetes/kinds.ts. */
 import { expect, test } from 'vitest';
 import { loadSound, SOUND } from '../../test/support/cluster-file.ts';
 import type { Manifest } from '../kubernetes/port.ts';
@@ -6,7 +6,7 @@ import { recipesOf } from './recipes.ts';
 
 const PACKAGE = '@kubernetes-models/argo-cd';
 
-/** Throws with what is wrong with the object. */
+/** Throws if the object does not match the schema. */
 async function validate(object: Manifest): Promise<void> {
   const kinds: Readonly<Record<string, new (data: Manifest) => { validate(): void }>> = await import(
     `${PACKAGE}/${object.apiVersion}`
@@ -17,7 +17,7 @@ async function validate(object: Manifest): Promise<void> {
 }
 
 // @proves S4-46
-test('Argo CD takes the object that makes it follow a repository', async () => {
+test("the generated Application matches Argo CD's schema", async () => {
   const argocd = 'repo: https://git.example/home/ops, path: clusters/home, revision: v1, labels: { tier: home }';
   const [recipe] = recipesOf(await loadSound(`${SOUND}gitops: { argocd: { ${argocd} } }\n`));
   const own = (recipe?.objects ?? []).filter(({ apiVersion }) => apiVersion.includes('.io/'));
@@ -29,7 +29,7 @@ test('Argo CD takes the object that makes it follow a repository', async () => {
   }
 });
 
-test('Argo CD gets the key of its host, and descends into folders only on request', async () => {
+test("Argo CD gets the Git server's host key, and recurses into folders only on request", async () => {
   const recipeOf = async (more: string) =>
     recipesOf(await loadSound(`${SOUND}gitops: { argocd: { repo: "git@git.lan:ops", ${more} } }\n`))[0];
   const plain = await recipeOf('credentials: { knownHosts: "git.lan ssh-ed25519 AAAA" }');

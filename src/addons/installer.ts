@@ -41,7 +41,7 @@ export class AddonInstaller {
   readonly #clock: Clock;
   readonly #digest: (text: string) => string;
   readonly #rendered = new Map<string, ChartPreview>();
-  /** There is one Helm pod at a time. */
+  /** Serialises the Helm pods, so that only one runs at a time. */
   #lastPod: Promise<unknown> = Promise.resolve();
 
   constructor(sources: AddonSources, clock: Clock, digest: (text: string) => string) {

@@ -20,7 +20,7 @@ export interface AddonObject extends FoundObject {
 export interface LiveAddon {
   readonly name: string;
   readonly inventory: Inventory | undefined;
-  /** The revision of the Helm release that runs. */
+  /** The running revision of the Helm release. */
   readonly release: HelmRelease | undefined;
   /** The newest revision, which may be failed or pending. */
   readonly latest: HelmRelease | undefined;
@@ -128,7 +128,7 @@ async function findHistory(
   return [];
 }
 
-/** True if Ichor has applied the object, or one of its releases has. */
+/** True if Ichor applied the object, either directly or through a Helm release. */
 export function isOwnObject({ name, inventory }: Pick<LiveAddon, 'name' | 'inventory'>, live: LiveObject): boolean {
   const owner = ownerOf(live);
   if (owner.kind === 'ichor') return owner.addon === name;

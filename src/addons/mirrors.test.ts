@@ -29,7 +29,7 @@ describe.each([
     expect((await recipeOf(name, keys)).source).toEqual({ ...usual.source, chart, repository });
   });
 
-  test('has the recipe text that clusters have stored a digest of, without a mirror', async () => {
+  test('has an unchanged recipe text without a mirror, so the digests stored in clusters still match', async () => {
     expect(recipeText(await recipeOf(name, ''))).toContain(
       `"source":{"kind":"chart","chart":"${name}","repository":"${published}","release":`,
     );

@@ -132,7 +132,7 @@ export function isMissing({ live, reference }: AddonObject): boolean {
   return live === undefined && !['Job', 'Pod'].includes(reference.kind);
 }
 
-/** Under another owner Ichor keeps only what it adds itself: credentials and sync objects. */
+/** The objects that Ichor maintains. If the add-on has another owner, these are just Ichor's extras: credentials and sync objects. */
 function keptObjects({ otherOwner, released, plain }: LiveAddon, recipe: Recipe | undefined): readonly AddonObject[] {
   if (otherOwner === undefined) return [...released, ...plain];
   const extras =

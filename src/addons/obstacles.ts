@@ -1,4 +1,4 @@
-/** Finds what would stop a change of an add-on halfway, before anything is changed. */
+/** Preflight checks for problems that would make an add-on change fail halfway. */
 import { IchorError } from '../base/errors.ts';
 import { conflictError } from '../kubernetes/addons/conflicts.ts';
 import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';

@@ -6,7 +6,7 @@ import type { Fields } from '../base/record.ts';
 import type { SecretReference } from '../spec/model.ts';
 
 export interface Recipe {
-  /** `cni`, `gitops`, or the feature that it belongs to. */
+  /** `cni`, `gitops`, or the name of the add-on's feature. */
   readonly name: string;
   /** `cilium`, `argocd`. */
   readonly product: string;
@@ -16,7 +16,7 @@ export interface Recipe {
   readonly version?: string;
   /** The newest version that this Ichor knows to fit the cluster. */
   readonly latest?: string;
-  /** What the cluster file itself says, without Ichor's defaults. */
+  /** The settings as written in the cluster file, without Ichor's defaults. */
   readonly written?: { readonly version?: string; readonly values?: Fields; readonly mirror?: object };
   readonly source: ChartSource | FileSource;
   /** Replaces `source` if the source depends on the version. Excluded from the digest, so that upgrading Ichor restarts nothing. */
@@ -25,7 +25,7 @@ export interface Recipe {
   readonly usesKinds?: Readonly<Record<string, string>>;
   /** The field manager of the add-on's operator, which writes defaults into Ichor's objects. */
   readonly defaultedBy?: string;
-  /** Digests of the files of `source` that are beside the cluster file. */
+  /** Digests of the local files that `source` refers to. */
   readonly contents?: readonly string[];
   /** Objects that Ichor adds by itself. */
   readonly objects: readonly Manifest[];
@@ -39,7 +39,7 @@ export interface Recipe {
   readonly needsNoNetwork?: true;
 }
 
-/** How a test shows that the add-on works. */
+/** The test that verifies that the add-on works. */
 export interface RecipeProof {
   /** The statement that the test proves: `pods reach one another over TCP`. */
   readonly what: string;

@@ -15,12 +15,12 @@ test.each([
   ['a manifest', '{ manifests: [own/cni.yaml] }', 'own/cni.yaml'],
   ["the operator's manifest", '{ calico: { manifests: [own/cni.yaml] } }', 'own/cni.yaml'],
   ['a chart', '{ chart: { name: own } }', 'own/Chart.yaml'],
-])('a change in %s beside the cluster file is a change of the add-on', async (_, cni, file) => {
+])('editing %s next to the cluster file changes the recipe', async (_, cni, file) => {
   expect(await textOf(cni, { [file]: 'a: 1' })).toBe(await textOf(cni, { [file]: 'a: 1' }));
   expect(await textOf(cni, { [file]: 'a: 1' })).not.toBe(await textOf(cni, { [file]: 'a: 2' }));
 });
 
-test('a manifest that is missing is an error of the cluster file', async () => {
+test('a missing manifest is reported as an error in the cluster file', async () => {
   const { findings } = await load(withCni('{ manifests: [own/cni.yaml, "https://a.lan/b.yaml"] }'));
 
   expect(findings).toMatchObject([{ severity: 'error', rule: 'manifest-not-found', where: { line: 9 } }]);
@@ -34,7 +34,7 @@ async function sourceOf(feature: string): Promise<unknown> {
   return recipesOf(await loadSound({ 'cluster.yaml': text, 'own/a.yaml': 'a: 1', 'own/Chart.yaml': 'a: 1' }))[0];
 }
 
-test('the version of a feature is pinned, and the file may name another one, other manifests, another chart and values', async () => {
+test('a feature has a pinned version, and the cluster file can override its version, manifests, chart and values', async () => {
   expect(await sourceOf('metrics-server: { install: true }')).toMatchObject({
     version: '0.9.0',
     source: { kind: 'files', places: [expect.anything(), expect.stringContaining('/vVERSION/')] },
@@ -51,7 +51,7 @@ test('the version of a feature is pinned, and the file may name another one, oth
   });
 });
 
-test('values for manifests are an error, and so is a manifest that is missing', async () => {
+test('Helm values for a manifest-based add-on are an error, and so is a missing manifest', async () => {
   const rulesOf = async (options: string): Promise<readonly string[]> =>
     (await load(withFeature(options))).findings.map(({ rule }) => rule);
 
@@ -60,7 +60,7 @@ test('values for manifests are an error, and so is a manifest that is missing', 
 });
 
 // @proves F2-12
-test('the token of Proxmox’ storage driver is looked up only when its Secret is applied', async () => {
+test('the Proxmox CSI token is not resolved until its Secret is applied', async () => {
   const options = 'url: "https://p.lan:8006", tokenId: a@pve!csi, token: { env: TOKEN }, storage: data';
   const text = spoiled([
     'nodes:',
@@ -80,7 +80,7 @@ test('the token of Proxmox’ storage driver is looked up only when its Secret i
   ]);
 });
 
-test('a volume is tried by pods that change places: anywhere with Longhorn, on the VMs of one host with Proxmox', async () => {
+test('the volume test moves its pods between all nodes with Longhorn, and between the VMs of one host with Proxmox', async () => {
   const proxmox =
     'proxmox-csi: { nodes: [cp-1, cp-2, w-1], install: true, url: "https://p.lan:8006", tokenId: a@pve!csi, token: { env: T }, storage: data }';
   const text = spoiled(
@@ -115,7 +115,7 @@ test.each([
   ['uses control planes that a patch opens', OPENED, '', '', ALL, undefined],
   ['tolerates a control plane that is named', '', 'nodes: [cp-1, w-1]', '', ['cp-1', 'w-1'], RESERVED],
   ['tolerates the taints of its workers', '', '', 'taints: { disks: NoExecute },', ['w-1'], 'disks:NoExecute'],
-])('Longhorn %s, and keeps no more copies than it has nodes', async (...[, top, options, worker, nodes, taint]) => {
+])('Longhorn %s, and has no more replicas than nodes', async (...[, top, options, worker, nodes, taint]) => {
   const file = SOUND.replace('role: worker,', `role: worker, ${worker}`);
   const [recipe] = recipesOf(await loadSound(`${file}${top}\nfeatures: { longhorn: { install: true, ${options} } }\n`));
   const values = recipe?.source.kind === 'chart' ? recipe.source.values : {};

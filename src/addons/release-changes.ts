@@ -1,4 +1,4 @@
-/** Compares a recipe with the Helm release that runs. Values are named, never shown: any of them may be a secret. */
+/** Compares a recipe with the running Helm release. Reports the keys of changed values but never the values, which may be secrets. */
 import { isDeepStrictEqual } from 'node:util';
 import { isRecord, type Fields } from '../base/record.ts';
 import { tryParseVersion } from '../catalog/version.ts';
@@ -58,7 +58,7 @@ export function changedValues(running: Fields, wanted: Fields): readonly string[
   ];
 }
 
-/** A list is one value, as it is for Helm. An empty map sets nothing, and Helm may drop a null from its record. */
+/** Flattens the values. A list counts as one value, as in Helm. Skips empty maps, which set nothing, and nulls, which Helm may not record. */
 function leaves(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
   return Object.entries(values).flatMap(([key, value]) => {
     if (isRecord(value)) return leaves(value, `${prefix}${key}.`);

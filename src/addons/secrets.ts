@@ -1,4 +1,4 @@
-/** The Secrets of an add-on, with the values that the cluster file's references have now. */
+/** Builds an add-on's Secrets from the current values of the secret references in the cluster file. */
 import { IchorError } from '../base/errors.ts';
 import { isRecord } from '../base/record.ts';
 import { texts } from '../kubernetes/objects.ts';

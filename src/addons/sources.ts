@@ -16,6 +16,6 @@ export interface AddonSources {
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Generates a new password on each call. */
   password(): string;
-  /** The text files of a GitOps repository; undefined where nothing is fetched. */
+  /** Reads the text files of a GitOps repository. Undefined if nothing is fetched. */
   readRepository(repository: RepositoryWants, signal: AbortSignal): Promise<GitFiles | undefined>;
 }

@@ -39,7 +39,7 @@ export function isDowngrade({ from, to }: VersionChange): boolean {
   return compareVersions(to, from) < 0;
 }
 
-/** The minor that has to come first, such as `1.19`. */
+/** If the change skips a minor that the product requires, returns the minor to install first, such as `1.19`. */
 export function skippedMinor(product: string, change: VersionChange): string | undefined {
   const [from, to] = [parseVersion(change.from), parseVersion(change.to)];
   const distance = to.minor - from.minor;

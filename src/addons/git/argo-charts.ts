@@ -112,7 +112,7 @@ function valuesOf(
   const unknown: string[] = [];
   let values: Fields = {};
   for (const written of listField(helm, 'valueFiles').map(String)) {
-    // `$ref/path` is a file of another source of the same Application; any other one is beside the chart.
+    // `$ref/path` points into another source of the same Application. Any other path is relative to the chart's folder.
     const [, reference, path = ''] = /^\$([^/]+)\/(.*)$/.exec(written) ?? [];
     const isKnownRef = reference !== undefined && sources.some((source) => source['ref'] === reference);
     const beside = folder !== undefined && reference === undefined ? resolveInRepository(folder, written) : undefined;

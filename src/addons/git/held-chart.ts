@@ -14,7 +14,7 @@ export interface GitChart {
   readonly unknown: readonly string[];
 }
 
-/** Text files of the repository by their path in it, with `/` between folders. */
+/** The repository's text files, keyed by relative path with `/` separators. */
 export type GitFiles = ReadonlyMap<string, string>;
 
 export interface GitDocument {

@@ -29,7 +29,7 @@ spec:
 const CHART = { chart: 'cilium', repository: 'https://helm.cilium.io', release: 'cilium', namespace: 'kube-system' };
 
 // @proves F3-15
-test('a HelmRelease of Flux gives version, repository, release and values', async () => {
+test('version, repository, release and values are read from a Flux HelmRelease', async () => {
   const files = { 'apps/repo.yaml': HELM_REPOSITORY, 'apps/cilium.yaml': release('cluster: { name: home }') };
   expect(await found(files)).toMatchObject({
     kind: 'held',
@@ -39,7 +39,7 @@ test('a HelmRelease of Flux gives version, repository, release and values', asyn
 });
 
 // @proves F3-15
-test('a chart of an OCIRepository, with values out of a generated ConfigMap and variables that Flux fills in', async () => {
+test('a chart from an OCIRepository is found, with values from a generated ConfigMap and Flux variables substituted', async () => {
   const files = {
     'apps/cilium/kustomization.yaml':
       'namespace: kube-system\nresources: [release.yaml]\nconfigMapGenerator: [{ name: cilium-values, files: [values.yaml=helm/values.yaml] }]\n',
@@ -79,7 +79,7 @@ spec: { path: ./apps, postBuild: { substitute: { CLUSTER: home } } }
 });
 
 // @proves F3-15
-test('an Application of Argo CD, by the order in which its values win', async () => {
+test('the values of an Argo CD Application are merged in order of precedence', async () => {
   const application = `
 apiVersion: argoproj.io/v1alpha1
 kind: Application
@@ -105,7 +105,7 @@ spec:
 });
 
 // @proves F3-15
-test('helmCharts of kustomize', async () => {
+test('the CNI is found in the helmCharts of a kustomization', async () => {
   const files = {
     'net/kustomization.yaml': `
 namespace: kube-system
@@ -171,15 +171,12 @@ spec:
   values: { cilium: { c: file, d: object } }
 `,
   ],
-])(
-  'a chart of the repository that depends on the CNI is found by %s, with the values below its name',
-  async (_, text) => {
-    expect(await found({ ...OUTER, 'apps/cilium.yaml': text })).toMatchObject(FROM_OUTER);
-  },
-);
+])('a wrapper chart is found through %s, and the CNI gets the values under its name', async (_, text) => {
+  expect(await found({ ...OUTER, 'apps/cilium.yaml': text })).toMatchObject(FROM_OUTER);
+});
 
 // @proves F3-15
-test('such a chart that is switched off is none, and one that nothing installs is told', async () => {
+test('a CNI that its wrapper chart disables is ignored, and a wrapper that nothing installs is reported', async () => {
   const text = `apiVersion: argoproj.io/v1alpha1\nkind: Application${application('cilium', 'infra/cilium').replaceAll('\n  ', '\n')}`;
   const off = { 'infra/cilium/values.yaml': 'cilium: { enabled: false }\n' };
   expect(await found({ ...OUTER, ...off, 'apps/cilium.yaml': text })).toEqual({ kind: 'none' });
@@ -189,7 +186,7 @@ test('such a chart that is switched off is none, and one that nothing installs i
   });
 });
 
-test('a difference to the cluster file, and what Talos needs, are named without their values', async () => {
+test('differences from the cluster file and missing Talos settings are listed without their values', async () => {
   const files = { 'repo.yaml': HELM_REPOSITORY, 'cilium.yaml': release('hubble: { enabled: false }') };
   const cni = '{ cilium: { version: "1.20.0", values: { hubble: { enabled: true } } } }';
   expect(await found(files, cni)).toMatchObject({
@@ -205,7 +202,7 @@ test('a difference to the cluster file, and what Talos needs, are named without 
   });
 });
 
-test('of several clusters in one repository the one below `path` counts', async () => {
+test('if a repository serves several clusters, the chart that is reachable from `path` is used', async () => {
   const of = (cluster: string): string => release(`cluster: { name: ${cluster} }`);
   const lead = (cluster: string): string =>
     `apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: { name: a }\nspec: { path: ./apps/${cluster} }\n`;
@@ -219,7 +216,7 @@ test('of several clusters in one repository the one below `path` counts', async 
   expect(await found(led)).toMatchObject({ kind: 'held', chart: { file: 'apps/home/cilium.yaml' } });
 });
 
-test('what only the cluster knows is taken from the cluster file, or said', async () => {
+test('a value that is not in Git comes from the cluster file, or is reported as unknown', async () => {
   const build =
     'apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: { name: a }\nspec: { path: ., postBuild: { substituteFrom: [{ kind: Secret, name: s }] } }\n';
   const files = { 'a.yaml': build, 'repo.yaml': HELM_REPOSITORY, 'cilium.yaml': release('k8sServiceHost: "${VIP}"') };
@@ -235,7 +232,7 @@ test('what only the cluster knows is taken from the cluster file, or said', asyn
   });
 });
 
-test('a repository without it, and a file that names none', async () => {
+test('nothing is found if the repository or the cluster file has no CNI', async () => {
   expect(await found({ 'a.yaml': 'kind: ConfigMap\n', 'broken.yaml': 'helmCharts: [{{ x }}' })).toEqual({
     kind: 'none',
   });

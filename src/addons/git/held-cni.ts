@@ -178,7 +178,7 @@ function referencedPaths(file: string, fields: Fields): readonly string[] {
   ];
 }
 
-/** Only files that match are parsed, since most have nothing to do with charts. */
+/** Most files have nothing to do with charts, so a file is parsed only if it matches this pattern. */
 const CHART_FILE_PATTERN =
   /fluxcd\.io\/|argoproj\.io\/|helmCharts|configMapGenerator|^\s*kind: ['"]?ConfigMap|^namespace:|^(?:resources|components|bases):/m;
 

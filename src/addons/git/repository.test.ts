@@ -35,7 +35,7 @@ const repo = `file://${folder}/ops`;
 const signal = new AbortController().signal;
 
 // @proves F3-15
-test('a branch, a tag and the default branch are fetched by git, as they are committed', async () => {
+test('git fetches the committed content of a branch, a tag and the default branch', async () => {
   const read = async (revision: string): Promise<string | undefined> =>
     (await fetchRepository({ repo, revision, env }, signal)).get('apps/cilium.yaml');
 
@@ -53,13 +53,13 @@ test('a checkout includes Chart.lock, which pins the version of a wrapped chart'
   expect([...(await readCheckout(join(folder, 'chart'))).keys()]).toEqual(['Chart.lock']);
 });
 
-test('a checkout is read as it is on the disk, without what links lead to', async () => {
+test('a checkout is read with its uncommitted changes, and symlinks are skipped', async () => {
   const files = await readCheckout(join(folder, 'ops'));
   expect([...files]).toEqual([['apps/cilium.yaml', 'version: 3\n']]);
   await expect(readCheckout(join(folder, 'none'))).rejects.toThrow(/the checkout .*none cannot be read/);
 });
 
-test("git's own reason is told when it cannot fetch", async () => {
+test("a failed fetch is reported with git's error message", async () => {
   await expect(fetchRepository({ repo, revision: 'missing', env }, signal)).rejects.toThrow(
     /git could not fetch file:.*\(missing\): fatal: .*missing/,
   );
@@ -73,7 +73,7 @@ async function serve(password: string): Promise<{ readonly port: number; close()
   return { port: typeof address === 'object' ? (address?.port ?? 0) : 0, close: () => server.close() };
 }
 
-test('a password goes to git, and into no message when it is wrong', async () => {
+test('the password is passed to git, and a wrong password never appears in the error', async () => {
   const server = await serve('s3cret');
   const order = { repo: `http://127.0.0.1:${server.port}/ops/.git`, revision: 'main', env, username: 'home' };
   try {
@@ -89,14 +89,14 @@ test('a password goes to git, and into no message when it is wrong', async () =>
   }
 });
 
-/** In place of ssh: it notes how it was called and which keys the agent offers, and serves the repository. */
+/** A fake ssh. Logs its arguments and the keys that the agent offers, then serves the repository. */
 const SSH = `#!/bin/sh
 { echo "$@"; ssh-add -L; } > "${folder}/ssh.log"
 for last; do :; done
 eval "$last"
 `;
 
-test('a key for ssh is given by an agent that ends with the fetch, and is written nowhere', async () => {
+test('an SSH key is supplied by a temporary agent, and is never written to disk', async () => {
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'ops', '-f', join(folder, 'key')]);
   writeFileSync(join(folder, 'ssh'), SSH, { mode: 0o755 });
   const sshKey = readFileSync(join(folder, 'key'), 'utf8');

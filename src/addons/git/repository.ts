@@ -34,7 +34,7 @@ export async function readCheckout(folder: string): Promise<GitFiles> {
     for (const entry of await readdir(join(folder, path), { withFileTypes: true })) {
       const place = path === '' ? entry.name : `${path}/${entry.name}`;
       if (entry.isDirectory() && entry.name !== '.git' && entry.name !== 'node_modules') await read(place);
-      // Links are left out: they may lead out of the repository.
+      // Skip symlinks, which may point outside the repository.
       if (!entry.isFile() || !/\.(?:ya?ml|json)$|^Chart\.lock$/.test(entry.name)) continue;
       const at = join(folder, place);
       if ((await stat(at)).size <= LARGEST_FILE) files.set(place, await readFile(at, 'utf8'));
@@ -161,7 +161,7 @@ export function run(program: string, args: readonly string[], { env, signal, inp
   });
 }
 
-/** Git's last `fatal: …`. Over SSH that line is the same for every failure, and the cause is in the lines of ssh or the server before it. */
+/** Returns Git's last `fatal: …` line. Over SSH that line is always the same, so the preceding lines from ssh or the server are used. */
 function extractGitError(text: string): string {
   // Servers frame their message with lines of `remote: ====`.
   const lines = text

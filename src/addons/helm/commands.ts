@@ -1,4 +1,4 @@
-/** The Helm commands that Ichor uses. They mean the same to Helm 3.14 and later, and to Helm 4. */
+/** The Helm commands that Ichor uses. They behave the same in Helm 3 (from 3.14 on) and Helm 4. */
 import { servedApis } from '../../kubernetes/addons/kinds.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { KubernetesSession, Manifest, NamespacedName } from '../../kubernetes/port.ts';

@@ -7,7 +7,7 @@ import { createPodHelm } from './pod.ts';
 test.each([
   ['the command is ended', /aborted/],
   ['the pod never starts', /helm upgrade of the chart cilium failed: Ichor waited 15 ?m.* for /],
-])('the values and rights of the pod do not stay in the cluster when %s', async (ending, error) => {
+])("the Helm pod's values and permissions are removed from the cluster when %s", async (ending, error) => {
   const present = new Map<string, LiveObject>();
   const objects: ObjectServer = {
     ...EMPTY_KUBERNETES.objects,

@@ -1,4 +1,4 @@
-/** Runs Helm in a short-lived pod on a control plane. The pod needs no pod network, and has rights only while it changes the cluster. */
+/** Runs Helm in a short-lived pod on a control plane. The pod needs no pod network, and has permissions only while it changes the cluster. */
 import { gunzipSync } from 'node:zlib';
 import { renderDuration } from '../../base/duration.ts';
 import { monotonic, sleep, withDeadline, type Clock } from '../../base/system.ts';
@@ -18,7 +18,7 @@ import {
   type HelmCommand,
 } from './port.ts';
 
-/** Reads a file by the Talos API; `node` is the name in Kubernetes. */
+/** Reads a file through the Talos API. `node` is the Kubernetes Node name. */
 export type ReadNodeFile = (node: string, path: string) => Promise<string>;
 
 export interface PodHelmOptions {
@@ -64,7 +64,7 @@ export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): H
         await sleep(clock, PAUSE_MS, signal);
       }
     } finally {
-      // This also runs after an interruption. If it fails, the Job expires.
+      // The cleanup also runs after an interruption. If the cleanup fails, the objects are removed when the Job expires.
       const limit = withDeadline(clock, REMOVAL_MS);
       await removeHelmPod(session.objects, limit.signal).catch(() => undefined);
       limit.dispose();
@@ -72,7 +72,7 @@ export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): H
   };
 }
 
-/** Removes the pod with its rights and values. */
+/** Removes the pod, its permissions and its values. */
 export async function removeHelmPod(server: ObjectServer, signal: AbortSignal): Promise<void> {
   for (const address of HELM_POD_OBJECTS) {
     const live = await server.get(address, { signal });
@@ -140,7 +140,7 @@ function podOf(command: HelmCommand, image: string): Manifest {
   });
 }
 
-/** Prints only the output of `helm template`: without Secret data, and compressed so that a large chart fits into one log file. */
+/** On success, only `helm template` prints output. Secret data is stripped, and the rest is compressed to fit a large chart into one log file. */
 export const POD_SCRIPT = `cd "$(mktemp -d)"
 ${CLIENT_SIDE_APPLY_SCRIPT}
 helm "$@" < "$VALUES" > output 2> errors || { tail -c 1500 errors; exit 1; }

@@ -94,7 +94,7 @@ export function isInRelease(live: LiveObject, { name, namespace }: NamespacedNam
   return marked?.name === name && marked.namespace === namespace && !['flux', 'argocd'].includes(ownerOf(live).kind);
 }
 
-/** Clears what a killed or failed attempt has left. The run holds the Lease, so that attempt is over. */
+/** Cleans up after a killed or failed attempt. That attempt cannot still be running, because this run holds the Lease. */
 async function recover(chartRequest: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
   const { helm, session, signal, report } = run;
   const history = await readHelmHistory(session.objects, place, { signal });
@@ -110,7 +110,7 @@ async function recover(chartRequest: ChartRequest, place: NamespacedName, run: H
     !isOtherVersion(latest.version, chartRequest.version) &&
     changedValues(latest.values, chartRequest.values).length === 0;
   if (deployed === undefined || isRetry || text(info, 'description')?.includes('pre-upgrade hooks') === true) return;
-  // An upgrade starts from the last deployed revision, and would keep what the failed one has added.
+  // Roll back first. An upgrade starts from the last deployed revision, and would leave behind objects that the failed revision added.
   report(`Helm rolls the failed revision ${latest.revision} back first`);
   await helm(rollbackCommand(place, deployed.revision), session, signal).catch((reason: unknown) => {
     if (!(reason instanceof IchorError) || reason.code !== 'failed') throw reason;
