@@ -8,12 +8,12 @@ test.each([
   [{ primary: 'usb', backup: 'pxe' }, ['disk', 'USB', 'network']],
   [{ primary: 'pxe' }, ['disk', 'network']],
   [{ primary: 'disk' }, ['disk']],
-] as const)('the firmware’s order of %j begins with the disk: %j', (policy, order) => {
+] as const)('the firmware boot order for %j starts with the disk: %j', (policy, order) => {
   expect(firmwareOrder(policy)).toEqual(order);
 });
 
 // @proves S0-44
-test('advice names the media, how each is made, the order and why', () => {
+test('the advice lists the boot media, the commands that create them, and the boot order with its reason', () => {
   const [first, order, stick, network] = bootAdvice({ primary: 'usb', backup: 'pxe' }, FACTS);
 
   expect(first).toBe(
@@ -25,7 +25,7 @@ test('advice names the media, how each is made, the order and why', () => {
 });
 
 // @proves S0-48
-test('a stick without the argument runs at every reboot when it is first in the boot order', () => {
+test('a USB drive without the halt argument boots at every reboot if it is first in the boot order', () => {
   const kernelArgs = ['-talos.halt_if_installed'];
 
   expect(isHaltRemoved(kernelArgs)).toBe(true);
@@ -35,24 +35,24 @@ test('a stick without the argument runs at every reboot when it is first in the 
 });
 
 // @proves S0-45 S0-46
-test('a stick that stays as it is and what is installed are two images', () => {
+test('the advice distinguishes the version of pinned boot media from the installed version', () => {
   expect(bootAdvice({ primary: 'usb', media: { talos: 'v1.13.4' } }, FACTS).at(-1)).toBe(
     'stick and ISO stay at Talos v1.13.4: they run in memory only and wait in maintenance mode; the installer image in the config installs v1.13.9',
   );
 });
 
 // @proves S4-59
-test('a machine that boots from the network at every start keeps that first', () => {
+test('a machine that always boots from the network keeps the network first in its boot order', () => {
   const policy = { primary: 'pxe', persistent: true } as const;
 
   expect(firmwareOrder(policy)).toEqual(['network']);
   expect(bootAdvice(policy, FACTS).join('\n')).toContain('serves the machine the installed version');
 });
 
-test('Secure Boot is told what a bare kernel meets', () => {
+test('the advice for Secure Boot mentions the signed UKI', () => {
   expect(bootAdvice({ primary: 'http' }, { ...FACTS, secureboot: true }).join('\n')).toContain('signed UKI');
 });
 
-test('without a policy nothing is advised', () => {
+test('there is no advice without a boot policy', () => {
   expect(bootAdvice({}, FACTS)).toEqual([]);
 });

@@ -16,7 +16,7 @@ export interface BootPolicy {
 /** This kernel argument makes the Talos ISO halt if Talos is already installed. A schematic can remove the argument. */
 export const HALT_ARGUMENT = 'talos.halt_if_installed';
 
-/** A Talos medium never leads to maintenance mode while the disk has a config. */
+/** Booting Talos from a USB drive or other medium does not enter maintenance mode while the disk has a config. */
 export const USB_BEHIND_DISK =
   'An attached USB drive is a way back to maintenance mode only if it comes after the disk in the boot order';
 
@@ -49,7 +49,7 @@ export function firmwareOrder(policy: BootPolicy): readonly string[] {
   return [...new Set(policy.persistent === true ? media : ['disk', ...media])];
 }
 
-/** True if the schematic removes the kernel argument with which an ISO halts an installed machine. */
+/** True if the schematic removes `HALT_ARGUMENT`. */
 export function isHaltRemoved(kernelArgs: readonly string[]): boolean {
   return kernelArgs.some((argument) => argument === `-${HALT_ARGUMENT}` || argument === `-${HALT_ARGUMENT}=1`);
 }

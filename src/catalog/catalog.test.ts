@@ -12,7 +12,7 @@ import { describeProbe } from './probes/probe.ts';
 
 const NEWEST = 'v1.14.0';
 
-test('every entry has a link to where it is known from', () => {
+test('every entry links to its source', () => {
   const sources = [...HARDWARE, ...KERNEL_ARGUMENTS, ...FEATURES].map(({ source }) => source);
   expect(sources.filter((source) => !/^https:\/\/\S+$/.test(source))).toEqual([]);
 });
@@ -25,7 +25,7 @@ test('hardware and features name extensions, arguments and modules that the cata
   expect(args.filter((argument) => findKernelArgument(argument) === undefined)).toEqual([]);
 });
 
-test('what an extension must have listed, its hardware lists', () => {
+test('a hardware profile lists the kernel modules that its extensions need', () => {
   for (const profile of HARDWARE) {
     const needed = profile.extensions.flatMap((name) => {
       const lookup = findExtension(name, NEWEST);
@@ -46,7 +46,7 @@ test('services and their documents belong to one extension each', () => {
   expect([...new Set(shared)].filter((id) => !id.startsWith('ext-nvidia-'))).toEqual([]);
 });
 
-test('the catalogue does not grow smaller by accident', () => {
+test('the catalogue does not shrink by accident', () => {
   expect({
     extensions: EXTENSIONS.length >= 86,
     hardware: HARDWARE.length >= 70,
@@ -56,7 +56,7 @@ test('the catalogue does not grow smaller by accident', () => {
 });
 
 // @proves S1-7
-test('each part of the catalogue proves itself after boot: its extensions, and what it says besides, in words', () => {
+test('every hardware profile has distinct probes that cover its extensions, and every feature has probes', () => {
   for (const profile of HARDWARE) {
     const probes = probesOfHardware(profile, NEWEST);
     const proven = probes.flatMap((probe) => (probe.kind === 'extension' ? [probe.name] : []));
@@ -66,7 +66,7 @@ test('each part of the catalogue proves itself after boot: its extensions, and w
   for (const definition of FEATURES) expect(probesOfFeature(definition, USE).map(describeProbe)).not.toEqual([]);
 });
 
-test('what opens a door is said', () => {
+test('an extension that widens the attack surface gets a notice', () => {
   const rules = lintExtensions({ extensions: ['thunderbolt', 'nfs-utils'], platform: 'metal', talos: NEWEST });
   expect(rules.map(({ severity, rule }) => `${severity} ${rule}`)).toEqual([
     'notice extension-opens',

@@ -1,4 +1,4 @@
-/** What Talos demands of a machine for a `nodeID` key (`internal/pkg/encryption/keys/nodeid.go`). */
+/** Talos' requirements for a machine that uses a `nodeID` encryption key (`internal/pkg/encryption/keys/nodeid.go`). */
 
 /** No character may make up more than half of the UUID. Boards that were never given a UUID fail this test. */
 export function isUuidFitForKey(uuid: string): boolean {

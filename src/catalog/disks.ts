@@ -45,7 +45,7 @@ export const INSTALL_DISK_DOCUMENTED_BYTES = 10n * GIB;
 export const VOLUME_DEFAULT_MIN_BYTES = 100n * MIB;
 export const XFS_MIN_BYTES = 300n * MIB;
 
-/** GPT's own sectors at both ends, rounded up to the alignment of one mebibyte that partitions are placed on. */
+/** The space for the GPT at both ends of the disk, rounded up to the 1 MiB partition alignment. */
 export const GPT_HEAD_BYTES = MIB;
 export const GPT_TAIL_BYTES = MIB;
 

@@ -104,7 +104,7 @@ const PACKAGE_EXTENSIONS: Readonly<Record<string, string>> = {
   'linux-modules-extra': '',
 };
 
-/** Undefined for a word that belongs to no other system, or that Talos has as well. */
+/** Explains a term from another system. Undefined if the term is unknown, or if Talos uses the same name. */
 export function explainForeignTerm(word: string): ForeignTerm | undefined {
   const known = Object.hasOwn(FOREIGN_TERMS, word) ? FOREIGN_TERMS[word] : undefined;
   if (known !== undefined) return known;

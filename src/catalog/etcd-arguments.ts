@@ -18,7 +18,7 @@ export interface EtcdSettings {
 export interface EtcdProblem {
   /** Absent if the problem is the image. */
   readonly argument?: string;
-  /** Follows "etcd does not start with". */
+  /** Completes the sentence "etcd does not start with …". */
   readonly text: string;
   readonly hint: string;
   readonly isCertain: boolean;

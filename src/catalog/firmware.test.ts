@@ -12,7 +12,7 @@ const LOG = [
 ];
 
 // @proves F0-22
-test('firmware that failed to load is found in the kernel log, once, with the extension that has it', () => {
+test('each missing firmware file in the kernel log is reported once, with the extension that provides it', () => {
   expect(findMissingFirmware(LOG).map(({ file, device, extension }) => [file, device, extension])).toEqual([
     ['rtl_nic/rtl8125b-2.fw', 'r8169 0000:02:00.0', 'realtek-firmware'],
     ['bnx2/bnx2-mips-09-6.2.1b.fw', 'bnx2', 'bnx2-bnx2x'],

@@ -30,7 +30,7 @@ const OWNERS: readonly { readonly prefix: string; readonly extension: string }[]
   { prefix: 'nvidia/', extension: 'nvidia-open-gpu-kernel-modules-production' },
 ];
 
-/** The kernel's two message formats (drivers/base/firmware_loader), and that of the bnx2 driver. */
+/** Matches the kernel's two message formats (drivers/base/firmware_loader) and the bnx2 driver's own format. */
 const MESSAGES = [
   /(?:^|\] |: )(?<device>[\w-]+ [\w:.-]+): Direct firmware load for (?<file>\S+) failed with error/,
   /(?:^|\] |: )(?<device>[\w-]+ [\w:.-]+): firmware: failed to load (?<file>\S+)/,

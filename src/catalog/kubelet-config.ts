@@ -89,7 +89,7 @@ export function kubeletConfigProblem(key: string, value: unknown, talos: string)
     return `the kubelet's configuration has no such key${close === undefined ? '' : `; the closest is \`${close}\``}`;
   }
   const type = TYPES.get(key);
-  // An empty value is the kubelet's own default.
+  // An empty value selects the kubelet's default.
   return type === undefined || value === null || matchesType(type, value)
     ? undefined
     : `the value must be ${type}, but is ${previewValue(value)}`;

@@ -57,7 +57,7 @@ const REMOVED_VERSIONS: ReadonlyMap<string, string> = new Map([
   ['scheduling.k8s.io/v1alpha2', '1.37'],
 ]);
 
-/** The API versions that a value of the API server's `--runtime-config` names, switched on or off. */
+/** The API versions that a `--runtime-config` value enables or disables. */
 export function runtimeConfigVersions(value: string): readonly string[] {
   return value.split(',').flatMap((entry) => /^\s*([^/=]+\/[^/=\s]+)/.exec(entry)?.[1] ?? []);
 }

@@ -117,7 +117,7 @@ export interface ArgumentProblem {
   readonly isRemoval?: true;
 }
 
-/** Why the component would not start with the argument; undefined when nothing is known against it. */
+/** Explains why the argument keeps the component from starting. Undefined if no problem is known. */
 export function argumentProblem(
   component: KubernetesComponent,
   argument: string,

@@ -27,14 +27,17 @@ test.each([
   expect(nearest(word, KEYS)).toBe(expected);
 });
 
-test.each(['zebra', 'x', '', 'completely-other'])('nothing is offered for %j, which is near nothing', (word) => {
-  expect(nearest(word, KEYS)).toBeUndefined();
-});
+test.each(['zebra', 'x', '', 'completely-other'])(
+  'nothing is suggested for %j, which resembles no known word',
+  (word) => {
+    expect(nearest(word, KEYS)).toBeUndefined();
+  },
+);
 
-test('several guesses come closest first', () => {
+test('suggestions are sorted closest first', () => {
   expect(nearestSeveral('nfs', ['nfs-utils', 'nfsd', 'zfs', 'iscsi-tools'], 3)).toEqual(['nfsd', 'zfs', 'nfs-utils']);
 });
 
-test('a known word is always its own nearest', () => {
+test('the closest match for a known word is the word itself', () => {
   fc.assert(fc.property(fc.constantFrom(...KEYS), (word) => nearest(word, KEYS) === word));
 });

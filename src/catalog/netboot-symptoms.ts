@@ -1,4 +1,4 @@
-/** Symptoms of machines that do not boot from the network, their causes, likeliest first, and the cure. */
+/** Symptoms of failed network boots, with their causes (most likely first) and fixes. */
 
 export interface NetbootSymptom {
   readonly id: string;

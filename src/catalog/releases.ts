@@ -18,7 +18,7 @@ export interface TalosRelease {
   readonly kubernetesNewest: string;
   readonly etcd: string;
   readonly linux: string;
-  /** The oldest minor from which its installer accepts an upgrade. Talos tests only the adjacent one. */
+  /** The oldest minor that this release's installer can upgrade from. Talos tests only upgrades from the previous minor. */
   readonly upgradesFrom: string;
 }
 

@@ -10,7 +10,7 @@ test.each([
   'FFFFFFFF',
   '............',
   '0123456789',
-])('the serial number "%s" is no identity', (serial) => {
+])('the serial number "%s" does not identify a machine', (serial) => {
   expect(whySerialIsShared(serial)).toBeDefined();
 });
 
@@ -20,18 +20,18 @@ test.each([
   '00000000-0000-0000-0000-000000000000',
   'FFFFFFFF-FFFF-FFFF-FFFF-FFFFFFFFFFFF',
   'fefefefe-fefe-fefe-fefe-fefefefefefe',
-])('the UUID %s is no identity', (uuid) => {
+])('the UUID %s does not identify a machine', (uuid) => {
   expect(whyUuidIsShared(uuid)).toBeDefined();
 });
 
 test.each(['00:00:00:00:00:00', 'FF-FF-FF-FF-FF-FF', '00:0E:C6:81:2A:03', '52:54:00:12:34:56', 'aa:bb:cc:dd:ee:ff'])(
-  'the MAC %s is no identity',
+  'the MAC %s does not identify a machine',
   (mac) => {
     expect(whyMacIsShared(mac)).toBeDefined();
   },
 );
 
-test('what a machine has for itself is one', () => {
+test('a unique serial number, UUID or MAC identifies a machine', () => {
   expect(whySerialIsShared('PF3X0A1B')).toBeUndefined();
   expect(whySerialIsShared('S1')).toBeUndefined();
   expect(whyUuidIsShared('4c4c4544-0042-3510-8056-b4c04f4a3333')).toBeUndefined();

@@ -1,4 +1,4 @@
-/** Talos and Kubernetes version texts: reading and ordering. No tables here. */
+/** Parses and compares Talos and Kubernetes versions. Contains no release data. */
 import { IchorError } from '../base/errors.ts';
 
 export interface Version {
@@ -47,7 +47,7 @@ export function compareVersions(left: string | Version, right: string | Version)
   return comparePrerelease(a.prerelease.split('.'), b.prerelease.split('.'));
 }
 
-/** Whether `version` belongs to the minor `minor` or a later one; prereleases of the minor count as it (Talos' contract rule). */
+/** True if `version` belongs to `minor` or a later minor. Prereleases count as part of their minor (Talos' contract rule). */
 export function isAtLeastMinor(version: string, minor: string): boolean {
   const wanted = parseVersion(minor);
   const actual = parseVersion(version);

@@ -13,7 +13,7 @@ import {
   versionAdvice,
 } from './versions.ts';
 
-test('an extension that is unknown may be new in a release whose extensions nobody has read', () => {
+test('a release is beyond the catalogue if it is newer than the list of extensions', () => {
   expect(['v1.13.9', 'v1.13.10', 'v1.14.0-rc.1', 'v1.14.1', 'v1.15.0'].map(isBeyondCatalogue)).toEqual([
     false,
     true,
@@ -55,7 +55,7 @@ test('comparing is antisymmetric', () => {
   );
 });
 
-test('each Talos minor has its Kubernetes range, and the default lies in it', () => {
+test('each Talos minor has a Kubernetes range that includes its default version', () => {
   expect(kubernetesRange('v1.13.9')).toEqual({ oldest: '1.31', newest: '1.36', default: '1.36.3', isKnown: true });
   for (const { minor, kubernetesDefault } of RELEASES) expect(lintKubernetes(minor, kubernetesDefault)).toEqual([]);
 });
@@ -69,7 +69,7 @@ test('a Kubernetes outside the range is an error, and only a warning for a Talos
 });
 
 // @proves F3-9
-test('1.13.2 is known to be bad, with reason and floor; 1.13.4 is not', () => {
+test('1.13.2 is reported as a bad release, with the first good version, and 1.13.4 is accepted', () => {
   expect(versionAdvice('v1.13.2')).toMatchObject([
     { severity: 'error', rule: 'talos-known-bad', hint: 'Use v1.13.4 or later.' },
   ]);
@@ -77,7 +77,7 @@ test('1.13.2 is known to be bad, with reason and floor; 1.13.4 is not', () => {
   expect(lintUpgrade('v1.12.11', 'v1.13.2')).toMatchObject([{ rule: 'talos-known-bad' }]);
 });
 
-test('a Talos that the catalogue has never met is a notice, not an error', () => {
+test('a Talos version that is newer than the catalogue gets a notice, not an error', () => {
   expect(versionAdvice('v1.15.2').map(({ severity }) => severity)).toEqual(['notice']);
 });
 
@@ -90,7 +90,7 @@ test('an upgrade goes through every minor at its newest patch', () => {
   expect(lintUpgrade('v1.13.9', 'v1.12.11').map(({ rule }) => rule)).toContain('talos-downgrade');
 });
 
-test('explain answers for an extension, a hardware name and an argument, and offers the nearest for anything else', () => {
+test('explain covers extensions, hardware and kernel arguments, and makes suggestions for unknown terms', () => {
   expect(explain('siderolabs/amdgpu', 'v1.13.9')).toMatchObject([
     { kind: 'extension', source: 'https://github.com/siderolabs/extensions/tree/main/drm/amdgpu' },
   ]);

@@ -68,7 +68,7 @@ export interface KubernetesRange {
   /** Minors, both inclusive. */
   readonly oldest: string;
   readonly newest: string;
-  /** The default of `talosctl gen config` of that minor; absent when Talos is newer than the catalogue. */
+  /** The Kubernetes version that `talosctl gen config` uses by default. Absent if Talos is newer than the catalogue. */
   readonly default?: string;
   /** False if the range is extrapolated from earlier minors, because the catalogue lacks this Talos version. */
   readonly isKnown: boolean;
@@ -118,7 +118,7 @@ interface KnownBad {
   readonly severity: 'error' | 'warning';
   readonly why: string;
   readonly source: string;
-  /** Only a cluster whose settings match this is affected. */
+  /** If set, the defect affects only clusters whose settings match this pattern. */
   readonly onlyWith?: RegExp;
 }
 

@@ -4,7 +4,7 @@ import { extensionSource } from './extension.ts';
 import { describeLookup, EXTENSIONS, extensionsOf, findExtension } from './extensions.ts';
 import { lintExtensions } from './lint.ts';
 
-test('the catalogue has as many extensions per minor as the releases', () => {
+test('the catalogue has the same number of extensions as each Talos release', () => {
   expect(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.0-rc.1'].map((talos) => extensionsOf(talos).length)).toEqual([
     67, 78, 83, 86,
   ]);
@@ -18,7 +18,7 @@ test('every extension is found by its exact name, with and without siderolabs/',
   }
 });
 
-test('every extension says what it is for and where that can be read', () => {
+test('every extension has a purpose and a source link', () => {
   for (const extension of EXTENSIONS) {
     expect(extension.purpose.length).toBeGreaterThan(5);
     expect(extensionSource(extension)).toMatch(/^https:\/\/github\.com\/siderolabs\/extensions\/tree\/main\/.+\/.+/);
@@ -26,7 +26,7 @@ test('every extension says what it is for and where that can be read', () => {
 });
 
 // @proves S0-6
-test('a part of a name never selects an extension', () => {
+test('a partial name never selects an extension', () => {
   fc.assert(
     fc.property(fc.constantFrom(...EXTENSIONS), fc.nat({ max: 30 }), fc.nat({ max: 30 }), ({ name }, start, length) => {
       const part = name.slice(start, start + length);
@@ -37,7 +37,7 @@ test('a part of a name never selects an extension', () => {
 });
 
 // @proves S0-9
-test('the old name amdgpu-firmware is mapped to amdgpu, and said', () => {
+test('the old name amdgpu-firmware maps to amdgpu, with a notice', () => {
   const lookup = findExtension('siderolabs/amdgpu-firmware', 'v1.13.9');
 
   expect(lookup).toMatchObject({ kind: 'renamed', from: 'amdgpu-firmware', extension: { name: 'amdgpu' } });
@@ -45,14 +45,14 @@ test('the old name amdgpu-firmware is mapped to amdgpu, and said', () => {
 });
 
 // @proves S0-10
-test('nvidia is no extension, and the real names are offered', () => {
+test('nvidia is not an extension, and the real names are suggested', () => {
   const lookup = findExtension('siderolabs/nvidia', 'v1.13.9');
 
   expect(lookup.kind === 'unknown' && lookup.nearest).toContain('nvidia-open-gpu-kernel-modules-production');
   expect(describeLookup(lookup, 'v1.13.9')).toMatch(/^nvidia is not an official extension; did you mean nvidia-open/);
 });
 
-test('an extension of a later Talos is unavailable, with the version from which it exists', () => {
+test('an extension from a later Talos is reported as unavailable, with the version that added it', () => {
   expect(findExtension('xe', 'v1.11.6')).toMatchObject({ kind: 'unavailable', since: '1.12' });
   expect(findExtension('gpio-pinctrl', 'v1.12.1').kind).toBe('unavailable');
   expect(findExtension('gpio-pinctrl', 'v1.12.2').kind).toBe('exact');
@@ -72,11 +72,11 @@ test('qemu-guest-agent on bare metal is flagged, on a Proxmox VM it is not', () 
 });
 
 // @proves S3-15
-test('the NVIDIA module and toolkit must both be there and of one branch', () => {
+test('the NVIDIA modules and toolkit must both be present and come from the same branch', () => {
   const [open, toolkit] = ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'];
   expect(rules({ extensions: [open, toolkit] })).toEqual([]);
   expect(rules({ extensions: [open, 'nvidia-container-toolkit-lts'] })).toEqual(['error nvidia-branch']);
-  // The modules alone harm nothing; the toolkit's service without them keeps the boot from ending.
+  // The modules alone are harmless. Without the modules, the toolkit's service keeps the boot from finishing.
   expect(rules({ extensions: [open] })).toEqual(['warning nvidia-pair']);
   expect(rules({ extensions: [toolkit] })).toEqual(['error nvidia-pair']);
   expect(rules({ extensions: [open, toolkit, 'nonfree-kmod-nvidia-production'] })).toEqual([
@@ -91,7 +91,7 @@ test('Longhorn needs iscsi-tools and util-linux-tools', () => {
 });
 
 // @proves F3-10
-test('nfs-utils with the NVIDIA toolkit is an error on the versions where it loses the node, a warning after', () => {
+test('nfs-utils with the NVIDIA toolkit is an error on versions where it breaks the node, and a warning on later versions', () => {
   const extensions = ['nfs-utils', 'nvidia-open-gpu-kernel-modules-lts', 'nvidia-container-toolkit-lts'];
   const conflicts = (use: Parameters<typeof rules>[0]): readonly string[] =>
     rules(use).filter((rule) => rule.endsWith('extension-conflict'));
@@ -110,7 +110,7 @@ test('tailscale in the image without its ExtensionServiceConfig is an error, and
   expect(rules({ extensions: ['multipath-tools'], serviceConfigs: ['multipathd'] })).toEqual([]);
 });
 
-test('modules that nothing loads must be listed; - and _ are the same', () => {
+test('modules that do not load automatically must be listed, and - and _ in their names are equivalent', () => {
   expect(rules({ extensions: ['usb-audio-drivers'], modules: [] })).toEqual(['warning module-not-listed']);
   expect(rules({ extensions: ['usb-audio-drivers'], modules: [{ name: 'snd_usb_audio' }] })).toEqual([]);
   expect(rules({ extensions: ['drbd'], modules: [{ name: 'drbd' }, { name: 'drbd_transport_tcp' }] })).toEqual([
@@ -118,7 +118,7 @@ test('modules that nothing loads must be listed; - and _ are the same', () => {
   ]);
 });
 
-test('a module that an extension service waits for is an error: the boot would never end', () => {
+test('an unlisted module is an error if an extension service waits for it, because the boot would never finish', () => {
   const nvidia = ['nvidia-open-gpu-kernel-modules-lts', 'nvidia-container-toolkit-lts'];
 
   expect(rules({ extensions: nvidia, modules: [] })).toEqual(['error module-not-listed']);
@@ -127,15 +127,15 @@ test('a module that an extension service waits for is an error: the boot would n
   ]);
 });
 
-test('a name that the catalogue does not know is an error only where it knows all names', () => {
+test('an unknown extension is an error, but just a warning with a custom factory or a newer Talos', () => {
   expect(rules({ extensions: ['own-driver'] })).toEqual(['error extension-unknown']);
   expect(rules({ extensions: ['own-driver'], isOwnFactory: true })).toEqual(['warning extension-unknown']);
   expect(rules({ extensions: ['brand-new'], talos: 'v1.42.0' })).toEqual(['warning extension-unknown']);
-  // Extensions also come with patch releases.
+  // Patch releases can add extensions too.
   expect(rules({ extensions: ['brand-new'], talos: 'v1.13.42' })).toEqual(['warning extension-unknown']);
 });
 
-test('the same extension twice, also under its old name, is a warning, one of another architecture an error', () => {
+test('a duplicate extension is a warning, and an extension for another architecture is an error', () => {
   expect(rules({ extensions: ['amdgpu', 'siderolabs/amdgpu'] })).toEqual(['warning extension-twice']);
   expect(rules({ extensions: ['amdgpu'], arch: 'arm64' })).toEqual(['error extension-architecture']);
 });

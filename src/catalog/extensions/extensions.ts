@@ -1,4 +1,4 @@
-/** Looking extensions up by name for one Talos version: exact, renamed, or unknown. Never by part of a name. */
+/** Looks up extensions by name for one Talos version. The result is exact, renamed, unavailable or unknown. Partial names never match. */
 import { nearestSeveral } from '../nearest.ts';
 import { isAtLeastMinor, tagOf } from '../version.ts';
 import { DEVICE_EXTENSIONS } from './devices.ts';
@@ -86,7 +86,7 @@ export function extensionsOf(talos: string): readonly Extension[] {
   return EXTENSIONS.filter(({ since }) => isAtLeastMinor(talos, since));
 }
 
-/** One sentence for a lookup that is not exact; undefined for one that is. */
+/** Explains an inexact lookup in one sentence. Undefined for an exact match. */
 export function describeLookup(lookup: ExtensionLookup, talos: string): string | undefined {
   switch (lookup.kind) {
     case 'exact':

@@ -16,7 +16,7 @@ export interface ExtensionUse {
   readonly platform: string;
   readonly talos: string;
   readonly arch?: 'amd64' | 'arm64';
-  /** Names of the ExtensionServiceConfig documents; absent when not known, which skips the rules on them. */
+  /** Names of the ExtensionServiceConfig documents. If absent, the rules that check these documents are skipped. */
   readonly serviceConfigs?: readonly string[];
   /** Names of the EtcFileConfig documents; absent when not known. */
   readonly etcFiles?: readonly string[];
@@ -193,7 +193,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
   return findings;
 }
 
-/** Extensions that need another one, or work only in part without it. */
+/** Extensions that need a companion extension to work fully, or at all. */
 const COMPANIONS: readonly {
   readonly of: string;
   readonly needs: readonly string[];
@@ -352,7 +352,7 @@ function lintModules(found: readonly Extension[], modules: ExtensionUse['modules
   return findings;
 }
 
-/** Services that wait for a device of the module: ext-zfs-service, and the toolkit's ext-nvidia-persistenced. */
+/** True if a service waits for a device from the extension's modules: ext-zfs-service, or the toolkit's ext-nvidia-persistenced. */
 function waitsForModules({ name }: Extension, found: readonly Extension[]): boolean {
   if (name === 'zfs') return true;
   const isDriver = /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia)-/.test(name);

@@ -66,7 +66,7 @@ export type FeatureProof =
       readonly moves?: readonly (readonly string[])[];
     };
 
-/** What has to happen in the cluster before the objects of an add-on are removed. */
+/** Prerequisites for removing an add-on's objects from the cluster. */
 export interface FeatureRemoval {
   /** The add-on is not removed while volumes of this provisioner exist, in any StorageClass. */
   readonly provisioner?: string;

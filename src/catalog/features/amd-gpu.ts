@@ -1,4 +1,4 @@
-/** AMD's GPUs: the driver in the image, and in the cluster the device plugin alone or ROCm's operator. */
+/** The AMD GPU feature: the driver goes into the image, and the cluster gets either the plain device plugin or the ROCm operator. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { addonInstallOptions, featurePlacement, type FeatureAddon, type FeatureChart } from './addon.ts';
 import { nodeLabels } from './documents.ts';

@@ -13,7 +13,7 @@ export const METRICS_SERVER: FeatureDefinition = {
   config: ({ node }) => ({ documents: [kubeletArguments(node, { 'rotate-server-certificates': 'true' })] }),
   checks: () => [{ kind: 'pods', namespace: 'kube-system', selector: 'k8s-app=metrics-server' }],
   addon: () => ({
-    // The approver first: until it runs, the kubelets' certificates are not signed.
+    // Install the approver first, because the kubelets' certificates are not signed until it runs.
     manifests: [
       'https://raw.githubusercontent.com/alex1989hu/kubelet-serving-cert-approver/v0.12.1/deploy/standalone-install.yaml',
       'https://github.com/kubernetes-sigs/metrics-server/releases/download/vVERSION/components.yaml',

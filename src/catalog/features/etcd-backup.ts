@@ -1,4 +1,4 @@
-/** Scheduled snapshots of etcd from inside the cluster, by talos-backup. Bucket, keys and recipient are those of `backup` in the file. */
+/** Schedules in-cluster etcd snapshots with talos-backup. The bucket, keys and recipient come from `backup` in the cluster file. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { isAtLeastMinor } from '../version.ts';

@@ -168,7 +168,7 @@ export interface FeatureDefinition {
   readonly remind?: (options: FeatureOptions, now: Date) => FeatureRemark | undefined;
   /** Extra checks after boot. Checks for extensions, services, modules, kernel arguments and sysctls are generated automatically. */
   readonly checks?: (use: FeatureUse) => readonly Probe[];
-  /** Other software that must run in the cluster so that the feature is of use. */
+  /** Other software that the feature needs in the cluster. */
   readonly inCluster?: string;
   /** The add-on that `install` deploys. `uses` has one entry per node with the feature. */
   readonly addon?: (uses: readonly [FeatureUse, ...FeatureUse[]]) => FeatureAddon;

@@ -38,7 +38,7 @@ function imageOf(name: string, options: FeatureUse['options'] = {}, node: Partia
   return lookup.definition.image?.(use(options, node)) ?? {};
 }
 
-test('every extension of a feature is one of the catalogue, and each that needs a document gets it', () => {
+test('every extension of a feature is in the catalogue, and gets an ExtensionServiceConfig if it needs one', () => {
   for (const definition of FEATURES) {
     for (const name of definition.image?.(use({ driver: 'iTCO_wdt', locks: true, server: true })).extensions ?? []) {
       const lookup = findExtension(name, 'v1.14.0');
@@ -50,7 +50,7 @@ test('every extension of a feature is one of the catalogue, and each that needs 
 });
 
 // @proves S1-1
-test('every feature says which part of it is image, machine config or in-cluster, what proves it, how it goes away, and where that can be read', () => {
+test('every feature has image, config or in-cluster content, plus probes, removal steps and a source link', () => {
   for (const definition of FEATURES) {
     const { image, config, inCluster, removal, source } = definition;
     const parts = [image, config, inCluster].filter((part) => part !== undefined);
@@ -64,13 +64,13 @@ test('every feature says which part of it is image, machine config or in-cluster
   }
 });
 
-test('an unknown feature comes with the nearest word', () => {
+test('an unknown feature name gets a suggestion', () => {
   expect(findFeature('tail-scale')).toMatchObject({ kind: 'unknown', nearest: 'tailscale' });
 });
 
 describe('images', () => {
   // @proves S3-14 S3-15
-  test('NVIDIA’s driver and toolkit are of one branch, with the four modules', () => {
+  test('the NVIDIA image has a driver and toolkit from the same branch, and four kernel modules', () => {
     expect(imageOf('nvidia')).toEqual({
       extensions: ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'],
       modules: [{ name: 'nvidia' }, { name: 'nvidia_uvm' }, { name: 'nvidia_drm' }, { name: 'nvidia_modeset' }],
@@ -82,7 +82,7 @@ describe('images', () => {
   });
 
   // @proves S1-46 S1-47
-  test('the memory of an AMD GPU is one size in both its arguments', () => {
+  test('both kernel arguments for AMD GPU memory describe the same size', () => {
     expect(imageOf('amd-gpu', { gttGiB: 128 })).toEqual({
       extensions: ['amdgpu', 'amd-ucode'],
       kernelArgs: ['amdgpu.gttsize=131072', 'ttm.pages_limit=33554432'],
@@ -90,13 +90,13 @@ describe('images', () => {
   });
 
   // @proves S3-18
-  test('Longhorn brings its two extensions', () => {
+  test('Longhorn adds its two extensions', () => {
     expect(imageOf('longhorn').extensions).toEqual(['iscsi-tools', 'util-linux-tools']);
   });
 });
 
 // @proves S1-15
-describe('the key of a tailnet', () => {
+describe('the Tailscale auth key', () => {
   const check = (value: string, options: FeatureUse['options'] = {}): string | undefined =>
     TAILSCALE.checkSecret?.('authKey', value, options)?.severity;
 
@@ -112,13 +112,13 @@ describe('the key of a tailnet', () => {
     ['0123456789abcdef', { loginServer: 'https://hs.example' }, undefined],
     ['tskey-auth-abc', { loginServer: 'https://hs.example' }, 'error'],
     ['hskey-api-abc', { loginServer: 'https://hs.example' }, 'error'],
-  ])('%s with %j', (value, options, expected) => {
+  ])('%s is validated against the options %j', (value, options, expected) => {
     expect(check(value, options)).toBe(expected);
     expect(JSON.stringify(TAILSCALE.checkSecret?.('authKey', value, options) ?? {})).not.toContain('abc');
   });
 
   // @proves S1-16
-  test('it is said two weeks before it lapses', () => {
+  test('gets a reminder two weeks before it expires', () => {
     const on = (day: string): string | undefined =>
       TAILSCALE.remind?.({ expires: '2026-12-31' }, new Date(`${day}T00:00:00Z`))?.message;
 
@@ -127,7 +127,7 @@ describe('the key of a tailnet', () => {
     expect(on('2027-01-02')).toContain('expired on 2026-12-31');
   });
 
-  test('of a key that lapses some day it is said that the day is not known', () => {
+  test('gets a notice if it can expire and its expiry date is unknown', () => {
     const about = (options: FeatureUse['options']): string | undefined =>
       TAILSCALE.remind?.(options, new Date('2026-12-01'))?.severity;
 
@@ -144,19 +144,19 @@ describe('Kata with Firecracker', () => {
     isPatched: (word) => words.includes(word),
   });
 
-  test('by itself it brings its extension, and says that Firecracker takes an installer of one’s own', () => {
+  test('has no findings without options, and explains that Firecracker needs a custom installer', () => {
     expect(lint({})).toEqual([]);
     expect(KATA_FIRECRACKER.notDone?.join(' ')).toContain('image: {installer: …}');
   });
 
-  test('devmapper is refused where Talos does not have it, and without its pool', () => {
+  test('devmapper is refused on Talos versions that lack it, and without a pool', () => {
     expect(lint({ snapshotter: 'devmapper', pool: 'p' })).toEqual([expect.stringContaining('not in Talos v1.13.9')]);
     expect(lint({ snapshotter: 'devmapper', pool: 'p' }, { talos: 'v1.14.0' })).toEqual([]);
     expect(lint({ snapshotter: 'devmapper' }, { talos: 'v1.14.0' })).toEqual([expect.stringContaining('thin pool')]);
   });
 
   // @proves S1-38
-  test('containerd’s part waits for what keeps it from coming up, or of no use', () => {
+  test('the containerd config is withheld until its prerequisites exist on the node', () => {
     const awaited = (options: FeatureUse['options'], node: Partial<FeatureUse['node']> = {}): readonly string[] =>
       KATA_FIRECRACKER.gate?.(use(options, node))?.until.map(({ path }) => path) ?? [];
     const volumes = [{ name: 'scratch', kind: 'user' }];
@@ -172,7 +172,7 @@ describe('Kata with Firecracker', () => {
   });
 
   // @proves S1-39
-  test('what stays running beside the scratch file does not mount its volume', () => {
+  test('the long-running container does not mount the volume of the scratch file', () => {
     const [made] = KATA_FIRECRACKER.files?.([use({ snapshotter: 'blockfile' })]) ?? [];
     const text = JSON.stringify(made?.document);
 
@@ -181,7 +181,7 @@ describe('Kata with Firecracker', () => {
   });
 
   // @proves S1-40 S1-41 S1-42 S1-55
-  test('it is explained where things lie, and what does not help', () => {
+  test('the notes give the file locations and the known pitfalls', () => {
     const text = [...(KATA_FIRECRACKER.notes ?? []), ...(KATA_FIRECRACKER.notDone ?? [])].join('\n');
 
     expect(text).toContain('/usr/local/bin/containerd-shim-kata-v2');
@@ -208,7 +208,7 @@ describe('local-path-provisioner', () => {
   };
 
   // @proves S1-35
-  test('is handed the folder of the volume: by default where every node has it, else for the nodes that do', () => {
+  test("uses the volume's folder as the default path if all nodes have it, and lists the nodes otherwise", () => {
     const paths = ['/var/mnt/local-path-provisioner'];
 
     expect(valuesFor({ nodeCount: 1, featureNodeCount: 1 })).toEqual([
@@ -224,7 +224,7 @@ describe('local-path-provisioner', () => {
   });
 });
 
-test('a patch may set another time for the watchdog: the feature still counts as there', () => {
+test('the watchdog timeout is not probed if a patch may have overridden it', () => {
   const lookup = findFeature('watchdog');
   if (lookup.kind === 'unknown') throw new Error('no watchdog');
   const kindsFor = (isPatched: boolean): readonly string[] =>

@@ -85,7 +85,7 @@ function firecrackerAddon([use]: readonly [FeatureUse, ...FeatureUse[]]): Featur
 }
 
 const MAIN_CONFIG = '/etc/cri/containerd.toml';
-/** Talos 1.11 to 1.14 disable these and blockfile (siderolabs/talos hack/cri-containerd.toml). */
+/** The containerd plugins, besides blockfile, that Talos 1.11 to 1.14 disable (siderolabs/talos hack/cri-containerd.toml). */
 const DISABLED = [
   'differ.v1.erofs',
   'internal.v1.tracing',
@@ -125,7 +125,7 @@ function blockfileRoot(use: FeatureUse): string {
   return volume === undefined ? '/var/lib/containerd-blockfile' : `/var/mnt/${volume}/containerd-blockfile`;
 }
 
-/** Names of containerd 2's plugins; tables of the old CRI plugin do nothing in a configuration of version 3. */
+/** Uses the plugin names of containerd 2, because a version 3 config ignores the tables of the old CRI plugin. */
 function containerdTables(use: FeatureUse, snapshotter: string): FeatureDocument {
   const plugin =
     snapshotter === 'blockfile'

@@ -1,5 +1,5 @@
 /**
- * kube-vip announces the control planes' VIP instead of Talos. Each pod uses its local API server, because the VIP is down until kube-vip
+ * kube-vip, rather than Talos, announces the control planes' VIP. Each pod uses its local API server, because the VIP is down until kube-vip
  * runs. As a result, a control plane whose API server fails loses the VIP.
  */
 import { addonInstallOptions, type FeatureAddon } from './addon.ts';
@@ -9,7 +9,7 @@ import { textOption } from './options.ts';
 
 const VERSION = '1.2.3';
 const NAMESPACE = 'kube-system';
-/** The names in kube-vip's own manifests: applying those later replaces these objects and adds no second copy. */
+/** These names match kube-vip's upstream manifests, so applying the manifests later replaces Ichor's objects instead of duplicating them. */
 const NAMES = { account: 'kube-vip', role: 'system:kube-vip-role', binding: 'system:kube-vip-binding' } as const;
 const DAEMON_SET = 'kube-vip-ds';
 const LABELS = { 'app.kubernetes.io/name': DAEMON_SET };

@@ -5,7 +5,7 @@ import type { FeatureDefinition, FeatureDocument, FeatureFile, FeatureRemark, Fe
 import { textOption } from './options.ts';
 
 const REPOSITORY = 'https://github.com/rancher/local-path-provisioner';
-/** The version whose source was read for this; other versions take the same config. */
+/** This feature is based on the source code of this version. Other versions accept the same config. */
 const VERSION = 'v0.0.37';
 const PROVISIONER = 'rancher.io/local-path';
 /** The name in both the upstream manifest and the chart. */

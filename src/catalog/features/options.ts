@@ -144,7 +144,7 @@ export function mapOption(options: FeatureOptions, name: string): Readonly<Recor
   return isRecord(value) ? value : {};
 }
 
-/** A secret that has been resolved; undefined when the spec names none. Never the reference itself. */
+/** Returns a secret option's resolved value, never its reference. Undefined if the spec does not set the option. */
 export function secretOption({ options }: FeatureUse, name: string): string | undefined {
   const value = options[name];
   if (value === undefined) return undefined;
@@ -152,7 +152,7 @@ export function secretOption({ options }: FeatureUse, name: string): string | un
   throw new IchorError('secret-unavailable', `the secret \`${name}\` of a feature has not been resolved`);
 }
 
-/** `KEY=value` lines. Entries that the person wrote under `environment` win, and are carried through unchecked. */
+/** Builds `KEY=value` lines. The user's entries under `environment` take precedence, and are not validated. */
 export function environmentLines(
   own: Readonly<Record<string, string | undefined>>,
   options: FeatureOptions,

@@ -1,4 +1,4 @@
-/** Tailscale (or Headscale) on the node, by the extension's containerboot. */
+/** Runs Tailscale on the node through the extension's containerboot. Also works with Headscale. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { lanAddresses, serviceConfig } from './documents.ts';
 import type { FeatureConfig, FeatureDefinition, FeatureOptions, FeatureRemark, FeatureUse } from './feature.ts';

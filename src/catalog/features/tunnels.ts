@@ -153,7 +153,7 @@ export const NETBIRD: FeatureDefinition = {
   source: `${EXTENSIONS}/netbird`,
 };
 
-/** In the order of nebula's own documentation; its configuration names the other three files. */
+/** Nebula's files, in the order of its documentation. config.yml refers to the other three. */
 const NEBULA_FILES = { config: 'config.yml', ca: 'ca.crt', cert: 'node.crt', key: 'node.key' } as const;
 
 export const NEBULA: FeatureDefinition = {

@@ -1,4 +1,4 @@
-/** Single-board computers: their boot files come from an overlay of the schematic (siderolabs/overlays). Names are those of the overlays. */
+/** Profiles of single-board computers. Each is named after the schematic overlay that supplies its boot files (siderolabs/overlays). */
 import type { HardwareProfile } from './profile.ts';
 
 interface Boards {

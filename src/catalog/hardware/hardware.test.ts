@@ -4,7 +4,7 @@ import { lintExtensions } from '../extensions/lint.ts';
 import { lintKernelArgs } from '../kernel-args/kernel-args.ts';
 import { findHardware, HARDWARE, modulesOf, suggestHardware, sysctlsOf } from './hardware.ts';
 
-test('the profiles name only extensions that exist, in sets without findings, with arguments without findings', () => {
+test("every profile's extensions exist, and its extensions and kernel arguments pass the linter", () => {
   for (const profile of HARDWARE) {
     const platform = profile.name === 'vmware' ? 'vmware' : 'metal';
     const isVirtual = profile.group === 'guest';
@@ -27,7 +27,7 @@ test('the profiles name only extensions that exist, in sets without findings, wi
   expect(new Set(HARDWARE.map(({ name }) => name)).size).toBe(HARDWARE.length);
 });
 
-test('a wrong hardware name gets the nearest right one', () => {
+test('an unknown hardware name gets a suggestion', () => {
   expect(findHardware('amd-strixhalo')).toEqual({ kind: 'unknown', name: 'amd-strixhalo', nearest: 'amd-strix-halo' });
   for (const [written, meant] of [
     ['i915', 'intel-gpu'],
@@ -46,7 +46,7 @@ function names(inventory: Parameters<typeof suggestHardware>[0]): readonly strin
 const STRIX_HALO = { vendorId: '1002', productId: '1586', classId: '0380' };
 
 // @proves S0-8
-test('a machine is advised by what it has: processor, graphics, network card', () => {
+test("profiles are suggested from a machine's CPU, GPU and network card", () => {
   const realtek = { vendorId: '10ec', productId: '8125', classId: '0200' };
   expect(names({ cpuManufacturer: 'Advanced Micro Devices, Inc.', pci: [STRIX_HALO, realtek] })).toEqual([
     'amd',
@@ -72,7 +72,7 @@ test('one AMD extension set serves the Ryzen 9 7940HS and the Ryzen AI Max+ 395'
 });
 
 // @proves S0-12 S0-13
-test('the AMD NPU has no extension and says that it is a matter of the cluster; ROCm is an add-on', () => {
+test('the AMD NPU has no extension and points to in-cluster software, and ROCm is an add-on', () => {
   const npu = findHardware('amd-npu');
   expect(npu.kind === 'exact' && npu.profile.extensions).toEqual([]);
   expect(npu.kind === 'exact' && npu.profile.notes?.join(' ')).toMatch(
@@ -83,7 +83,7 @@ test('the AMD NPU has no extension and says that it is a matter of the cluster; 
 });
 
 // @proves S3-14
-test('the NVIDIA profile brings module, toolkit of the same branch and the four modules to list', () => {
+test('the NVIDIA profile lists its four kernel modules', () => {
   const nvidia = findHardware('nvidia-production');
   expect(nvidia.kind === 'exact' && nvidia.profile.modules?.map(({ name }) => name)).toEqual([
     'nvidia',
@@ -94,13 +94,13 @@ test('the NVIDIA profile brings module, toolkit of the same branch and the four 
 });
 
 // @proves S1-46
-test('Strix Halo brings amdgpu and amd-ucode', () => {
+test('Strix Halo adds amdgpu and amd-ucode', () => {
   const strix = findHardware('amd-strix-halo');
   expect(strix.kind === 'exact' && strix.profile.extensions).toEqual(['amdgpu', 'amd-ucode']);
 });
 
 // @proves S3-14
-test('what only an older Talos needs is asked for there and not later', () => {
+test('sysctls and modules for older Talos versions are omitted on newer versions', () => {
   const nvidia = HARDWARE.find(({ name }) => name === 'nvidia-production');
   const tenstorrent = HARDWARE.find(({ name }) => name === 'tenstorrent');
   if (nvidia === undefined || tenstorrent === undefined) throw new Error('profiles are missing');

@@ -1,4 +1,4 @@
-/** Looking hardware profiles up, and suggesting them from what a machine reports of itself. */
+/** Looks up hardware profiles, and suggests profiles from a machine's inventory. */
 import { nearest } from '../nearest.ts';
 import { isAtLeastMinor } from '../version.ts';
 import { BOARD_PROFILES, guessBoard } from './boards.ts';

@@ -14,7 +14,7 @@ export interface HardwareProfile {
   /** Entries for `machine.kernel.modules`. */
   readonly modules?: readonly KernelModule[];
   readonly sysctls?: Readonly<Record<string, string>>;
-  /** Requirements of Talos before a certain minor. */
+  /** Extra requirements on Talos versions older than `before`. */
   readonly older?: {
     readonly before: string;
     readonly sysctls?: Readonly<Record<string, string>>;

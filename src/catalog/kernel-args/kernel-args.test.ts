@@ -25,7 +25,7 @@ test('no argument is in the catalogue twice', () => {
 });
 
 // @proves S0-15
-test('-talos.halt_if_installed takes the argument of ISO images away, and the final command line shows it', () => {
+test("-talos.halt_if_installed removes that argument from an ISO's command line", () => {
   const wants = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64', medium: 'iso' } as const;
 
   expect(commandLine(wants)).toContain('talos.halt_if_installed=1');
@@ -71,7 +71,7 @@ test('gttsize and pages_limit must describe the same size', () => {
   ]);
 });
 
-test('an argument of Talos that does not exist gets the nearest one, one that is gone is said', () => {
+test('an unknown Talos argument gets a suggestion, and an obsolete argument is reported', () => {
   expect(lintKernelArgs(['talos.halt_if_instaled=1'], 'v1.13.9')).toMatchObject([
     { message: expect.stringContaining('did you mean talos.halt_if_installed?') },
   ]);
@@ -84,7 +84,7 @@ test('a wipe argument in an image is an error, its removal is not', () => {
   expect(lintKernelArgs(['-talos.experimental.wipe'], 'v1.13.9')).toEqual([]);
 });
 
-test('arguments are applied in the order written: a removal takes away earlier arguments only', () => {
+test('arguments are applied in order, so a removal does not affect later arguments', () => {
   const wants = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64', medium: 'disk' } as const;
 
   expect(commandLine({ ...wants, extra: ['a=1', 'a=2', '-a=1', 'b', '-b', 'b=2'] }).slice(-2)).toEqual(['a=2', 'b=2']);
@@ -95,7 +95,7 @@ test('arguments are applied in the order written: a removal takes away earlier a
   ).toEqual(['console=ttyS0', 'console=tty1']);
 });
 
-test('an argument that is one slip away from a known one is asked about, any other is the kernel’s own matter', () => {
+test('a likely typo of a known argument gets a suggestion, and other unknown arguments are accepted', () => {
   expect(lintKernelArgs(['amd_iomu=off'], 'v1.13.9')).toMatchObject([
     { rule: 'kernel-arg-unknown', message: expect.stringContaining('did you mean amd_iommu?') },
   ]);

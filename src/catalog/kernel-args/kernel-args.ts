@@ -27,7 +27,7 @@ export interface CommandLineOptions {
   readonly arch: 'amd64' | 'arm64';
   readonly medium: 'iso' | 'pxe' | 'disk' | 'installer';
   readonly secureboot?: boolean;
-  /** As in a schematic: `-key` and `-key=value` remove. */
+  /** Extra arguments as in a schematic, where `-key` and `-key=value` remove an argument. */
   readonly extra?: readonly string[];
 }
 

@@ -20,7 +20,7 @@ export type NodeProbe =
   | { readonly kind: 'file-content'; readonly path: string; readonly content: string }
   /** The watchdog is armed with this timeout (a Talos duration). The hardware may round it up. */
   | { readonly kind: 'watchdog'; readonly device: string; readonly timeout: string }
-  /** Some PCI device of the kind is there and bound to the driver. Lower-case hexadecimal, class with subclass. */
+  /** A matching PCI device exists and is bound to the driver. Ids are lower-case hexadecimal, and the class includes the subclass. */
   | {
       readonly kind: 'pci-driver';
       readonly vendor: string;
