@@ -32,7 +32,7 @@ it.each([
   ['one more argument', schematic(['a=1']), schematic(['a=1', 'b=2']), true],
   ['one argument less', schematic(['a=1', 'b=2']), schematic(['a=1']), true],
   ['one more extension', schematic([], ['zfs']), schematic([], ['zfs', 'btrfs']), true],
-])('an image with %s takes an upgrade only if the system would differ', (_, runs, wants, differs) => {
+])('an image with %s needs an upgrade only if the installed system would differ', (_, runs, wants, differs) => {
   const [running, wanted] = [described(runs), described(wants)];
 
   const { reasons } = imageDrift(

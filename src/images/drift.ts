@@ -150,7 +150,7 @@ function hasSameContent(running: RunningImage, wanted: WantedImage): boolean {
   });
 }
 
-/** Order matters only within one setting: the last `console=` is the main one, and `hugepages=` counts pages of the size before it. */
+/** Groups the arguments whose order matters: the last `console=` is the main console, and `hugepages=` uses the preceding page size. */
 function settingOf(argument: string): string {
   const key = keyOf(argument);
   return /^(default_)?hugepages(z)?$/.test(key) ? 'hugepages' : key;

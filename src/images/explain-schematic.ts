@@ -16,7 +16,7 @@ const FAMILIAR: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** The schematic of a familiar id; undefined for all others, which a factory has to be asked for. */
+/** Returns the schematic for a well-known id. Undefined for other ids, which need a factory lookup. */
 export function familiarSchematic(id: string): Schematic | undefined {
   const extensions = FAMILIAR[id];
   if (extensions === undefined) return undefined;

@@ -2,12 +2,12 @@
 import { IchorError, messageOf } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 
-/** A function as the Fetch standard defines it; `globalThis.fetch`, and a Hono app's `request`, are such functions. */
+/** A standard fetch function, such as `globalThis.fetch` or a Hono app's `request`. */
 export type Fetch = (url: string, init?: RequestInit) => Promise<Response>;
 
 const MAX_REDIRECTS = 5;
 
-/** Follows redirects itself: never from https to http, and to http(s) only. Failures to connect become `unreachable`. */
+/** Follows redirects manually, refusing non-HTTP targets and downgrades from https to http. Connection failures become `unreachable`. */
 export async function request(fetch: Fetch, url: string, init: RequestInit = {}): Promise<Response> {
   let address = url;
   for (let hop = 0; hop <= MAX_REDIRECTS; hop += 1) {
@@ -88,7 +88,7 @@ function redirected(from: string, location: string): string {
   return target.href;
 }
 
-/** undici says `fetch failed` and hides the reason in causes. */
+/** undici's message is just `fetch failed`. The real reason is in the `cause` chain. */
 export function rootCauseMessage(reason: unknown): string {
   let inner = reason;
   for (let depth = 0; depth < 5 && inner instanceof Error && inner.cause !== undefined; depth += 1) inner = inner.cause;

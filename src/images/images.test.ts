@@ -12,7 +12,7 @@ const BASE = { talos: 'v1.13.9', platform: 'metal', arch: 'amd64' } as const;
 const QEMU = 'ce4c980550dd2ab1b17bbf2b08801c7eb59418eafe8f279833297925d67c7515';
 
 // @proves S0-17 S0-18 S0-19 S0-20
-test('every address of a schematic, by platform and architecture', () => {
+test("a schematic's URLs are built from the platform and architecture", () => {
   expect(planImage({ ...BASE, platform: 'nocloud', extensions: ['qemu-guest-agent'] }).urls).toEqual({
     installer: `factory.talos.dev/nocloud-installer/${QEMU}:v1.13.9`,
     iso: `https://factory.talos.dev/image/${QEMU}/v1.13.9/nocloud-amd64.iso`,
@@ -28,7 +28,7 @@ test('every address of a schematic, by platform and architecture', () => {
 });
 
 // @proves S0-17
-test('the installer has the flavour of platform, Secure Boot and version', () => {
+test("the installer's name depends on the platform, Secure Boot and the Talos version", () => {
   const target = { ...BASE, schematicId: QEMU, secureboot: false };
   expect(installerImage({ ...target, secureboot: true })).toBe(
     `factory.talos.dev/metal-installer-secureboot/${QEMU}:v1.13.9`,
@@ -51,7 +51,7 @@ test('a self-hosted factory and a mirror change the hosts', () => {
 });
 
 // @proves S1-21
-test('what is made is read back: an installer reference says its schematic, platform and version', () => {
+test('an installer reference parses back into its schematic, platform and version', () => {
   const target = fc.record({
     talos: fc.constantFrom('v1.10.0', 'v1.13.9'),
     platform: fc.constantFrom('metal', 'nocloud', 'digital-ocean'),
@@ -109,7 +109,7 @@ test('hardware and extensions become one schematic whose id is computed', () => 
   expect(plan.findings).toEqual([]);
 });
 
-test('every part says why it is there and what it is for', () => {
+test('every extension and kernel argument has an origin and a purpose', () => {
   const plan = planImage({
     ...BASE,
     hardware: ['amd-strix-halo'],
@@ -130,7 +130,7 @@ test('every part says why it is there and what it is for', () => {
 });
 
 // @proves S1-48
-test('an own argument replaces the one of a profile, its removal takes it away, and the final command line shows both', () => {
+test("a user's kernel arguments replace or remove a profile's arguments on the final command line", () => {
   const plan = planImage({
     ...BASE,
     hardware: ['amd-strix-halo'],
@@ -142,7 +142,7 @@ test('an own argument replaces the one of a profile, its removal takes it away, 
 });
 
 // @proves S0-16
-test('the processor decides: another vendor, another schematic', () => {
+test('different CPU vendors get different schematics', () => {
   const [intel, amd] = ['intel', 'amd'].map((name) => planImage({ ...BASE, hardware: [name] }));
   expect(intel?.extensions).toEqual(['intel-ucode']);
   expect(amd?.extensions).toEqual(['amd-ucode']);
@@ -161,13 +161,13 @@ test('the order in which hardware is named does not change the id', () => {
   );
 });
 
-test('a list written by hand keeps its order, and with it the id that other tools gave it', () => {
+test("a user's extension list keeps its order, so the schematic id matches other tools", () => {
   expect(planImage({ ...BASE, extensions: ['util-linux-tools', 'iscsi-tools'] }).schematicId).toBe(
     'ffdc59f4fd5b62784876a03c3e31a81fbfecc871eaa7f27aca33b9f5ff1ec96e',
   );
 });
 
-test('an unknown hardware name is an error with the nearest one; a profile for a later Talos is a finding', () => {
+test('an unknown hardware name is an error with a suggestion, and a profile for a later Talos is a finding', () => {
   expect(() => planImage({ ...BASE, hardware: ['inte'] })).toThrow(/did you mean intel\?/);
   expect(planImage({ ...BASE, talos: 'v1.11.6', hardware: ['intel-xe'] }).findings.map(({ rule }) => rule)).toContain(
     'hardware-needs-newer-talos',
@@ -175,26 +175,26 @@ test('an unknown hardware name is an error with the nearest one; a profile for a
 });
 
 // @proves S0-3
-test('the lint of extensions sees the platform', () => {
+test('the extension linter takes the platform into account', () => {
   expect(planImage({ ...BASE, extensions: ['qemu-guest-agent'] }).findings).toMatchObject([
     { rule: 'extension-wrong-platform' },
   ]);
 });
 
-test('a schematic id given by hand is used as it is; a wrong one is refused', () => {
+test('an explicit schematic id is used unchanged, and an invalid id is refused', () => {
   const plan = planImage({ ...BASE, schematic: QEMU, extensions: ['zfs'] });
   expect([plan.schematicId, plan.schematic]).toEqual([QEMU, undefined]);
   expect(() => planImage({ ...BASE, schematic: 'latest' })).toThrow(/is not a schematic id/);
 });
 
 // @proves F1-43
-test('a custom installer image replaces that of the factory', () => {
+test("a custom installer image replaces the factory's installer", () => {
   expect(planImage({ ...BASE, installer: 'reg.example/own@sha256:ab' }).urls.installer).toBe(
     'reg.example/own@sha256:ab',
   );
 });
 
-test('META in a public schematic is said to be public; ";" is refused', () => {
+test('META values sent to a public factory get a finding, and ";" in a value is refused', () => {
   expect(planImage({ ...BASE, meta: [{ key: 10, value: 'a: 1\n' }] }).findings).toMatchObject([
     { rule: 'meta-public' },
   ]);
@@ -202,7 +202,7 @@ test('META in a public schematic is said to be public; ";" is refused', () => {
 });
 
 // @proves S1-18
-test('the difference of extensions is taken against the running node, without its rows that are none', () => {
+test("the extension diff ignores the node's `schematic` and `modules.dep` rows", () => {
   expect(
     diffExtensions(['schematic', 'modules.dep', 'amdgpu', 'zfs'], ['siderolabs/zfs', 'siderolabs/tailscale']),
   ).toEqual({ added: ['tailscale'], removed: ['amdgpu'], kept: ['zfs'] });
@@ -216,7 +216,7 @@ const WANTED = {
 };
 
 // @proves S1-6
-test('same version, other extensions is drift', () => {
+test('different extensions on the same Talos version count as drift', () => {
   const drift = imageDrift({ talos: 'v1.13.9', schematic: 'a'.repeat(64), extensions: ['schematic', 'zfs'] }, WANTED);
 
   expect(drift.reasons.map(({ kind }) => kind)).toEqual(['schematic']);
@@ -224,13 +224,13 @@ test('same version, other extensions is drift', () => {
 });
 
 // @proves S0-64
-test('a config that names the installer which the node does not run is drift, and said', () => {
+test('a configured installer that the node does not run is reported as drift', () => {
   const drift = imageDrift({ talos: 'v1.12.11', extensions: [], configuredInstaller: WANTED.installer }, WANTED);
 
   expect(drift.reasons.map(({ kind }) => kind)).toEqual(['version', 'schematic', 'config-only']);
 });
 
-test('a node that runs what is wanted has no drift, also when its factory gave the older id', () => {
+test('a node with the wanted image has no drift, even if its factory computed the older id', () => {
   const running = {
     talos: 'v1.13.9',
     schematic: QEMU,
@@ -242,7 +242,7 @@ test('a node that runs what is wanted has no drift, also when its factory gave t
 });
 
 // @proves S0-4
-test('the id of the setup is known for what it is, and explained', () => {
+test('a well-known schematic id is recognised and explained', () => {
   const schematic = familiarSchematic(QEMU);
 
   expect(schematicId(schematic ?? {}).id).toBe(QEMU);
@@ -258,7 +258,7 @@ test('the id of the setup is known for what it is, and explained', () => {
   expect(familiarSchematic('a'.repeat(64))).toBeUndefined();
 });
 
-test('a schematic with an old name, a removal and META is explained part by part', () => {
+test('a renamed extension, an argument removal and a META value in a schematic are each explained', () => {
   const parts = explainSchematic(
     {
       customization: {
@@ -277,7 +277,7 @@ test('a schematic with an old name, a removal and META is explained part by part
   ]);
 });
 
-test('a board brings its overlay, and the id is that of the factory; two boards are refused', () => {
+test('a board adds its overlay and gets the same id as at the factory, and two boards are refused', () => {
   const board = { ...BASE, arch: 'arm64', hardware: ['rpi_generic'] } as const;
 
   expect(planImage(board).schematicId).toBe('ee21ef4a5ef808a9b7484cc0dda0f25075021691c8c09a276591eedb638ea1f9');
@@ -298,7 +298,7 @@ function baked(address: string): ReturnType<typeof planImage> {
   });
 }
 
-test('a static address is baked into an image of the node itself; another address is another image', () => {
+test("a static address is baked into the node's image, so each address has its own image", () => {
   const [one, other] = [baked('10.0.4.101/24'), baked('10.0.4.102/24')];
 
   expect(one.schematic?.customization?.meta).toEqual([

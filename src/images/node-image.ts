@@ -17,7 +17,7 @@ export function imageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   return planWith(imageRequest(cluster, node, added), added);
 }
 
-/** The image that the node would have without an installer or a schematic id that the file names. */
+/** The image that the node would have if the cluster file pinned no installer or schematic id. */
 export function unpinnedImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   const added = addedParts(cluster, node);
   const { installer: _installer, schematic: _schematic, ...request } = imageRequest(cluster, node, added);
@@ -94,7 +94,7 @@ function pinnedImage(node: NodeSpec): Partial<Pick<ImageRequest, 'installer' | '
   return { installer, schematic: parsed.schematicId, secureboot: parsed.secureboot };
 }
 
-/** The image settings from the node's features. The user's kernel arguments override theirs. */
+/** The image settings from the node's features. The user's kernel arguments take precedence. */
 function addedParts(cluster: Cluster, node: NodeSpec): FeatureImageNeeds {
   const added = featureImage(cluster, node);
   const own = new Set(node.image.kernelArgs.map(argumentKey));
@@ -146,7 +146,7 @@ export function wantedImage(plan: ImagePlan): WantedImage {
   };
 }
 
-/** The content of the installer, as far as the spec describes it: for a schematic that is only named by its id it is unknown. */
+/** The installer's content, as far as the spec describes it. The content is unknown if the spec gives just a schematic id. */
 function contentOf(
   { schematic, extensions, kernelArgs }: ImagePlan,
   installer: 'named' | 'factory' | 'vanilla' | 'custom',

@@ -35,7 +35,7 @@ export interface ImagePlan {
   /** Absent when the request names an id. */
   readonly schematic?: Schematic;
   readonly schematicId: string;
-  /** The id that an image-factory of 1.4.0 or before gives the same schematic; only when it differs. */
+  /** The schematic's id on Image Factory 1.4.0 and older. Set if it differs from the current id. */
   readonly schematicIdOlder?: string;
   /** Short names. */
   readonly extensions: readonly string[];

@@ -1,4 +1,4 @@
-/** A fetch that goes through the proxy that the environment names. Node's own ignores those variables. */
+/** A fetch that honours the proxy environment variables, which the built-in fetch of Node.js ignores. */
 import { IchorError } from '../base/errors.ts';
 import { once } from '../base/once.ts';
 import { PROXY_HINT, type HttpProxy, type ProxyFor } from '../base/proxy.ts';
@@ -26,7 +26,7 @@ export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
   };
 }
 
-/** undici takes 70 ms to load, so only a command that meets a proxy loads it. */
+/** Loads undici on first use of a proxy, because loading takes 70 ms. */
 async function routeThrough({ origin, authorization }: HttpProxy, ca: string | undefined): Promise<object> {
   const { ProxyAgent } = await import('undici');
   // Most proxies open tunnels to port 443 only, so plain HTTP is forwarded.

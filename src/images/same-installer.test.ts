@@ -13,6 +13,6 @@ test.each([
   ['a.lan/one:v1', 'a.lan/one:v1@sha256:1', 'unknown'],
   ['a.lan/one:v1', 'a.lan/someone:v1', 'unknown'],
   [`factory.talos.dev/${STOCK}`, 'a.lan/firecracker@sha256:1', 'unknown'],
-])('%s against %s: %s', (installed, wanted, verdict) => {
+])('comparing the installed %s with the wanted %s gives: %s', (installed, wanted, verdict) => {
   expect(compareInstallers(installed, wanted)).toBe(verdict);
 });

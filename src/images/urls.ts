@@ -1,6 +1,6 @@
 /**
- * Every address that an Image Factory has for a schematic, built in this one place (image-factory's
- * `docs/api.md`). Nothing here asks a factory.
+ * Builds all Image Factory URLs for a schematic (image-factory's `docs/api.md`).
+ * Makes no requests.
  */
 import { IchorError } from '../base/errors.ts';
 import { isAtLeastMinor, tagOf } from '../catalog/version.ts';

@@ -55,7 +55,7 @@ async function makeBundle(): Promise<string> {
   return target;
 }
 
-test('all that two kinds of nodes need is in the bundle, verified, and can be made from the bundle again', async () => {
+test('a bundle for two kinds of nodes is complete and intact, and can be exported again from itself', async () => {
   const target = await makeBundle();
   const app = await createBundleServer(target);
   const offline: Fetch = async (url, init) => app.request(url, init);
@@ -81,7 +81,7 @@ test('all that two kinds of nodes need is in the bundle, verified, and can be ma
   expect(factory.requests.length).toBe(before);
 });
 
-test('the served bundle is a factory for what it holds, and says so for what it does not', async () => {
+test('a served bundle acts as a factory for its content, and rejects requests for anything else', async () => {
   const app = await createBundleServer(await makeBundle());
   const client = createFactoryClient({ base: FACTORY, fetch: async (url, init) => app.request(url, init), clock });
 
@@ -105,14 +105,14 @@ test('a container runtime finds the installer by tag and digest, also through a 
   expect((await app.request(`/v2/${repository}/manifests/v1.0.0`)).status).toBe(404);
 });
 
-test('only the wanted architecture is taken', async () => {
+test('only the requested architecture is pulled', async () => {
   const target = await makeBundle();
   const installer = (await readBundle(target)).images[0];
   expect(installer?.manifests).toHaveLength(2);
   expect(installer?.blobs).toHaveLength(2);
 });
 
-test('a bundle that was damaged on its way is found out, file by file', async () => {
+test('verification reports each damaged or missing file of a bundle', async () => {
   const target = await makeBundle();
   const { assets, images } = await readBundle(target);
   const kernel = assets[0]?.sha256 ?? '';
@@ -125,7 +125,7 @@ test('a bundle that was damaged on its way is found out, file by file', async ()
   ]);
 });
 
-test('a boot asset with another checksum than its factory publishes is not taken', async () => {
+test('a boot asset that does not match the published checksum is rejected', async () => {
   const publishing: Fetch = async (url, init) =>
     url.endsWith('/kernel-amd64.sha256') ? new Response(`${'0'.repeat(64)}  kernel-amd64\n`) : online(url, init);
 
@@ -145,7 +145,7 @@ test('a layer that was damaged in the folder is fetched again', async () => {
   expect(await verifyBundle(target)).toEqual([]);
 });
 
-test('a layer with other content than its digest says is not kept', async () => {
+test('a layer that does not match its digest is discarded', async () => {
   await createFactoryClient({ base: FACTORY, fetch: online, clock }).submit(METAL.schematic ?? {});
   factory.faults.add({ path: '/blobs/', fault: { kind: 'flip', atByte: 3 } });
   const target = join(folder, 'pulled');
@@ -172,7 +172,7 @@ function pullInstaller(fetch: Fetch) {
   });
 }
 
-test('a registry that asks for a token gets an anonymous one, and a store that it redirects to does not get the token', async () => {
+test('an anonymous token is sent to a registry that requires it, but not to a redirect target', async () => {
   await createFactoryClient({ base: FACTORY, fetch: online, clock }).submit(METAL.schematic ?? {});
   const seen: string[] = [];
   const guarded: Fetch = async (url, init) => {
@@ -199,7 +199,7 @@ test('a registry that asks for a token gets an anonymous one, and a store that i
   expect(seen).toEqual(['null', 'null']);
 });
 
-test('a token that has expired while a large layer came is replaced', async () => {
+test('a token that expires during a layer download is renewed', async () => {
   await createFactoryClient({ base: FACTORY, fetch: online, clock }).submit(METAL.schematic ?? {});
   const valid = new Set<string>();
   const guarded: Fetch = async (url, init) => {
@@ -230,7 +230,7 @@ test.each([
     `ghcr.io/a/b:v1@sha256:${'a'.repeat(64)}`,
     { host: 'ghcr.io', repository: 'a/b', tag: 'v1', digest: `sha256:${'a'.repeat(64)}` },
   ],
-])('the reference %s is taken apart', (text, expected) => {
+])('the reference %s is parsed', (text, expected) => {
   expect(parseImageReference(text)).toEqual(expected);
 });
 

@@ -43,7 +43,7 @@ export interface BundleDependencies {
   readonly cache: AssetCache;
   readonly fetch: Fetch;
   readonly clock: Clock;
-  /** Registries that speak http, by host. */
+  /** Hosts of the registries that use plain HTTP. */
   readonly insecure?: readonly string[];
 }
 

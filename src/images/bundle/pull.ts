@@ -22,7 +22,7 @@ export interface PullOptions {
   readonly fetch: Fetch;
   readonly clock: Clock;
   readonly architectures: readonly ('amd64' | 'arm64')[];
-  /** Registries that speak http, by host. */
+  /** Hosts of the registries that use plain HTTP. */
   readonly insecure?: readonly string[];
   readonly signal?: AbortSignal | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Serves a bundle: to machines and to Ichor as an Image Factory that builds nothing, to container runtimes as a registry (also as a
- * mirror of several, told apart by `ns`). Reads only.
+ * Serves a bundle read-only. For machines and Ichor, the server is an Image Factory that builds nothing. For container runtimes, it is a
+ * registry, or a mirror of several registries that the `ns` parameter selects.
  */
 import { createReadStream } from 'node:fs';
 import { Hono } from 'hono';

@@ -15,7 +15,7 @@ import type { AssetCache, AssetCacheOptions } from './asset-cache.ts';
 import { keepInUse } from './in-use.ts';
 import type { DownloadProgress } from './meter.ts';
 
-/** A thousand times as fast: a back-off of a second takes a millisecond. */
+/** Runs 1000 times faster than real time, so a one-second back-off takes a millisecond. */
 const clock = createScaledClock(1000);
 const BASE = `http://factory.test/image/${VANILLA_SCHEMATIC_ID}/v1.13.9`;
 const KERNEL = `${BASE}/kernel-amd64`;
@@ -47,7 +47,7 @@ function requestCount(): number {
 }
 
 // @proves S4-26
-test('kernel, initramfs and ISO are downloaded once, judged and kept by content', async () => {
+test('kernel, initramfs and ISO are downloaded once, verified and cached by content hash', async () => {
   for (const url of [KERNEL, INITRAMFS, ISO]) {
     const first = await cache.get({ url });
     const second = await cache.get({ url });
@@ -74,7 +74,7 @@ test.each<[string, FactoryFault, RegExp]>([
     { kind: 'content', content: 'x'.repeat(2 ** 21) },
     /is not a valid ISO image: it is text/,
   ],
-])('%s is refused, and nothing is left to be found or continued', async (_name, fault, message) => {
+])('%s is refused, and leaves no cache entry or partial download', async (_name, fault, message) => {
   failOnce(fault);
 
   await expect(cache.get({ url: ISO })).rejects.toThrow(message);
@@ -83,14 +83,14 @@ test.each<[string, FactoryFault, RegExp]>([
   expect((await cache.get({ url: ISO })).wasCached).toBe(false);
 });
 
-test('a kernel is no initramfs: the type is judged by content, not by name', async () => {
+test('a kernel is refused as an initramfs, because the type is detected from the content', async () => {
   await expect(cache.get({ url: KERNEL, kind: 'initramfs' })).rejects.toThrow(
     /is not a valid initramfs: it is a kernel/,
   );
 });
 
 // @proves S4-28
-test('one flipped bit is found by the published checksum, sha256 or sha512, and the file is not kept', async () => {
+test('a sha256 or sha512 checksum detects one flipped bit, and the file is discarded', async () => {
   const good = await readFile((await open({ folder: join(folder, 'other') }).get({ url: KERNEL })).path);
   for (const algorithm of ['sha256', 'sha512'] as const) {
     const checksum = { algorithm, hex: createHash(algorithm).update(good).digest('hex').toUpperCase() };
@@ -105,14 +105,14 @@ test('one flipped bit is found by the published checksum, sha256 or sha512, and 
   }
 });
 
-test('a kept file with another checksum than the one asked for is not given out', async () => {
+test('a cached file that does not match the requested checksum is not returned', async () => {
   await cache.get({ url: KERNEL });
   await expect(cache.get({ url: KERNEL, checksum: { algorithm: 'sha256', hex: '0'.repeat(64) } })).rejects.toThrow(
     /published checksum is/,
   );
 });
 
-test('a connection that breaks is continued where it stopped', async () => {
+test('a download resumes after a broken connection', async () => {
   failOnce({ kind: 'reset', afterBytes: 600_000 }, 2);
   const seen: DownloadProgress[] = [];
 
@@ -124,13 +124,13 @@ test('a connection that breaks is continued where it stopped', async () => {
   expect(requestCount()).toBe(4);
 });
 
-test('a download that stalls is abandoned and continued', async () => {
+test('a stalled download is aborted and resumed', async () => {
   failOnce({ kind: 'stall', afterBytes: 1_000_000 });
 
   expect((await cache.get({ url: KERNEL })).sizeBytes).toBe(1_500_000);
 });
 
-test('a run that was stopped is continued by the next one, with only the rest asked for', async () => {
+test('the next run resumes an interrupted download and requests only the remaining bytes', async () => {
   failOnce({ kind: 'stall', afterBytes: 1_200_000 });
   const stop = new AbortController();
   const stopped = open({ timeouts: { stallTimeoutMs: 2 ** 30 } }).get({
@@ -147,7 +147,7 @@ test('a run that was stopped is continued by the next one, with only the rest as
   expect(await readdir(join(folder, 'partial'))).toEqual([]);
 });
 
-test('a file that changed on the server since it was begun is fetched again', async () => {
+test('a partial download restarts if the file has changed on the server', async () => {
   failOnce({ kind: 'stall', afterBytes: 700_000 });
   const stop = new AbortController();
   await expect(
@@ -172,7 +172,7 @@ test('a redirect from http to https is followed, from https to http it is refuse
   await expect(cache.get({ url: ISO.replace('http:', 'https:') })).rejects.toMatchObject({ code: 'refused' });
 });
 
-test('a slow cold build is waited for', async () => {
+test('a download waits for a slow cold build', async () => {
   factory = createSimFactory({ clock, coldBuildMs: 20_000 });
   expect((await cache.get({ url: KERNEL })).sizeBytes).toBe(1_500_000);
 });
@@ -181,18 +181,18 @@ test.each([
   [402, 'unsupported'],
   [404, 'not-found'],
   [400, 'invalid-input'],
-] as const)('%i is not tried again and says what the factory said', async (status, code) => {
+] as const)("status %i is not retried, and the error includes the factory's message", async (status, code) => {
   failOnce({ kind: 'status', status, text: 'the reason' }, 5);
   await expect(cache.get({ url: ISO })).rejects.toMatchObject({ code, message: `${ISO}: ${status} the reason` });
   expect(requestCount()).toBe(1);
 });
 
-test('a factory that is starting (503) is tried again', async () => {
+test('a request is retried while the factory is starting (503)', async () => {
   failOnce({ kind: 'status', status: 503, text: 'starting' }, 3);
   expect((await cache.get({ url: ISO })).sizeBytes).toBe(1_500_000);
 });
 
-test('nobody there is unreachable, after a bounded number of attempts', async () => {
+test('a refused connection is reported as unreachable after a limited number of attempts', async () => {
   let calls = 0;
   const dead = open({
     fetch: () =>
@@ -204,14 +204,14 @@ test('nobody there is unreachable, after a bounded number of attempts', async ()
   });
 });
 
-test('two who want the same file fetch it once', async () => {
+test('two concurrent requests for the same file download it once', async () => {
   const [one, two] = await Promise.all([cache.get({ url: ISO }), open().get({ url: ISO })]);
 
   expect([one.wasCached, two.wasCached].toSorted()).toEqual([false, true]);
   expect(requestCount()).toBe(1);
 });
 
-test('a download does not wait for a process that has the number of one that was killed', async () => {
+test('a stale lock does not block a download, even if its process id has been reused', async () => {
   await mkdir(join(folder, 'locks'));
   await writeFile(
     join(folder, 'locks', createHash('sha256').update(ISO).digest('hex')),
@@ -227,7 +227,7 @@ test('the lock of a process that died is taken over', async () => {
   expect((await cache.get({ url: ISO })).wasCached).toBe(false);
 });
 
-test('what was begun and not taken up again for a week goes with the next download', async () => {
+test('the next download deletes partial downloads that are more than a week old', async () => {
   const partial = join(folder, 'partial');
   await mkdir(partial);
   for (const [name, days] of [
@@ -244,7 +244,7 @@ test('what was begun and not taken up again for a week goes with the next downlo
   expect(await readdir(partial)).toEqual(['new']);
 });
 
-test('above its limit the cache lets the least recently used go', async () => {
+test('the cache evicts the least recently used files when it exceeds its limit', async () => {
   const small = open({ limitBytes: 3_100_000 });
   const kernel = await small.get({ url: KERNEL });
   await small.get({ url: INITRAMFS });
@@ -257,7 +257,7 @@ test('above its limit the cache lets the least recently used go', async () => {
   expect(await readFile(kernel.path)).toHaveLength(1_500_000);
 });
 
-test('what a server gives out stays, however long ago it was taken from the cache', async () => {
+test('a file that is being served is not evicted, however long ago it was requested', async () => {
   const small = open({ limitBytes: 3_100_000 });
   const kernel = await small.get({ url: KERNEL });
   await small.get({ url: INITRAMFS });
@@ -272,7 +272,7 @@ test('what a server gives out stays, however long ago it was taken from the cach
   expect((await small.list()).map(({ url }) => url)).toEqual([ISO, KERNEL]);
 });
 
-test('a file that changed in the folder, at the same length, is never given out again', async () => {
+test('a corrupted cache file is never returned, even if its size is unchanged', async () => {
   const { path, sha256 } = await cache.get({ url: ISO });
   const content = await readFile(path);
   content[1_000_000] = (content[1_000_000] ?? 0) ^ 1;
@@ -287,7 +287,7 @@ test('a file that changed in the folder, at the same length, is never given out 
   ).toBe(sha256);
 });
 
-test.skipIf(!existsSync('/dev/full'))('a full disk is told as such, and not taken for the network', async () => {
+test.skipIf(!existsSync('/dev/full'))('a full disk is not mistaken for a network error', async () => {
   await mkdir(join(folder, 'partial'));
   await symlink('/dev/full', join(folder, 'partial', createHash('sha256').update(ISO).digest('hex')));
 
@@ -298,13 +298,13 @@ test.skipIf(!existsSync('/dev/full'))('a full disk is told as such, and not take
   expect(requestCount()).toBe(1);
 });
 
-test('a file that vanished or was cut in the folder is fetched again', async () => {
+test('a truncated cache file is downloaded again', async () => {
   const { path } = await cache.get({ url: KERNEL });
   await writeFile(path, 'short');
   expect((await cache.get({ url: KERNEL })).wasCached).toBe(false);
 });
 
-test('the wait for a download that makes no progress ends, and names its process', async () => {
+test("waiting for another process's stalled download times out, and the error names that process", async () => {
   let refusal: unknown;
   const stalled = open({
     clock: wallClock,

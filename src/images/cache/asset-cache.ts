@@ -88,7 +88,7 @@ async function get(options: AssetCacheOptions, request: AssetRequest): Promise<C
   if (present !== undefined) return present;
   const release = await lockAsset(options, request);
   try {
-    // Another process may have fetched it while this one waited.
+    // Another process may have downloaded the file while we waited for the lock.
     return (await findMatching(options, request)) ?? (await fetchAsset(options, request));
   } finally {
     await release();
@@ -96,7 +96,7 @@ async function get(options: AssetCacheOptions, request: AssetRequest): Promise<C
 }
 
 const LOCK_POLL_MS = 200;
-/** Twice as long as a download waits for a factory to build the image. */
+/** Twice the time that a download waits for the factory to build an image. */
 const LOCK_STALL_MS = 60 * 60_000;
 
 /** Waits while another process fetches the same asset, as long as its download makes progress. */

@@ -15,7 +15,7 @@ test.each([
   ['oracle-amd64.qcow2', 'disk'],
   ['cmdline-metal-amd64', 'cmdline'],
   ['installer-amd64.tar', 'any'],
-] as const)('%s is a %s, and the content of one is taken for no other', (file, kind) => {
+] as const)('%s is recognised as %s, and its content is not mistaken for another kind', (file, kind) => {
   expect(kindOfAsset(file)).toBe(kind);
   const text = kind === 'cmdline' ? 'talos.platform=metal slab_nomerge= pti=on' : undefined;
   const content = assetContent({
@@ -29,7 +29,7 @@ test.each([
     expect(headProblem(content.subarray(0, 36_864), content.length, 'iso')).toBeDefined();
 });
 
-test('a file that ends inside its head does not pass', () => {
+test('a file with a truncated header is rejected', () => {
   expect(headProblem(Buffer.from('MZ'), 2, 'uki')).toMatch(/has 2 bytes/);
   expect(headProblem(Buffer.from('MZ'), 2 ** 21, 'uki')).toMatch(/is not a valid unified kernel image/);
 });
@@ -37,7 +37,7 @@ test('a file that ends inside its head does not pass', () => {
 const SUMS = `${'a'.repeat(128)}  _out/vmlinuz-amd64\n${'B'.repeat(64)} *initramfs-amd64.xz\n`;
 
 // @proves S4-28
-test('a checksum is looked up under the published name; a list without it is an error', () => {
+test('a checksum is looked up by the published file name, and a missing entry is an error', () => {
   expect(checksumFor(SUMS, 'vmlinuz-amd64')).toEqual({ algorithm: 'sha512', hex: 'a'.repeat(128) });
   expect(checksumFor(SUMS, 'initramfs-amd64.xz')).toEqual({ algorithm: 'sha256', hex: 'b'.repeat(64) });
   expect(() => checksumFor(SUMS, 'vmlinuz')).toThrow(/has no entry for vmlinuz/);

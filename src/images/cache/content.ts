@@ -16,10 +16,10 @@ const SMALLEST: Readonly<Record<AssetKind, number>> = {
   schematic: 10,
   any: 1,
 };
-/** ISO 9660 has its mark at sector 16. */
+/** Long enough to include the ISO 9660 signature at sector 16. */
 const HEAD_BYTES = 36_864;
 
-/** Returns undefined for a valid file. Otherwise describes the problem, in words that follow the file's name. */
+/** Returns undefined for a valid file. Otherwise describes the problem, as a phrase to put after the file's name. */
 export async function contentProblem(path: string, kind: AssetKind): Promise<string | undefined> {
   const file = await open(path, 'r');
   try {

@@ -149,10 +149,10 @@ function cacheWriteError(path: string, reason: unknown): IchorError {
   });
 }
 
-/** A deadline that is set anew before every step. */
+/** A deadline that is reset before every step. */
 interface ResettableDeadline {
   readonly signal: AbortSignal;
-  /** Rejects when the signal aborts; for reads that do not heed signals. */
+  /** Rejects when the signal aborts. Used for reads that ignore signals. */
   readonly aborted: Promise<never>;
   expect(withinMs: number): void;
   dispose(): void;

@@ -48,12 +48,12 @@ export interface BudgetPartition {
 
 export interface DiskBudget {
   readonly diskSizeBytes: bigint;
-  /** GPT at both ends. */
+  /** The space that the GPT occupies at both ends of the disk. */
   readonly overheadBytes: bigint;
   readonly partitions: readonly BudgetPartition[];
   readonly freeBytes: bigint;
   readonly fits: boolean;
-  /** 0 when it fits. */
+  /** The shortfall, or 0 if all partitions fit. */
   readonly overByBytes: bigint;
   readonly findings: readonly BudgetFinding[];
 }

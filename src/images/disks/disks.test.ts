@@ -69,11 +69,11 @@ test.each([
   ["'/dev/disk/by-id/nvme-S6Z2' in disk.symlinks", ['/dev/nvme1n1']],
   ['disk.model.startsWith("WDC") || disk.serial == "S6Z1"', ['/dev/nvme0n1', '/dev/sda']],
   ['disk.rotational ? true : false', ['/dev/sda']],
-] as const)('the selector %j takes %j', (selector, expected) => {
+] as const)('the selector %j matches %j', (selector, expected) => {
   expect(taken(selector)).toEqual(expected);
 });
 
-test('system_disk keeps data volumes off the install disk, and is not certain before there is one', () => {
+test('system_disk keeps data volumes off the install disk, and is unknown until Talos is installed', () => {
   expect(taken('disk.transport == "nvme" && !system_disk', '/dev/nvme0n1')).toEqual(['/dev/nvme1n1']);
   expect(taken('disk.transport == "nvme" && !system_disk', null)).toBe('unknown');
 });
@@ -86,12 +86,12 @@ test.each([
   ['disk.serial ==', 'broken text'],
   ['volume.name == "xfs"', 'another environment'],
   ['', 'nothing'],
-])('what Talos would refuse is not guessed at: %j, %s', (expression) => {
+])('an expression that Talos would reject resolves to unknown: %j, %s', (expression) => {
   expect(taken(expression)).toBe('unknown');
 });
 
 // @proves F0-1
-test('a disk that the machine does not have is none, with the disks that it has', () => {
+test("if no disk matches, the message lists the machine's disks", () => {
   const resolved = resolveDiskSelector({ serial: 'NOPE' }, { disks: DISKS });
   expect(describeResolvedDisk(resolved)).toMatch(
     /^no disk matches serial NOPE; there are \/dev\/nvme0n1: Samsung SSD 990 PRO 2TB, serial S6Z1, 2000\.4 GB \(1863\.0 GiB\); /,
@@ -99,7 +99,7 @@ test('a disk that the machine does not have is none, with the disks that it has'
 });
 
 // @proves F3-19
-test('two disks for one selector are many, and both are named', () => {
+test('if two disks match, the message lists both', () => {
   expect(describeResolvedDisk(resolveDiskSelector({ type: 'nvme' }, { disks: DISKS }))).toMatch(
     /^2 disks match: .*nvme0n1.*nvme1n1/,
   );
@@ -119,7 +119,7 @@ test.each([
   ['[a-c]1', 'b1', false],
   ['a.b', 'axb', false],
   ['WD-WX42D3*', 'WD-WX42D30A1B2C', true],
-])('the pattern %j and %j: %j', (pattern, value, expected) => {
+])('the pattern %j matches %j: %j', (pattern, value, expected) => {
   expect(matchesGlob(pattern, value)).toBe(expected);
 });
 
@@ -155,12 +155,12 @@ test.each([
     'Windows on /dev/sda1',
   ],
   ['an unknown partition', partition, 'a partition of unknown content on /dev/sda1'],
-] as const)('%s on a disk is named', (_name, volume, text) => {
+] as const)('%s is reported as foreign content', (_name, volume, text) => {
   const other = { ...partition, devPath: '/dev/sdb1', parentDevPath: '/dev/sdb', name: 'ntfs' };
   expect(foreignContent('/dev/sda', [volume, other], { isOwn: false }).map((content) => content.text)).toEqual([text]);
 });
 
-test('an empty disk and the own installation are not foreign, a volume of nobody on it is', () => {
+test("an empty disk and this cluster's Talos are not foreign, but an unrelated volume on that disk is", () => {
   const own = ['META', 'STATE', 'EPHEMERAL', 'u-data'].map((partitionLabel) => ({
     ...partition,
     name: 'xfs',
@@ -180,11 +180,11 @@ const SETUP: readonly BudgetVolume[] = [
 ];
 
 // @proves S1-28
-test('the volumes of the setup do not fit a "2 TB" disk, to the byte, and fit one of 2.048 TB', () => {
+test('the example setup exceeds a "2 TB" disk by an exact number of bytes, and fits on 2.048 TB', () => {
   const budget = planDiskBudget({ diskSizeBytes: 2_000_398_934_016n, system: UEFI, volumes: SETUP });
   const needed = budget.partitions.reduce((sum, { neededBytes }) => sum + neededBytes, 0n);
 
-  // The setup says 2014.5 GB and 14.1 GB short: it took 2.1 GB for Talos' own partitions, which have 2202 MiB (2.3 GB).
+  // The setup's own figures are 2014.5 GB, 14.1 GB short. They assume 2.1 GB for Talos' partitions, which need 2202 MiB (2.3 GB).
   expect(needed).toBe(2_014_683_146_752n);
   expect(needed - 2202n * 2n ** 20n + 21n * 10n ** 8n).toBe(2_014_474_182_400n);
   expect([budget.fits, budget.overByBytes]).toEqual([false, 2_014_683_146_752n + 2n * 2n ** 20n - 2_000_398_934_016n]);
@@ -203,7 +203,7 @@ test('the volumes of the setup do not fit a "2 TB" disk, to the byte, and fit on
 });
 
 // @proves S1-30
-test('EPHEMERAL without a cap takes the disk before any volume: an error', () => {
+test('EPHEMERAL without a size limit is an error, because it leaves no space for volumes', () => {
   const budget = planDiskBudget({
     diskSizeBytes: 500n * GB,
     system: { talos: 'v1.13.9', layout: 'sd-boot' },
@@ -218,7 +218,7 @@ test('sizes are shown in GB and GiB side by side', () => {
   expect(decimalAndBinarySize(100n * GIB)).toBe('107.4 GB (100.0 GiB)');
 });
 
-test('the system partitions follow version and boot loader', () => {
+test('the system partitions depend on the Talos version and boot loader', () => {
   const sum = (talos: string, layout: 'sd-boot' | 'grub'): bigint =>
     planDiskBudget({ diskSizeBytes: 100n * GIB, system: { talos, layout }, volumes: [] })
       .partitions.filter(({ kind }) => kind === 'system')
@@ -233,7 +233,7 @@ test('the system partitions follow version and boot loader', () => {
   ]).toEqual([2202n, 1202n, 2202n, 1202n, 1202n]);
 });
 
-test('volumes are made in the order of Talos: those that do not grow, smaller first, then by name', () => {
+test("volumes are created in Talos' order: non-growing first, then by size, then by name", () => {
   const volumes: readonly BudgetVolume[] = [
     { name: 'open' },
     { name: 'grows', maxSizeBytes: GB, grow: true },
@@ -259,7 +259,7 @@ const volumesOf = fc.array(
   { maxLength: 5 },
 );
 
-test('a budget never gives away more than the disk has, and fits exactly when every part gets what it needs', () => {
+test('a budget never allocates more than the disk size, and fits if and only if every partition gets its required size', () => {
   fc.assert(
     fc.property(fc.bigInt({ min: 8n * GB, max: 1000n * GB }), volumesOf, (diskSizeBytes, volumes) => {
       const budget = planDiskBudget({ diskSizeBytes, system: UEFI, volumes });
@@ -287,7 +287,7 @@ test('a bar has the requested width for any content of the disk', () => {
   );
 });
 
-test('a bar shows the parts, and how much is missing', () => {
+test('a bar shows the partitions and the shortfall', () => {
   const fitting = renderDiskBar(planDiskBudget({ diskSizeBytes: 2048n * GB, system: UEFI, volumes: SETUP }), 40);
   expect(fitting.bar).toBe(`▓▒${'█'.repeat(10)}${'▞'.repeat(27)}·`);
   expect(fitting.legend.at(-1)).toBe('· free 33.3 GB (31.0 GiB)');
@@ -297,7 +297,7 @@ test('a bar shows the parts, and how much is missing', () => {
 });
 
 // @proves F3-17 F0-19
-test('a disk that is tight for its role is warned about, one too small to install on is an error', () => {
+test('a disk that is small for its role is a warning, and a disk below the install minimum is an error', () => {
   const rule = (gib: bigint, role: 'controlplane' | 'worker', holdsStorage = false): string | undefined =>
     lintInstallDiskSize({
       disk: { ...NVME, sizeBytes: gib * GIB },

@@ -11,7 +11,7 @@ import type { DiskFacts } from './disk.ts';
 
 export interface ExpressionScope {
   readonly disk: DiskFacts;
-  /** Undefined while Talos is not installed: an expression that names `system_disk` is then not certain. */
+  /** Undefined until Talos is installed. An expression that uses `system_disk` cannot be evaluated reliably before then. */
   readonly isSystemDisk: boolean | undefined;
 }
 
@@ -88,7 +88,7 @@ function bindingsOf({ disk, isSystemDisk }: ExpressionScope): Bindings {
   return { ...UNITS, disk: diskValue(disk), ...(isSystemDisk === undefined ? {} : { system_disk: isSystemDisk }) };
 }
 
-/** Every field that Talos' DiskSpec has: a field that was not reported is empty, as in Talos, and any other name is an error. */
+/** Builds `disk` with every field of Talos' DiskSpec. Unreported fields are empty, as in Talos, and reading an unknown field is an error. */
 function diskValue(disk: DiskFacts): CelInput {
   const unsigned = (value: number | bigint | undefined): CelInput => celUint(BigInt(value ?? 0));
   return new Map<string, CelInput>([
@@ -119,7 +119,7 @@ const UNITS: Bindings = Object.fromEntries(
   ]),
 );
 
-/** As github.com/ryanuber/go-glob, which Talos uses: only `*` is special, and it matches any text, also with slashes. */
+/** Matches like github.com/ryanuber/go-glob, which Talos uses: only `*` is special, and it matches any text, including slashes. */
 export function matchesGlob(pattern: string, value: string): boolean {
   return new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 'su').test(value);
 }

@@ -31,11 +31,11 @@ test.each([
     { model: 'other' },
     undefined,
   ],
-])('the identity of a disk with %s', (_, own, other, expected) => {
+])('a disk with %s gets a stable identity, if it has one', (_, own, other, expected) => {
   expect(diskIdentity(disk(0, own), [disk(0, own), disk(1, other)])).toEqual(expected);
 });
 
-test('a pasted identity selects its disk alone, whatever names the disks get', () => {
+test('a pasted identity selects exactly its disk, even if the device names change', () => {
   const value = fc.constantFrom('', 'A', 'AB', 'A*', '007', 'a  b');
   const facts = fc.record({ serial: value, wwid: value, model: value, transport: fc.constantFrom('', 'virtio') });
   fc.assert(

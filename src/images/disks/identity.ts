@@ -1,6 +1,6 @@
 /**
- * A disk's identity: the selector that finds this disk, and no other of its machine, in every boot. A device name is never one, because
- * Linux hands names out in the order in which it finds the disks. Talos reports no serial number for virtio-scsi, SATA, SAS and USB disks.
+ * A disk's identity is a selector that matches exactly this disk of the machine at every boot. Device names do not qualify, because
+ * Linux assigns them in discovery order. Talos reports no serial number for virtio-scsi, SATA, SAS and USB disks.
  */
 import { describeDisk, type DiskFacts } from './disk.ts';
 import { diskFieldExpression } from '../../talos/disk-field.ts';

@@ -1,4 +1,4 @@
-/** Whether the disk that Talos is, or is going to be, installed on is large enough for its role. */
+/** Checks that a node's current or future install disk is large enough for the node's role. */
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { GIB, INSTALL_DISK_DOCUMENTED_BYTES, INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
@@ -12,7 +12,7 @@ export interface InstallDiskUse {
   readonly hasWorkloads: boolean;
   /** The space for EPHEMERAL on the disk, which holds the images. */
   readonly ephemeralBytes: bigint;
-  /** The kubelet was told to clear images away before the disk is full. */
+  /** True if the kubelet is configured to delete unused images before the disk fills up. */
   readonly clearsImages?: boolean;
   /** Whether volumes of workloads (Longhorn and the like) share the disk. */
   readonly holdsStorage?: boolean;

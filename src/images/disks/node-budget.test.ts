@@ -33,18 +33,18 @@ test('the declared volumes are compared with the declared disk, to the byte', as
 });
 
 // @proves S1-30
-test('an EPHEMERAL without a cap takes the disk before the volumes', async () => {
+test('EPHEMERAL without a size limit leaves no space for the volumes', async () => {
   const cluster = await clusterWith('volumes: { data: { size: 10GiB, disk: nvme } }, proxmox: { disk: 64GiB }');
 
   expect(budgetFindings(cluster).map(({ rule }) => rule)).toEqual(['ephemeral-takes-all']);
 });
 
-test('a disk whose size nobody says has no budget', async () => {
+test('there is no budget without a declared disk size or without volumes', async () => {
   expect(declaredBudget(await workerWith(VOLUMES))).toBeUndefined();
   expect(declaredBudget(await workerWith('proxmox: { disk: 10GiB }'))).toBeUndefined();
 });
 
-test('observed disks get the volumes that their selectors take, the system disk the partitions of Talos', async () => {
+test('volumes are assigned to observed disks by selector, and the Talos partitions to the system disk', async () => {
   const node = await workerWith(
     'volumes: { EPHEMERAL: { maxSize: 20GiB }, data: { size: 40GiB, disk: { serial: 1n1 } }, more: { size: 10GiB, disk: { serial: "0n1" } } }',
   );
@@ -63,7 +63,7 @@ test('observed disks get the volumes that their selectors take, the system disk 
   ]);
 });
 
-test('a selector that takes two disks counts on neither', async () => {
+test('a volume whose selector matches two disks is left out of both budgets', async () => {
   const node = await workerWith(VOLUMES);
 
   expect(observedBudgets(node, [disk('/dev/nvme0n1', GIB), disk('/dev/nvme1n1', GIB)], null)).toEqual([]);

@@ -17,7 +17,7 @@ export type ResolvedDisk =
 
 export interface DiskSelectorContext {
   readonly disks: readonly DiskFacts[];
-  /** Device path of the disk that Talos is on; null when it is not installed; undefined when not known. */
+  /** The system disk's device path. Null if Talos is not installed, and undefined if unknown. */
   readonly systemDisk?: string | null;
 }
 
@@ -46,7 +46,7 @@ export function resolveDiskSelector(selector: DiskSelector | string, context: Di
   }
 }
 
-/** As Talos reads `machine.install.diskSelector` (machinery `InstallConfig.DiskMatchExpression`): all fields must match, texts are patterns. */
+/** Evaluates `machine.install.diskSelector` like Talos' `InstallConfig.DiskMatchExpression`: all fields must match, and strings are patterns. */
 function matchesFields(selector: DiskSelector, disk: DiskFacts): boolean {
   // A disk without a transport might be a device mapper target.
   if (selector.match === undefined && (disk.transport ?? '') === '') return false;
@@ -122,7 +122,7 @@ export function describeResolvedDisk(resolved: ResolvedDisk): string {
 
 function isSystemDisk(disk: DiskFacts, systemDisk: string | null | undefined): boolean | undefined {
   if (systemDisk === undefined) return undefined;
-  // Not installed: Talos leaves the variable out of the environment.
+  // Until Talos is installed, it leaves `system_disk` out of the CEL environment.
   return systemDisk === null ? undefined : disk.devPath === systemDisk;
 }
 

@@ -26,7 +26,7 @@ function change(wanted: Partial<WantedVolume>, present: Partial<PresentVolume> =
   return first === undefined ? 'nothing' : `${first.kind}: ${first.text}`;
 }
 
-test('a volume that is as wanted takes nothing, a new one is made, one no longer wanted is left with its data', () => {
+test('an unchanged volume needs no action, a new volume is created, and an undeclared volume keeps its data', () => {
   expect(change({})).toBe('nothing');
   expect(planVolumeChanges([], [WANTED], WORKER)).toMatchObject([
     { kind: 'create', text: 'u-data is made with 500.0 GB (465.7 GiB)' },
@@ -37,7 +37,7 @@ test('a volume that is as wanted takes nothing, a new one is made, one no longer
 });
 
 // @proves S1-32
-test('a smaller size destroys the volume, and says so by its name', () => {
+test('shrinking a volume destroys it, and the message names the volume', () => {
   expect(change({ minSizeBytes: 400n * GB, maxSizeBytes: 400n * GB })).toBe(
     'destroys: destroys u-data: it has 500.0 GB (465.7 GiB), above the maximum of 400.0 GB (372.5 GiB), and Talos never shrinks a partition',
   );
@@ -52,12 +52,12 @@ test.each<[string, Partial<WantedVolume>, RegExp]>([
     { minSizeBytes: 600n * GB, maxSizeBytes: 600n * GB, grow: true },
     /not enough free space directly after it/,
   ],
-])('%s destroys it as well', (_name, wanted, text) => {
+])('%s also destroys the volume', (_name, wanted, text) => {
   expect(change(wanted)).toMatch(/^destroys: /);
   expect(change(wanted)).toMatch(text);
 });
 
-test('growing takes the free space directly behind, up to the maximum', () => {
+test('a volume grows into the free space directly after it, up to its maximum', () => {
   expect(change({ maxSizeBytes: 800n * GB, grow: true }, { freeBehindBytes: 200n * GB })).toBe(
     'grow: u-data grows from 500.0 GB (465.7 GiB) to 700.0 GB (651.9 GiB) at the next boot',
   );
@@ -69,7 +69,7 @@ test('growing takes the free space directly behind, up to the maximum', () => {
 test.each([
   ['v1.11.6', 'drop'],
   ['v1.13.9', 'reset'],
-])('Talos %s: EPHEMERAL is made smaller by a %s, on a control plane after leaving etcd', (talos, how) => {
+])('on Talos %s, EPHEMERAL is shrunk by a %s, and a control plane leaves etcd first', (talos, how) => {
   const ephemeral = { ...PRESENT, id: 'EPHEMERAL' };
   const smaller = { ...WANTED, id: 'EPHEMERAL', minSizeBytes: undefined, maxSizeBytes: 100n * GB };
   const [controlplane] = planVolumeChanges([ephemeral], [smaller], { role: 'controlplane', talos });
@@ -84,7 +84,7 @@ test.each([
 });
 
 test.each(['v1.11.6', 'v1.13.9'])(
-  'the only control plane of %s keeps its etcd in a snapshot and never leaves it',
+  'on Talos %s, a single control plane takes an etcd snapshot instead of leaving etcd',
   (talos) => {
     const steps = recreateProcedure('EPHEMERAL', { role: 'controlplane', talos, isAlone: true });
 
@@ -94,14 +94,14 @@ test.each(['v1.11.6', 'v1.13.9'])(
   },
 );
 
-test('a user volume is remade by dropping its partition between two configs', () => {
+test('a user volume is recreated by dropping its partition between two config changes', () => {
   const [remade] = planVolumeChanges([PRESENT], [{ ...WANTED, isEncrypted: true }], WORKER);
   expect(remade?.kind === 'destroys' && remade.procedure).toContain(
     'talosctl -n NODE wipe disk PARTITION --drop-partition',
   );
 });
 
-test('nothing is ever destroyed for a volume that already satisfies what is wanted', () => {
+test('a volume that is already within the wanted size limits is never destroyed', () => {
   fc.assert(
     fc.property(
       fc.bigInt({ min: GB, max: 900n * GB }),
@@ -118,7 +118,7 @@ test('nothing is ever destroyed for a volume that already satisfies what is want
   );
 });
 
-test('a larger minimum destroys nothing where Talos does not tell the free space behind the volume', () => {
+test('a larger minimum does not destroy a volume if Talos does not report the free space after it', () => {
   const wanted = { ...WANTED, grow: true, minSizeBytes: 10n ** 13n, maxSizeBytes: undefined };
 
   const changes = planVolumeChanges([{ ...PRESENT, freeBehindBytes: undefined }], [wanted], WORKER);

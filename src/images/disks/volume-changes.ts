@@ -15,7 +15,7 @@ export interface PresentVolume {
   readonly sizeBytes: bigint | undefined;
   readonly filesystem?: string | undefined;
   readonly isEncrypted: boolean | undefined;
-  /** Free space directly behind the partition. */
+  /** Free space directly after the partition. */
   readonly freeBehindBytes?: bigint | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface WantedVolume {
 export interface VolumeOwner {
   readonly role: 'controlplane' | 'worker';
   readonly talos: string;
-  /** The only control plane: no other node has its etcd data, so etcd has to be restored from a snapshot. */
+  /** True if this is the only control plane. No other node has the etcd data, so etcd must be restored from a snapshot. */
   readonly isAlone?: boolean;
 }
 
@@ -188,7 +188,7 @@ function dropFromMaintenance({ isAlone = false }: VolumeOwner): readonly string[
 }
 
 function stepsAfterReset({ role, isAlone = false }: VolumeOwner): readonly string[] {
-  // `ichor apply` bootstraps a new etcd when it finds none: the snapshot has to be restored before.
+  // Restore the snapshot first, because `ichor apply` bootstraps a new etcd if it finds none.
   if (isAlone) return ['before any `ichor apply`: talosctl -n NODE bootstrap --recover-from=db.snapshot'];
   return [
     role === 'controlplane' ? 'wait until etcd on the node is a voter again' : 'wait until the node is Ready again',

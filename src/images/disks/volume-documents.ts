@@ -1,4 +1,4 @@
-/** The volumes that a machine config declares, read from its documents: both those of `volumes:` in the spec and those of patches. */
+/** Reads the declared volumes from a machine config's documents, whether they came from `volumes:` in the spec or from patches. */
 import { isRecord } from '../../base/record.ts';
 import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
@@ -20,7 +20,7 @@ export interface DeclaredVolume {
   readonly isEncrypted: boolean;
 }
 
-/** `UserVolumeConfig/data`, `VolumeConfig/EPHEMERAL`: documents that Talos takes at any time without a reboot. */
+/** True for documents such as `UserVolumeConfig/data` and `VolumeConfig/EPHEMERAL`, which Talos accepts at any time without a reboot. */
 export function isVolumeDocument(document: string): boolean {
   return /^(?:User|Raw|Swap|Existing|External)?VolumeConfig(?:\/|$)/.test(document);
 }

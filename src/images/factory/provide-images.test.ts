@@ -45,7 +45,7 @@ class Scene {
   }
 }
 
-test('an installer with an extension can be pulled only after its schematic was submitted; that happens once', async () => {
+test('an installer with an extension cannot be pulled until its schematic is submitted, which happens once', async () => {
   const scene = new Scene();
   const nodes = ['w-1', 'w-2'].map((node) => wish(node, { extensions: ['iscsi-tools'] }));
   const installer = nodes[0]?.image.urls.installer ?? '';
@@ -59,7 +59,7 @@ test('an installer with an extension can be pulled only after its schematic was 
   expect([scene.posts(), scene.asked]).toEqual([1, []]);
 });
 
-test('the plain image is at the public factory already; to a new factory of your own it is submitted, too', async () => {
+test('the empty schematic is submitted to a new self-hosted factory, but not to the public factory', async () => {
   const scene = new Scene();
 
   await scene.provide(wish('w-1'), wish('w-2', { factory: OWN }));
@@ -67,7 +67,7 @@ test('the plain image is at the public factory already; to a new factory of your
   expect([scene.posts(), scene.posts('factory.home:8080')]).toEqual([0, 1]);
 });
 
-test('an installer that the spec names is left to who made it; an ISO beside it is still needed', async () => {
+test('no schematic is submitted for a custom installer, unless the node also needs boot media', async () => {
   const scene = new Scene();
   const named = wish('w-1', { extensions: ['iscsi-tools'], installer: 'registry.home/talos/installer:v1.13.9' });
 
@@ -78,7 +78,7 @@ test('an installer that the spec names is left to who made it; an ISO beside it 
   expect([before, scene.posts()]).toEqual([0, 1]);
 });
 
-test('addresses go to the public factory only after the question, to your own without, and are asked about once', async () => {
+test('sending addresses to the public factory needs consent once, and a self-hosted factory needs no consent', async () => {
   const scene = new Scene();
   const kernelArgs = ['ip=10.0.4.7::10.0.4.1:255.255.255.0'];
   scene.mayPublish = false;
@@ -107,13 +107,13 @@ test.each([
   ],
   [{ schematic: 'ab'.repeat(32) }, 'not-found', 'factory.talos.dev does not know the schematic abab'],
   [{ talos: 'v1.13' }, 'not-found', 'version 1.13 is not available'],
-])('what the factory refuses is told with the node: %j', async (request, code, message) => {
+])("the factory's reason for refusing an image is reported: %j", async (request, code, message) => {
   const rejection = expect(new Scene().provide(wish('w-1', request))).rejects;
 
   await rejection.toMatchObject({ code, message: expect.stringContaining(message) });
 });
 
-test('a silent factory stops what it may not know, and says where to submit it; for the plain image it is only told', async () => {
+test('an unreachable factory is an error with a hint if a schematic needs submitting, and a warning otherwise', async () => {
   const scene = new Scene();
   scene.isSilent = true;
 

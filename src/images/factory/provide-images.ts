@@ -155,7 +155,7 @@ async function isKnown(factory: ImageFactory, group: Group, signal: AbortSignal)
   );
 }
 
-/** Configs name the installer by the id that newer factories compute. */
+/** Throws if an older factory computes a different id, because configs refer to the installer by the newer id. */
 function checkId({ image, nodes, factory }: Group, id: string): void {
   if (id === image.schematicId) return;
   throw new IchorError(
@@ -188,7 +188,7 @@ async function build(
   }
 }
 
-/** Handles an unreachable factory. The machines may still reach it, so this only warns if no schematic needs submitting. */
+/** An unreachable factory is an error if a schematic needs submitting. Otherwise it is a warning, since the machines may still reach it. */
 function handleUnreachableFactory(
   { elsewhere, report }: ProvideDependencies,
   groups: readonly Group[],

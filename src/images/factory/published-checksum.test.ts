@@ -7,7 +7,7 @@ const VANILLA = '376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4b
 const ISO = `http://factory.test/image/${VANILLA}/v1.13.9/metal-amd64.iso`;
 const { signal } = new AbortController();
 
-test('is that of the very image', async () => {
+test('the published checksum matches the image', async () => {
   const { app } = createSimFactory({ clock: wallClock, isEnterprise: true });
   const fetch = async (url: string): Promise<Response> => app.request(url);
   const image = new Uint8Array(await (await fetch(ISO)).arrayBuffer());
@@ -16,7 +16,7 @@ test('is that of the very image', async () => {
   expect(await readPublishedChecksum(fetch, ISO, signal)).toEqual({ algorithm: 'sha256', hex: digest });
 });
 
-test('is none where the factory has no licence for it, and an error where nothing is known', async () => {
+test('a factory without an enterprise licence has no checksum, and a failed request is an error', async () => {
   const { app } = createSimFactory({ clock: wallClock });
 
   expect(await readPublishedChecksum(async (url) => app.request(url), ISO, signal)).toBeUndefined();
@@ -30,7 +30,7 @@ test.each([
   ['other', async () => new Response(`${'b'.repeat(64)}  metal-amd64.iso\n`)],
   ['unknown', async () => new Response('', { status: 402 })],
   ['unknown', async () => Promise.reject(new TypeError('fetch failed'))],
-] as const)('a file of the cache is compared with it again: %s', async (expected, fetch) => {
+] as const)('a cached file is compared with the published checksum: %s', async (expected, fetch) => {
   const cached = { url: ISO, path: '/nowhere', sha256: 'a'.repeat(64) };
 
   expect(await comparePublished(fetch, cached, signal)).toBe(expected);

@@ -3,7 +3,7 @@ import { timeoutSignal } from '../../base/system.ts';
 import { checksumFor, hashFile, type Checksum } from '../cache/checksum.ts';
 import { answerError, request, type Fetch } from '../http.ts';
 
-/** Undefined where the factory publishes none; then only size, type and content of the file can be checked. */
+/** Undefined if the factory publishes no checksum. Verification is then limited to the file's size, type and content. */
 export async function readPublishedChecksum(
   fetch: Fetch,
   url: string,

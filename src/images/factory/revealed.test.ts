@@ -16,13 +16,13 @@ test.each([
   ['siderolink.api=grpc://omni.example:8090?jointoken=abc', 'siderolink.api (it looks like a secret)'],
   ['talos.environment=KEY=9f86d081884c7d659a2feaa0c55ad015', 'talos.environment (it looks like a secret)'],
   ['talos.config.inline=KLUv', 'talos.config.inline (a machine config)'],
-])('%s: %s', (argument, what) => {
+])('the kernel argument %s reveals: %s', (argument, what) => {
   const revealed = revealedBy({ customization: { extraKernelArgs: [argument] } });
 
   expect(revealed).toEqual(what === undefined ? [] : [`the kernel argument ${what}`]);
 });
 
-test('META values are told by what they are for, a value of the user by what is in it', () => {
+test("Talos' META values are classified by their key, and user values by their content", () => {
   const meta = [
     { key: 10, value: 'addresses: []' },
     { key: 12, value: 'rack 4' },
@@ -35,7 +35,7 @@ test('META values are told by what they are for, a value of the user by what is 
   ]);
 });
 
-test('extensions tell nothing', () => {
+test('extensions reveal nothing private', () => {
   const systemExtensions = { officialExtensions: ['siderolabs/tailscale'] };
 
   expect(revealedBy({ customization: { systemExtensions } })).toEqual([]);

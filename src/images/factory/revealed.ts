@@ -1,4 +1,4 @@
-/** Facts about the owner's network and secrets that a schematic reveals. Everybody who knows its id can read it at a public factory. Pure. */
+/** Finds the network details and secrets that a schematic reveals. Anyone who knows the id can read a schematic at a public factory. Pure. */
 import { isIP } from 'node:net';
 import { isRemoval } from '../../catalog/kernel-args/kernel-args.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
@@ -37,7 +37,7 @@ const META: Readonly<Record<number, string>> = {
 
 const SECRET_WORD = /token|secret|passw|passphrase|credential|private|(?:auth|api|access|join)[-_.]?key/i;
 const LOGIN_IN_URL = /:\/\/[^/\s@]+@/;
-/** A hash, a key or a token: long, with letters and digits, and no word. */
+/** Matches a likely hash, key or token: a long run of mixed letters and digits. */
 const RANDOM_TEXT = /(?=[A-Za-z+/]*\d)(?=[\d+/]*[A-Za-z])[A-Za-z\d+/]{32,}/;
 
 function describeSensitive(text: string): string | undefined {

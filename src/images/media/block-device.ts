@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 
-/** Runs a program and gives its standard output; rejects when it cannot be run or fails. Injected. */
+/** An injected function that runs a program and returns its standard output. Rejects if the program cannot start or fails. */
 export type RunProgram = (command: string, args: readonly string[]) => Promise<string>;
 
 export interface BlockDevice {
@@ -14,7 +14,7 @@ export interface BlockDevice {
   /** `disk`, `loop`, `rom`, `part`, `lvm`, `crypt`, `raid1` … */
   readonly type: string;
   readonly isReadonly: boolean;
-  /** The kernel calls it removable, or it can be unplugged (USB, SD). */
+  /** True if the kernel marks the device as removable or hot-pluggable (USB, SD). */
   readonly isRemovable: boolean;
   readonly model?: string;
   readonly serial?: string;
@@ -109,7 +109,7 @@ export interface MediaRules {
   readonly imageBytes: number;
   /** Larger devices are refused, since they are probably data disks. Default: 256 GiB. */
   readonly largestBytes?: number;
-  /** Tests use loop devices in place of sticks. */
+  /** Tests use loop devices instead of USB drives. */
   readonly allowsLoop?: boolean;
 }
 

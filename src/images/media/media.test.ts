@@ -45,7 +45,7 @@ function device(changes: object = {}): BlockDevice {
 const RULES = { imageBytes: 100_000_000 };
 
 // @proves S0-43
-test('an unused stick may be written, and is described with what is on it', () => {
+test('an unused USB drive is accepted, and its description includes its content', () => {
   const stick = device({ children: [partition] });
   expect(mediaRefusals(stick, RULES)).toEqual([]);
   expect(describeBlockDevice(stick)).toBe(
@@ -79,7 +79,7 @@ test.each([
   expect(mediaRefusals(device(changes), RULES)).toEqual([reason]);
 });
 
-test('without lsblk it says what is needed', async () => {
+test('if lsblk is missing, the hint says that Linux is required', async () => {
   await expect(readBlockDevices(() => Promise.reject(new Error('spawn lsblk ENOENT')))).rejects.toMatchObject({
     code: 'unsupported',
     hint: expect.stringContaining('Linux'),
@@ -103,7 +103,7 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-/** A machine whose one stick is an ordinary file. */
+/** A fake machine with one USB drive, backed by a regular file. */
 function world(changes: object = {}): {
   stick: BlockDevice;
   run: (command: string) => Promise<string>;
@@ -116,7 +116,7 @@ function world(changes: object = {}): {
 }
 
 // @proves S0-42
-test('an ISO is written with progress, read back and found equal', async () => {
+test('an ISO is written and verified, with progress reports', async () => {
   const { stick, ...machine } = world();
   const phases: string[] = [];
 
@@ -142,7 +142,7 @@ test.each([
     {},
     { code: 'refused', message: expect.stringContaining('is mounted on /mnt') },
   ],
-])('%s nothing is written', async (_name, changes, request, error) => {
+])('nothing is written: %s', async (_name, changes, request, error) => {
   const { stick, ...machine } = world(changes);
 
   await expect(
@@ -152,7 +152,7 @@ test.each([
 });
 
 // @proves S2-14
-test('what is no image is not written, and a compressed one is asked to be unpacked', async () => {
+test('an invalid or compressed image is refused', async () => {
   const { stick, ...machine } = world();
   await writeFile(imagePath, 'not found');
   await expect(writeMedia(machine, { imagePath, device: stick, confirmation: 'stick' })).rejects.toThrow(
@@ -170,7 +170,7 @@ test('what is no image is not written, and a compressed one is asked to be unpac
 test.each([
   ['QCOW2', Buffer.from('QFI\xFB', 'latin1'), 0],
   ['an OVA', Buffer.from('ustar'), 257],
-])('%s boots no machine from a stick, and is not written', async (_name, mark, at) => {
+])('%s cannot boot from a USB drive, and is refused', async (_name, mark, at) => {
   const { stick, ...machine } = world();
   const image = Buffer.alloc(2_000_000);
   mark.copy(image, at);
@@ -186,7 +186,7 @@ test.each([
 test.each([
   ['write', 'stopped while writing: the USB drive is not usable now'],
   ['verify', 'stopped while reading back: the USB drive has not been verified'],
-])('who stops it in the phase %s learns what the stick is worth', async (phase, message) => {
+])('an interruption in the %s phase reports the state of the USB drive', async (phase, message) => {
   const { stick, run } = world();
   const stop = new AbortController();
   if (phase === 'write') stop.abort();
@@ -200,7 +200,7 @@ test.each([
   ).rejects.toMatchObject({ code: 'interrupted', message });
 });
 
-test('a stick that gives other bytes back is found out', async () => {
+test('verification fails if the USB drive returns different bytes', async () => {
   const { stick, run } = world();
   const broken = async (command: string): Promise<string> => {
     if (command === 'blockdev')
@@ -212,7 +212,7 @@ test('a stick that gives other bytes back is found out', async () => {
   );
 });
 
-test('when the buffers cannot be dropped, that is said', async () => {
+test("the result shows if the kernel's buffers could not be dropped", async () => {
   const { stick, run } = world();
   const written = await writeMedia(
     { run: (command) => (command === 'blockdev' ? Promise.reject(new Error('no')) : run(command)), clock },

@@ -62,7 +62,7 @@ async function checkImage(path: string): Promise<void> {
     /\.(?:xz|zst|gz|zip)$/.test(path) || /^(?:fd377a585a00|28b52ffd|1f8b)/.test(head.toString('hex'));
   if (isCompressed)
     throw new IchorError('invalid-input', `${path} is compressed`, { hint: 'Unpack it first, or write the ISO.' });
-  // These formats are for hypervisors. Firmware cannot boot them from a stick.
+  // These formats are for hypervisors. Firmware cannot boot them from a USB drive.
   if (head.toString('latin1', 0, 4) === 'QFI\xFB' || head.toString('latin1', 257, 262) === 'ustar')
     throw new IchorError('invalid-input', `${path} is an image for virtual machines (QCOW2 or OVA)`, {
       hint: 'A USB stick needs an ISO or a raw disk image.',
@@ -93,7 +93,7 @@ function checkConfirmation({ device, confirmation }: WriteMediaRequest): void {
   );
 }
 
-/** The name may belong to another device by now: sticks are unplugged and names are reused. */
+/** Checks the device again, because the USB drive may have been unplugged and its name reused. */
 async function checkDevice(
   { run }: MediaDependencies,
   { device, rules }: WriteMediaRequest,
@@ -206,7 +206,7 @@ async function openDevice(path: string, flags: number): Promise<FileHandle> {
   }
 }
 
-/** Flushes the kernel's buffers, so that verification reads from the stick. */
+/** Flushes the kernel's buffers, so that verification reads from the USB drive. */
 async function dropBuffers(run: RunProgram, path: string): Promise<boolean> {
   try {
     await run('blockdev', ['--flushbufs', path]);
