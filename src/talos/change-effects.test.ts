@@ -42,7 +42,7 @@ test.each([
   expect(textOf(document, path, 'v1.14.1')).toBe(after);
 });
 
-test('a kernel module is loaded at once, and stays until a reboot when it is taken out', () => {
+test('adding a kernel module applies live, and removing it needs a reboot', () => {
   for (const [document, path] of [
     ['v1alpha1', 'machine.kernel.modules[0]'],
     ['KernelModuleConfig/zfs', ''],
@@ -55,7 +55,7 @@ test('a kernel module is loaded at once, and stays until a reboot when it is tak
 describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   const table = documentTable(minor);
 
-  test('what every document does is known', () => {
+  test('every document kind has a known effect', () => {
     const kinds = [...table.kinds.keys()].filter((kind) => kind !== 'v1alpha1');
 
     expect(
@@ -63,7 +63,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
     ).toEqual([]);
   });
 
-  test('what every field of v1alpha1 does is known', () => {
+  test('every v1alpha1 field has a known effect', () => {
     const root = table.types.get(table.kinds.get('v1alpha1')?.root ?? '');
     const paths = (root?.fields ?? []).flatMap(({ key, type }) =>
       ['machine', 'cluster'].includes(key) ? fieldsOf(table, type).map((inner) => `${key}.${inner}`) : [key],

@@ -57,7 +57,7 @@ export function effectOf({ document, path, change, to }: ConfigFieldChange, talo
 
 /**
  * etcd advertises a new address at once (etcd/advertised_peer.go), but keeps listening on the subnets it started with, or everywhere if there
- * were none. So only a first list or an added exclusion works without a reboot.
+ * were none. So just two changes work without a reboot: setting the list for the first time, and adding an exclusion.
  */
 function narrowsEtcd(path: string, to = ''): boolean {
   const list = 'cluster.etcd.advertisedSubnets';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { configValues, isEmpty, isSameValue, withoutEmpty } from './config-values.ts';
 
-test('documents come in their order, empty ones left out, with any separator', () => {
+test('documents are returned in order with any separator style, and empty documents are skipped', () => {
   expect(configValues('version: v1alpha1\n---\n---\nkind: A\n--- # text\nkind: B\n')).toEqual([
     { version: 'v1alpha1' },
     { kind: 'A' },
@@ -12,11 +12,11 @@ test('documents come in their order, empty ones left out, with any separator', (
   expect(configValues('')).toEqual([]);
 });
 
-test('a line of dashes in an indented text separates nothing', () => {
+test('`---` inside a block scalar does not separate documents', () => {
   expect(configValues('text: |\n  ---\n  end\n')).toEqual([{ text: '---\nend\n' }]);
 });
 
-test('a text that several configs hold is read once; what is not YAML gives nothing', () => {
+test('a document that several configs share is parsed once, and invalid YAML returns undefined', () => {
   const [first] = configValues('kind: Shared\n---\nkind: One\n') ?? [];
   const [second] = configValues('kind: Shared\n---\nkind: Other\n') ?? [];
 
@@ -24,7 +24,7 @@ test('a text that several configs hold is read once; what is not YAML gives noth
   expect(configValues('kind: Shared\n---\nkind: [\n')).toBeUndefined();
 });
 
-test('values are the same when they are equal without what is empty, in whatever order their keys are', () => {
+test('comparison ignores empty values and key order', () => {
   const value = fc.jsonValue({ maxDepth: 3 });
   fc.assert(
     fc.property(value, value, (one, other) => {

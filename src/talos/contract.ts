@@ -1,5 +1,5 @@
 /**
- * The version contract: the Talos version that a config is made for. Each difference that Talos' own generator makes between versions is
+ * The version contract is the Talos version that a config is generated for. Each version difference in Talos' generator has
  * one named predicate here (`pkg/machinery/config/contract.go`).
  */
 import { IchorError } from '../base/errors.ts';
@@ -9,7 +9,7 @@ import { NEWEST, releaseWithTables, type TalosMinor } from '../catalog/versions.
 /** A minor, such as `1.13`. */
 export type VersionContract = `${number}.${number}`;
 
-/** Takes `v1.13.9` or `1.13`. `current`, the empty text and a minor without tables mean the newest known contract. */
+/** Parses `v1.13.9` or `1.13`. Returns the newest known contract for `current`, an empty string, or a minor without tables. */
 export function parseContract(text: string): VersionContract {
   if (text === '' || text === 'current') return NEWEST.minor;
   const match = /^v?(\d+)\.(\d+)(?:$|\.)/.exec(text);
@@ -97,7 +97,7 @@ export function excludesControlPlanesFromLoadBalancers(contract: VersionContract
 
 // --- since 1.12 ---
 
-/** Hostname and registries as documents. */
+/** The hostname and registries have their own documents. */
 export function hasNetworkDocuments(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.12');
 }
@@ -175,7 +175,7 @@ export function takesCniNames(minor: TalosMinor): boolean {
   return !isAtLeastMinor(minor, '1.14');
 }
 
-/** The Kubernetes version that the last known release of the minor generates when none is given. */
+/** The default Kubernetes version in the minor's latest known release. */
 export function defaultKubernetesVersion(minor: TalosMinor): string {
   return releaseWithTables(minor).kubernetesDefault;
 }

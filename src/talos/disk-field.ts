@@ -4,7 +4,7 @@ export function diskFieldExpression(field: string, pattern: string): string {
   return pattern.includes('*') ? `glob(${text}, disk.${field})` : `disk.${field} == ${text}`;
 }
 
-/** `>= 100GB` → `disk.size >= 100u * GB`, exact in Talos' own constants. Undefined for anything else than such a comparison. */
+/** Converts `>= 100GB` exactly to `disk.size >= 100u * GB`, using Talos' constants. Undefined if the text is not a size comparison. */
 export function diskSizeExpression(text: string): string | undefined {
   const match = /^\s*(==|>=|<=|>|<)?\s*(\d+)\s*([KMGTP]i?B|B)?\s*$/.exec(text);
   if (match === null) return undefined;

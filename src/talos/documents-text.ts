@@ -18,7 +18,7 @@ export interface PlainObject {
   readonly [key: string]: PlainValue | undefined;
 }
 
-/** One document. `value` holds all of it, `apiVersion` and `kind` included; the document without kind has neither. */
+/** One document. `value` is the full content, including `apiVersion` and `kind`. The v1alpha1 document has neither field. */
 export interface Document {
   readonly apiVersion?: string;
   readonly kind?: string;
@@ -51,7 +51,7 @@ export function isPlainObject(value: unknown): value is PlainObject {
   return isRecord(value);
 }
 
-/** The text that Talos of that minor itself would write: order of keys, quotes and indentation included. */
+/** Encodes the documents exactly as that Talos minor would, including key order, quotes and indentation. */
 export function encodeDocuments(documents: readonly Document[], minor: TalosMinor): string {
   return encodeWith(documents, contextOfMinor(minor));
 }

@@ -9,7 +9,7 @@ it.each([
   ['performing staged upgrade via "x:v1"', 'x:v1'],
   ['starting upgrade: installer_image=x:v1, disk=/dev/sda', 'x:v1'],
   ['INFO starting upgrade {"component": "machined", "installer_image": "x:v1", "disk": "/dev/sda"}', 'x:v1'],
-])('machined says what it writes: %s', (line, installer) => {
+])("the installer image is parsed from machined's log: %s", (line, installer) => {
   expect(parseInstallerEvent(`2026/01/01 00:00:00 [talos] ${line}`)).toEqual({ kind: 'writing', installer });
 });
 
@@ -22,7 +22,7 @@ it.each([
   ['rollback via API received', 'reverted'],
   ['reverting failed upgrade, switching to "A"', 'reverted'],
   ['upgrade request received: staged false', undefined],
-])('machined says how it went: %s', (line, kind) => {
+])("the outcome of an upgrade is parsed from machined's log: %s", (line, kind) => {
   expect(parseInstallerEvent(line)?.kind).toBe(kind);
 });
 
@@ -33,6 +33,6 @@ it.each([
   ['WARN upgrade failed {"component": "machined", "exit_code": 1}', undefined],
   ['stream rpc error: code = Internal desc = upgrade failed: failed to create task: context canceled', 'not-started'],
   ['stream rpc error: code = Internal desc = upgrade failed: failed to wait for task: EOF', undefined],
-])('LifecycleService says whether the installer succeeded: %s', (line, kind) => {
+])("the installer's result is parsed from LifecycleService's log: %s", (line, kind) => {
   expect(parseInstallerEvent(line)?.kind).toBe(kind);
 });

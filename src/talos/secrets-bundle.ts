@@ -66,7 +66,7 @@ export interface SecretValue extends Partial<Pick<EncryptionKey, 'name' | 'provi
 }
 
 export interface SecretChange {
-  /** `name`, or the name of a retired Secrets key that is to be dropped. */
+  /** Equals `name`, unless a retired Secrets key is being dropped: then it is that key's name. */
   readonly id: string;
   readonly name: SecretName;
   readonly old: SecretValue;

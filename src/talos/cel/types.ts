@@ -111,7 +111,7 @@ function fits(from: CelType, to: CelType, found: Substitution): boolean {
   return one.kind === other.kind && one.name === other.name;
 }
 
-/** The type with all known variables put in; with `isFinal`, unknown ones are dyn. */
+/** Substitutes the bound type variables. With `isFinal`, unbound variables become dyn. */
 export function substituted(type: CelType, found: Substitution, isFinal: boolean): CelType {
   const known = resolved(type, found);
   if (known.kind === 'variable') return isFinal ? DYN : known;

@@ -1,4 +1,4 @@
-/** A config that is still held as trees is judged as its text would be: reading either gives the same values. */
+/** Decoding a config from in-memory trees must give the same values as decoding its text. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readCases } from '../../../test/support/txtar.ts';
@@ -23,7 +23,7 @@ function read(config: ReturnType<typeof decodeDocuments>): unknown {
   return [config.documents.map(({ kind, name, document }) => ({ kind, name, document })), config.problems.length];
 }
 
-test.each(TALOS_MINORS)('trees of Talos %s are read as their text is', (minor) => {
+test.each(TALOS_MINORS)('on Talos %s, trees decode to the same values as their text', (minor) => {
   const configs = [...readCases(readFileSync(new URL(`${minor}.txtar`, fixtures), 'utf8')).values()].map(
     (files) => files.get('expected.yaml') ?? '',
   );

@@ -39,7 +39,7 @@ export interface DecodedConfig {
   readonly documents: readonly DecodedDocument[];
   /** The errors that keep Talos from loading the text. */
   readonly problems: readonly ConfigFinding[];
-  /** Kinds and fields that are carried along unread: only for a Talos newer than the known ones. */
+  /** Notices about kinds and fields that pass through unparsed. Empty unless Talos is newer than Ichor's tables. */
   readonly notices: readonly ConfigFinding[];
 }
 
@@ -104,7 +104,7 @@ function decoded(document: ConfigDocument, node: YamlNode | undefined): DecodedD
   return { apiVersion: document.apiVersion, kind: document.documentKind, name: document.name, document, node };
 }
 
-/** All unknown keys are listed; for other problems there is only the one that stopped the reading. */
+/** Lists all unknown keys. For any other kind of problem, returns just the error that stopped decoding. */
 function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): readonly ConfigFinding[] {
   const target = resolveAlias(root);
   if (target.kind !== 'map') return [problemOf(reason, undefined)];

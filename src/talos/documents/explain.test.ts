@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fieldFacts } from './explain.ts';
 
-test('a field says its type, its words, how it merges and since when it is there', () => {
+test("a field's facts include its type, allowed values, merge rule and first Talos minor", () => {
   expect(fieldFacts('BondConfig', ['bondMode'], '1.13')).toMatchObject({
     type: 'one of a fixed set of values',
     since: '1.12',
@@ -25,7 +25,7 @@ test('a field says its type, its words, how it merges and since when it is there
   });
 });
 
-test('indexes and keys of free maps are passed over; what a minor does not have has no facts', () => {
+test('list indexes and free map keys are not checked, and a field that the minor lacks has no facts', () => {
   expect(fieldFacts('v1alpha1', ['machine', 'sysctls', 'vm.max_map_count'], '1.11')?.type).toBe('text');
   expect(fieldFacts('v1alpha1', ['machine', 'kubelet', 'extraConfig', 'a', 'b'], '1.11')?.type).toBe('anything');
   expect(fieldFacts('HostnameConfig', ['auto'], '1.11')).toBeUndefined();

@@ -4,7 +4,7 @@ export interface ConfigFinding {
   readonly severity: 'error' | 'warning' | 'notice';
   /** Undefined if the finding concerns the whole config. */
   readonly document: DocumentIdentity | undefined;
-  /** Keys and indexes from the document's root; empty when it is about the document. */
+  /** Keys and indexes from the document's root. Empty if the finding concerns the whole document. */
   readonly path: readonly (string | number)[];
   readonly message: string;
   readonly hint?: string;

@@ -20,12 +20,12 @@ test.each([
   [BOND.replace('active\n', '1\n'), [], ['v1.12.1', 'v1.12.2']],
   [FILTER, ['v1.12.3'], ['v1.12.4', 'v1.13.0']],
   [LIST, ['v1.12.11', 'v1.13.5'], ['v1.13.6', 'v1.14.0', '1.13']],
-])('%j loads from the patch release on that brought it', (text, older, newer) => {
+])('%j does not load before the patch release that introduced it', (text, older, newer) => {
   expect(older.filter((talos) => loads(text, talos))).toEqual([]);
   expect(newer.filter((talos) => !loads(text, talos))).toEqual([]);
 });
 
-test('a patch is read as the patch release of the node reads it', () => {
+test("a config patch is read by the rules of the node's exact Talos release", () => {
   const patched = (talos: string) => patchConfig('version: v1alpha1\nmachine: {}\n', [LIST], talos).text;
 
   expect(patched('v1.13.9')).toContain('- "2"');
@@ -36,7 +36,7 @@ test('a patch is read as the patch release of the node reads it', () => {
 test.each([
   'd_qos_memory_full_total[System] > 1.0',
   'multiply_qos_vectors(qos_memory_full_avg10, {System: 1.0}) > 5.0',
-])('what OOMConfig may ask of QoS classes came with 1.12.2: %s', (expression) => {
+])('the QoS variables in OOMConfig need Talos 1.12.2: %s', (expression) => {
   const text = `apiVersion: v1alpha1\nkind: OOMConfig\ntriggerExpression: "${expression}"\n`;
   const errors = (talos: string) => validateConfig(text, { talos, mode: 'metal' }).errors.map(({ message }) => message);
 
@@ -45,7 +45,7 @@ test.each([
 });
 
 // @proves F0-14
-test('802.3ad bonds without their delays are warned of from 1.12.3 on', () => {
+test('802.3ad bonds without delays get warnings from 1.12.3 on', () => {
   const text = 'apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nlinks: [eth0]\nbondMode: 802.3ad\n';
   const warnings = (talos: string) => validateConfig(text, { talos, mode: 'metal' }).warnings.length;
 

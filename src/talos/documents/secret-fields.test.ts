@@ -4,10 +4,10 @@ import { isEtcdKind } from '../etcd-documents.ts';
 import { isBundleField, secretFieldPaths, secretFieldsIn } from './secret-fields.ts';
 import { documentTable, type DocumentTable, type TypeRef } from './tables.ts';
 
-/** Whether the documents of a minor have a field there. */
+/** True if the table has a field at this path. */
 function exists(table: DocumentTable, type: TypeRef, path: readonly string[]): boolean {
   const [step, ...rest] = path;
-  // Below `**` the keys are Kubernetes' own.
+  // Keys below `**` are defined by Kubernetes, not by Talos.
   if (step === undefined || step === '**' || type.kind === 'any') return true;
   if (type.kind === 'scalar') return false;
   if (type.kind === 'pointer') return exists(table, type.of, path);
@@ -24,7 +24,7 @@ it.each(
   secretFieldPaths()
     .filter(({ kind }) => !isEtcdKind(kind))
     .map(({ kind, path }) => [kind, path.join('.'), path] as const),
-)('Talos has the field that is called secret: %s %s', (kind, _, path) => {
+)('the secret field %s %s exists in Talos', (kind, _, path) => {
   const found = TALOS_MINORS.map(documentTable).some((table) => {
     const root = table.kinds.get(kind)?.root;
     return root !== undefined && exists(table, { kind: 'named', name: root }, path);
@@ -33,7 +33,7 @@ it.each(
   expect(found).toBe(true);
 });
 
-it('finds the texts at such fields, through any lists and maps on the way', () => {
+it('the values of secret fields are found inside nested lists and maps', () => {
   const document = {
     machine: {
       token: 'p0',

@@ -1,5 +1,5 @@
 /**
- * The fields of machine configs that hold secrets: those that Talos takes out itself before it shows a config (`Redact` of the documents in
+ * The machine config fields that hold secrets. These are the fields that Talos redacts before it shows a config (the `Redact` methods in
  * `pkg/machinery/config/types`), by kind. `*` is every item of a list or map, `**` any depth.
  */
 import { isRecord } from '../effective/accessors.ts';
@@ -45,7 +45,7 @@ const SECRET_FIELDS: Readonly<Record<string, readonly string[]>> = {
   KubeEtcdEncryptionConfig: ['config.**.secret'],
 };
 
-/** The fields that come from the secrets bundle in every config, with the certificates and ids that belong to it. */
+/** The fields that every config gets from the secrets bundle, including certificates and ids. */
 const BUNDLE_FIELDS: Readonly<Record<string, readonly string[]>> = {
   v1alpha1: [
     'machine.token',

@@ -9,7 +9,7 @@ test('every minor knows the legacy document and its own kinds', () => {
   for (const minor of TALOS_MINORS) expect(documentTable(minor).kinds.get('v1alpha1')?.root).toBe('v1alpha1.Config');
 });
 
-test('fields are in the order of writing, with the inlined ones in their place', () => {
+test('fields are in output order, with inlined fields expanded in place', () => {
   const table = documentTable('1.14');
   const keys = table.types.get('block.UserVolumeConfigV1Alpha1')?.fields.map((field) => field.key);
 
@@ -59,7 +59,7 @@ test.each([
   ['v1.14.2', '1.14', true],
   ['v1.15.0-alpha.0', '1.14', true],
   ['v2.0.0', '1.14', true],
-])('%s is read by the tables of %s; it is beyond them: %s', (talos, minor, isBeyond) => {
+])('%s uses the tables of %s (newer than the tables: %s)', (talos, minor, isBeyond) => {
   expect([releaseWithTables(talos).minor, isBeyondTables(talos)]).toEqual([minor, isBeyond]);
 });
 

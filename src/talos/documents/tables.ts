@@ -34,9 +34,9 @@ export interface DocumentKind {
 export interface TypeShape {
   /** The Go kind underneath: struct, slice, map, int, uint8, … */
   readonly go: string;
-  /** In the order in which Talos writes them; fields of inlined types are already in their place. Only for structs without their own format. */
+  /** A struct's fields in output order, with inlined types expanded in place. Does not apply to structs with a custom format. */
   readonly fields: readonly FieldShape[];
-  /** Set when the struct takes any other key as well, and keeps it. */
+  /** Set if the struct also accepts and keeps arbitrary keys. */
   readonly rest: TypeRef | undefined;
   /** The element type of a slice or map. */
   readonly element: TypeRef | undefined;

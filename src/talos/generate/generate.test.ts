@@ -22,7 +22,7 @@ for (const minor of TALOS_MINORS) {
   const names = readdirSync(new URL(`${minor}/`, fixtures));
 
   // @proves S4-4
-  test(`control plane and worker configs are byte for byte those of Talos ${minor}`, () => {
+  test(`control plane and worker configs match the output of Talos ${minor} byte for byte`, () => {
     const wrong = names.filter((name) => {
       const { input } = inputOf(minor, name);
       if (existsSync(new URL(`${minor}/${name}/error.txt`, fixtures))) return !isRefused(input);
@@ -50,7 +50,7 @@ for (const minor of TALOS_MINORS) {
   });
 }
 
-test('without Kubernetes there is no config for a Talos that needs it', () => {
+test('skipKubernetes is refused for a contract that requires Kubernetes', () => {
   const { input } = inputOf('1.14', 'api-port');
   const options = { skipKubernetes: true };
 
@@ -60,7 +60,7 @@ test('without Kubernetes there is no config for a Talos that needs it', () => {
   expect(generateConfig({ ...input, contract: 'v1.14', options }).controlplane).not.toContain('KubeClusterConfig');
 });
 
-test('what a JSON patch makes is read again as talosctl does: unknown keys are refused, and the order is Talos’ own', () => {
+test('the result of a JSON patch is reloaded as in talosctl, which refuses unknown keys and restores the key order', () => {
   const { input } = inputOf('1.11', readdirSync(new URL('1.11/', fixtures))[0] ?? '');
   const plain = { ...input, talos: 'v1.11.6', options: { installDisk: '/dev/sda' } };
   const patched = (path: string): string =>
@@ -72,7 +72,7 @@ test('what a JSON patch makes is read again as talosctl does: unknown keys are r
   );
 });
 
-test('an install disk by a link is selected by its links where that is asked for', () => {
+test('with findsLinks, a symlinked install disk is selected through disk.symlinks', () => {
   const { input } = inputOf('1.14', 'api-port');
   const disk = (findsLinks: boolean): string =>
     generateConfig({ ...input, patches: {}, options: { installDisk: '/dev/disk/by-id/a', findsLinks } }).worker;

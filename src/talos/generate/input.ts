@@ -20,7 +20,7 @@ export interface GenerateInput {
   readonly bundle: SecretsBundle;
   /** The Talos version whose generator is followed, `v1.13.9`. */
   readonly talos: string;
-  /** The contract when it is older than `talos`; `current` means the newest. */
+  /** The version contract, if it is older than `talos`. `current` means the newest contract. */
   readonly contract?: string;
   /** With or without `v`. Absent: the version that this Talos generates by default. */
   readonly kubernetes?: string;
@@ -54,9 +54,9 @@ export interface GenerateOptions {
   readonly allowSchedulingOnControlPlanes?: boolean;
   /** Leaves out the label that excludes a control plane from load balancers. talosctl has no such option. */
   readonly servesLoadBalancers?: boolean;
-  /** Host to endpoints. */
+  /** Maps each registry host to its mirror endpoints. */
   readonly registryMirrors?: Readonly<Record<string, readonly string[]>>;
-  /** Host to PEM text. */
+  /** Maps each registry host to its CA certificate in PEM. */
   readonly registryCACerts?: Readonly<Record<string, string>>;
   readonly registryInsecure?: readonly string[];
   readonly sysctls?: Readonly<Record<string, string>>;

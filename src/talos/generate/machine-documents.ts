@@ -112,7 +112,7 @@ function compareBytes(left: string, right: string): number {
   return Buffer.compare(Buffer.from(left), Buffer.from(right));
 }
 
-/** Go's `%q`, as the selector's text is written. */
+/** Quotes a string for the selector, like Go's `%q`. */
 function quoted(text: string): string {
   const escaped = text
     .replaceAll('\\', '\\\\')

@@ -22,7 +22,7 @@ function readCases(minor: string): ReadonlyMap<string, Readonly<Record<string, s
 describe.each(['1.12', '1.14'])('META 0xa as Talos %s reads it', (minor) => {
   const cases = readCases(minor);
 
-  test('all cases are here', () => {
+  test('all fixture cases are loaded', () => {
     expect(cases.size).toBe(21);
   });
 
@@ -70,14 +70,14 @@ const NETWORK: PlatformNetwork = {
   timeServers: [],
 };
 
-test('a static network is written as Talos writes it, and reads back as itself', () => {
+test("a static network is written in Talos' format, and round-trips", () => {
   const text = renderPlatformNetwork(NETWORK);
 
   expect(text).toContain('addresses:\n    - address: 10.0.4.101/24\n      linkName: eth0\n');
   expect(readPlatformNetwork(text)).toEqual({ canonical: text, unknown: [] });
 });
 
-test('a static address on a VLAN becomes a document without findings that Talos reads back', () => {
+test('a static address on a VLAN gives a document that passes the linter and round-trips', () => {
   const network = staticNetwork({
     link: 'enp1s0',
     vlan: 5,
@@ -100,7 +100,7 @@ test('a static address on a VLAN becomes a document without findings that Talos 
   expect(text).toContain('family: inet6\n      dst: ""\n      src: ""\n      gateway: fd00::1\n');
 });
 
-test('a wrong value is named with its place', () => {
+test('an invalid value is reported with its path', () => {
   const network: PlatformNetwork = {
     addresses: [{ address: '10.0.4.101', linkName: 'eth0', family: 'inet4', layer: 'platform' }],
   };
@@ -111,7 +111,7 @@ test('a wrong value is named with its place', () => {
 
 const BARE = { kernelArgs: ['net.ifnames=0'], isPublicFactory: false };
 
-test('a link name must fit the naming of the kernel, and the node when it was seen', () => {
+test("a link name must match the kernel's naming scheme, and the node's links if they were observed", () => {
   expect(lintPlatformNetwork(NETWORK, BARE)).toEqual([]);
   expect(lintPlatformNetwork(NETWORK, { ...BARE, kernelArgs: [] })).toMatchObject([
     { severity: 'error', rule: 'meta-link-name', hint: expect.stringContaining('net.ifnames=0') },
@@ -121,13 +121,13 @@ test('a link name must fit the naming of the kernel, and the node when it was se
   ]);
 });
 
-test('that the network can be read at a public factory, and takes one schematic a node, is said', () => {
+test('a network document that goes to a public factory gets a notice', () => {
   expect(lintPlatformNetwork(NETWORK, { ...BARE, isPublicFactory: true })).toMatchObject([
     { severity: 'notice', rule: 'meta-public' },
   ]);
 });
 
-test('a wrong layer, a gateway off every subnet and a link left to DHCP are found', () => {
+test('a wrong layer, a gateway outside all subnets and a link that still uses DHCP are reported', () => {
   const network: PlatformNetwork = {
     addresses: [{ address: '10.0.4.101/24', linkName: 'eth0', family: 'inet4', layer: 'default' }],
     routes: [{ family: 'inet4', gateway: '10.0.5.1', layer: 'platform' }],
@@ -167,7 +167,7 @@ test('short values are base64 of 0xKEY=value joined with ";"', () => {
   ).toBe('0xa=a;0xc=b=c');
 });
 
-test('above 256 bytes they are zipped, before Talos 1.6.3 not', () => {
+test('values above 256 bytes are gzipped from Talos 1.6.3 on', () => {
   const values = [{ key: 10, value: renderPlatformNetwork(NETWORK) }];
 
   expect(Buffer.from(encodeMeta(values, 'v1.13.9'), 'base64').subarray(0, 2)).toEqual(Buffer.from([0x1f, 0x8b]));
@@ -183,7 +183,7 @@ test('a value with ";" and a key above 255 are refused', () => {
   expect(() => encodeMeta([{ key: 256, value: 'a' }], 'v1.13.9')).toThrow(/256 is not a META key/);
 });
 
-test('what is encoded is what the node decodes', () => {
+test('encoded META values decode to the original values', () => {
   const value = fc.record({
     key: fc.nat({ max: 255 }),
     value: fc.string({ maxLength: 400, unit: 'grapheme' }).filter((text) => !text.includes(';')),

@@ -1,6 +1,6 @@
 /**
- * META 0xa, the network document that the metal platform reads before any machine configuration: typed, checked as Talos checks
- * it, written as Talos writes it. Which values make sense on a given machine is in `lint.ts`, the transport in `transport.ts`.
+ * META 0xa is the network document that the metal platform reads before any machine config. This module validates and writes it as Talos
+ * does. `lint.ts` checks whether the values suit a given machine, and `transport.ts` encodes them for the kernel command line.
  */
 import { isIP } from 'node:net';
 import { parse } from 'yaml';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { migrateConfig } from './migrate.ts';
 
-test('both encryption keys of Secrets are kept, secretbox first, and Secrets without a key stay readable', () => {
+test('both Secret encryption keys are kept, secretbox first, and unencrypted Secrets stay readable', () => {
   const both = 'cluster:\n  aescbcEncryptionSecret: YQ==\n  secretboxEncryptionSecret: Yg==\n';
 
   const { text } = migrateConfig(both, { from: 'v1.13', to: 'v1.14' });
@@ -13,13 +13,13 @@ test('both encryption keys of Secrets are kept, secretbox first, and Secrets wit
   );
 });
 
-test('the settings of the kubelet stay beside its extra mounts', () => {
+test('kubelet settings stay in v1alpha1 if there are extra mounts', () => {
   const patch = 'machine:\n  kubelet:\n    extraConfig: { maxPods: 200 }\n    extraMounts: [{ destination: /var/a }]\n';
 
   expect(migrateConfig(patch, { from: 'v1.13', to: 'v1.14' }).text).toBe(patch);
 });
 
-test('arguments that kube-proxy ignores beside its configuration file become fields of that file', () => {
+test('arguments that kube-proxy would ignore become fields of its config file', () => {
   const patch =
     'cluster:\n  proxy:\n    extraArgs: { metrics-bind-address: "0.0.0.0:10249", ipvs-strict-arp: "true", v: "2" }\n';
 

@@ -65,7 +65,7 @@ nameservers:
   ]);
 });
 
-test('for 1.14 the Kubernetes settings move as well, and what was none becomes a delete', () => {
+test('for 1.14 the Kubernetes settings move too, and the CNI `none` becomes a deletion of the Flannel document', () => {
   const { notices, text } = migrateConfig(PATCH, { from: '1.11', to: '1.14' });
 
   expect(text).toContain(
@@ -76,7 +76,7 @@ test('for 1.14 the Kubernetes settings move as well, and what was none becomes a
   expect(notices).toEqual([]);
 });
 
-test('comments inside what is turned into something else are kept above what it became', () => {
+test('comments inside a converted value move above the new document', () => {
   const text =
     'machine:\n  network:\n    extraHostEntries:\n      - ip: 10.0.0.9 # the NAS\n        aliases: [nas] # short\n';
 
@@ -85,7 +85,7 @@ test('comments inside what is turned into something else are kept above what it 
   );
 });
 
-test('a value that is bound to its document by an anchor stays, and the reason is said', () => {
+test('a value that uses a YAML anchor stays, with a notice', () => {
   const text = 'machine:\n  env: &e {A: b}\n  sysctls: *e\n';
 
   const { notices, ...rest } = migrateConfig(text, { from: '1.12', to: '1.14' });
@@ -106,7 +106,7 @@ const INTERFACES = `machine:
         vlans: [{vlanId: 20, dhcp: true, mtu: 1400}]
 `;
 
-test('network interfaces stay unless link documents are asked for, and the loss of default DHCP is said', () => {
+test('network interfaces stay unless link documents are requested, and the loss of default DHCP is reported', () => {
   const kept = migrateConfig(INTERFACES, { from: '1.11', to: '1.12' });
   const linked = migrateConfig(INTERFACES, { from: '1.11', to: '1.12', links: true });
 
@@ -144,7 +144,7 @@ test('network interfaces stay unless link documents are asked for, and the loss 
   ]);
 });
 
-test('interfaces of which one part has no document stay whole', () => {
+test('all interfaces stay if any of their settings cannot be migrated', () => {
   const { notices, text } = migrateConfig(`${INTERFACES}      - {interface: wg0, wireguard: {privateKey: x}}\n`, {
     from: '1.11',
     to: '1.12',
@@ -161,7 +161,7 @@ test('migrating a second time changes nothing', () => {
   expect(migrateConfig(once.text, { from: '1.14', to: '1.14' })).toEqual({ text: once.text, changes: [], notices: [] });
 });
 
-test('a document that the file already holds takes the moved field in, and what it says itself wins', () => {
+test('a moved field merges into an existing document, whose own values win', () => {
   const text =
     'machine: {sysctls: {a: "1"}, network: {hostname: old}}\n---\napiVersion: v1alpha1\nkind: HostnameConfig\nhostname: new\n';
 
@@ -173,7 +173,7 @@ test('a document that the file already holds takes the moved field in, and what 
   expect(migrated.notices.map(({ path }) => path)).toEqual(['hostname']);
 });
 
-test('settings of a map that a document of the file has as well are added to it', () => {
+test('moved map entries are added to the map of an existing document', () => {
   const text =
     'machine:\n  sysctls:\n    a: "1"\n    b: "2"\n---\napiVersion: v1alpha1\nkind: SysctlConfig\nparams:\n  b: "3"\n';
 
@@ -194,7 +194,7 @@ test('two entries for one address become one document with all names', () => {
   ]);
 });
 
-test('a password that looks like a number stays', () => {
+test('a password that looks like a number is preserved', () => {
   const text = 'machine: { registries: { config: { r.lan: { auth: { username: me, password: 20240115 } } } } }\n';
 
   expect(migrateConfig(text, { from: '1.11', to: '1.12' }).text).toMatch(
@@ -202,7 +202,7 @@ test('a password that looks like a number stays', () => {
   );
 });
 
-test('that an install loses its support of an old BIOS is said', () => {
+test('dropping legacyBIOSSupport is reported', () => {
   const text = 'machine: { install: { disk: /dev/sda, legacyBIOSSupport: true } }\n';
 
   const { notices } = migrateConfig(text, { from: '1.13', to: '1.14' });
@@ -210,7 +210,7 @@ test('that an install loses its support of an old BIOS is said', () => {
   expect(notices.map(({ message }) => message)).toEqual([expect.stringContaining('legacyBIOSSupport is dropped')]);
 });
 
-test('what has no successor stays and is said, and a JSON patch is left alone with a reason', () => {
+test('a field without a successor and a JSON patch both stay unchanged, with a notice', () => {
   const kubelet = migrateConfig('machine:\n  kubelet:\n    extraMounts: []\n    extraArgs: {v: "2"}\n', {
     from: '1.13',
     to: '1.14',
@@ -224,7 +224,7 @@ test('what has no successor stays and is said, and a JSON patch is left alone wi
   expect(json).toMatchObject({ changes: [], notices: [{ path: '' }] });
 });
 
-test('the migrated patch does on a 1.14 config what the old one did on an older one', () => {
+test('a migrated patch has the same effect on a 1.14 config as the original had on an older config', () => {
   const base =
     'apiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n---\napiVersion: v1alpha1\nkind: KubeFlannelCNIConfig\n';
 
@@ -240,7 +240,7 @@ test('the migrated patch does on a 1.14 config what the old one did on an older 
   expect(text).toContain("auto: 'off'\nhostname: node-1\n");
 });
 
-test('any document without kind becomes documents with only keys and structures that the new Talos knows', () => {
+test('migrating any v1alpha1 document produces only keys and structures that the new Talos knows', () => {
   const legacy = documentValue(documentTable('1.13'), 'v1alpha1');
 
   fc.assert(
@@ -249,7 +249,7 @@ test('any document without kind becomes documents with only keys and structures 
 
       const { notices } = migrateConfig(text, { from: '1.13', to });
 
-      // Nonsense in a field ("yes" as a subnet) may well be refused by its successor.
+      // Ignore invalid values: the new document may reject random input, such as "yes" for a subnet.
       expect(
         notices.filter(({ message }) => /unknown here|expected a (?:map|list)|does not know/.test(message)),
       ).toEqual([]);
@@ -258,7 +258,7 @@ test('any document without kind becomes documents with only keys and structures 
   );
 });
 
-test('what is newer than this Ichor stays as it is, with a notice', () => {
+test("settings that are newer than Ichor's tables stay unchanged, with a notice", () => {
   const text =
     'machine:\n  network: {hostname: a}\n  quantum: 1\n---\napiVersion: v1alpha1\nkind: QuantumConfig\nname: q\n';
 
@@ -269,7 +269,7 @@ test('what is newer than this Ichor stays as it is, with a notice', () => {
   expect(notices.map(({ path, line }) => `${path}@${line}`)).toEqual(['v1alpha1 machine.quantum@3', 'QuantumConfig@5']);
 });
 
-test('a deletion goes on deleting what took the field’s place, or stays and is said', () => {
+test("a field deletion becomes a deletion of the field's successor, or stays with a notice", () => {
   const migrate = (field: string) =>
     migrateConfig(`cluster: {${field}: {$patch: delete}}\n`, { from: 'v1.11.6', to: 'v1.14.1' });
   const plugins = migrateConfig('cluster:\n  apiServer:\n    # ours\n    admissionControl: {$patch: delete}\n', {
@@ -286,7 +286,7 @@ test('a deletion goes on deleting what took the field’s place, or stays and is
   });
 });
 
-test('a key without a value takes only its comments with it, not the section below', () => {
+test('removing a key without a value moves its comments, but leaves the next section intact', () => {
   const text =
     'machine:\n  udev:\n    rules:\n      # - KERNEL=="a"\n  features:\n    rbac: true\n  time:\n    # ours\n  install:\n    wipe: true\n';
 
@@ -296,7 +296,7 @@ test('a key without a value takes only its comments with it, not the section bel
   expect(migrated).toContain('  install:\n    wipe: true\n');
 });
 
-test('what is off stays off in words that every release takes', () => {
+test('disabled features stay disabled, in a form that every release accepts', () => {
   const off = (text: string, to: string): string => migrateConfig(text, { from: '1.11', to }).text;
   const features =
     'machine: { features: { stableHostname: false, hostDNS: { enabled: false, resolveMemberNames: true } } }\n';
@@ -311,7 +311,7 @@ test('what is off stays off in words that every release takes', () => {
   expect(off(features, '1.14')).toMatch(/enabled: false\n +forwardKubeDNSToHost: false\n +resolveMemberNames: false/);
 });
 
-test('kernel arguments of a patch stay, with the word that they need beside them', () => {
+test("a patch's kernel arguments stay, with a notice that they need grubUseUKICmdline: false", () => {
   const notices = (install: string) =>
     migrateConfig(`machine: { install: { extraKernelArgs: [a=b]${install} } }\n`, { from: '1.11', to: '1.12' }).notices;
 
@@ -319,7 +319,7 @@ test('kernel arguments of a patch stay, with the word that they need beside them
   expect(notices(', grubUseUKICmdline: false')).toEqual([]);
 });
 
-test('no comment is lost: of the file, of a section that goes, of a field that was commented out', () => {
+test('file comments, comments of a removed section and commented-out fields are all kept', () => {
   const text =
     '# of the file\n---\n# of the document\n\nmachine:\n  network:\n    disableSearchDomain: true\n    #nameservers: [1.1.1.1]\n';
 
@@ -328,7 +328,7 @@ test('no comment is lost: of the file, of a section that goes, of a field that w
   expect(migrated).toMatch(/^# of the file\n\n# of the document\n\n#nameservers: \[1.1.1.1\]\napiVersion: v1alpha1\n/);
 });
 
-test('what talhelper escaped is left to its import', () => {
+test("talhelper's escaped directives stay, with a notice that points to `ichor import talhelper`", () => {
   const text = 'cluster: { apiServer: { admissionControl: { $$patch: delete } } }\n';
 
   expect(migrateConfig(text, { from: '1.11', to: '1.14' })).toMatchObject({
@@ -337,7 +337,7 @@ test('what talhelper escaped is left to its import', () => {
   });
 });
 
-test('an install disk that is given by a link is selected by the links of the disks', () => {
+test('a symlinked install disk is selected through disk.symlinks', () => {
   const patch = 'machine: { install: { disk: /dev/disk/by-id/ata-S6Z1, image: "example.org/installer:v1.14.1" } }\n';
 
   const { text } = migrateConfig(patch, { from: '1.13', to: '1.14' });
@@ -358,7 +358,7 @@ test.each([
   ['{ model: "WD*" }', 'glob("WD*", disk.model)'],
   ['{ model: "CT1000 [OEM]?" }', 'disk.model == "CT1000 [OEM]?"'],
   ['{ type: ssd, busPath: "/pci0000:00/*" }', '!disk.rotational && glob("/pci0000:00/*", disk.bus_path)'],
-])('the old disk selector %s becomes the expression that Talos makes of it', (selector, expression) => {
+])('the old disk selector %s converts to the same expression as in Talos', (selector, expression) => {
   const patch = `machine: { install: { diskSelector: ${selector}, image: "example.org/installer:v1.14.1" } }\n`;
 
   const [document] = parseAllDocuments(migrateConfig(patch, { from: '1.13', to: '1.14' }).text);
@@ -368,7 +368,7 @@ test.each([
   );
 });
 
-test('manifests get documents of their own, each with a name that Talos takes and no other has', () => {
+test('each manifest gets its own document, with a valid and unique name', () => {
   const patch = `cluster:
   extraManifests:
     - https://a.example/a-2.yaml
@@ -395,7 +395,7 @@ test.each([
   ['machine: { kernel: { modules: [{ name: zfs, $patch: delete }] } }', 'KernelModuleConfig', 'zfs'],
   ['machine: { registries: { mirrors: { docker.io: { $patch: delete } } } }', 'RegistryMirrorConfig', 'docker.io'],
   ['machine: { network: { extraHostEntries: [{ ip: 10.0.0.1, $patch: delete }] } }', 'StaticHostConfig', '10.0.0.1'],
-])('what a patch deletes is deleted, and not made: %s', (patch, kind, name) => {
+])('deleting an entry becomes a document deletion, not a new document: %s', (patch, kind, name) => {
   const { text } = migrateConfig(`${patch}\n`, { from: 'v1.11.0', to: 'v1.14.1' });
 
   expect(text).toBe(`apiVersion: v1alpha1\nkind: ${kind}\nname: ${name}\n$patch: delete\n`);

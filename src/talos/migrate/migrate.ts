@@ -244,7 +244,7 @@ class Migrator {
     return document;
   }
 
-  /** Comments above a key, or above a section that is removed with it, go above the document that takes over. */
+  /** Moves the comments above each removed key, and above its removed parent sections, to the new document. */
   #carryComments(source: string, removed: readonly Removed[], gone: ReadonlySet<FoundPair['pair']>): void {
     const carried = new Set<FoundPair['pair']>();
     for (const { documents, found } of removed) {

@@ -7,7 +7,7 @@ function migratedArguments(lines: readonly string[]) {
   return { notices: notices.map(({ message }) => message), text: after };
 }
 
-test('OpenID Connect by arguments becomes the authentication config that means the same', () => {
+test('OpenID Connect arguments become an equivalent authentication config', () => {
   const { notices, text } = migratedArguments([
     '# our login',
     'oidc-issuer-url: https://auth.example/realms/a',
@@ -58,7 +58,7 @@ test.each([
   ['oidc-username-prefix: "-"', 'claim: sub\n          prefix: ""'],
   ['oidc-username-prefix: "oidc:"', 'claim: sub\n          prefix: "oidc:"'],
   ['anonymous-auth: true', 'anonymous:\n    enabled: true'],
-])('with %s users keep their names and rights', (line, expected) => {
+])('with %s, users keep their names and permissions', (line, expected) => {
   expect(migratedArguments(['oidc-issuer-url: https://a', 'oidc-client-id: b', line]).text).toContain(expected);
 });
 
@@ -66,14 +66,14 @@ test.each([
   ['oidc-client-id: b', /^oidc-client-id: stays, .* oidc-issuer-url and oidc-client-id are not both here/],
   ['authentication-config: /etc/a.yaml', /^authentication-config stays/],
   ['authorization-mode: Node,Webhook', /^authorization-mode: stays/],
-])('what only a person can write again stays an argument, and is named: %s', (line, notice) => {
+])('an argument that needs manual migration stays, with a notice: %s', (line, notice) => {
   const { notices, text } = migratedArguments([line]);
 
   expect(notices).toEqual([expect.stringMatching(notice)]);
   expect(text).toContain(line);
 });
 
-test('arguments that say what is so anyway leave nothing behind', () => {
+test('arguments that restate the defaults are dropped', () => {
   expect(migratedArguments(['anonymous-auth: "false"', 'authorization-mode: Node,RBAC'])).toEqual({
     notices: [expect.stringContaining('anonymous-auth is dropped')],
     text: '',

@@ -1,5 +1,5 @@
 /**
- * Network interfaces as link documents: only on request, because the first such document switches default DHCP off for every
+ * Migrates network interfaces to link documents. This is opt-in, because any link document disables default DHCP on every
  * link of the machine.
  */
 import type { PlainObject, PlainValue } from '../documents-text.ts';

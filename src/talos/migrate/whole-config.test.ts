@@ -12,7 +12,7 @@ cluster:
   discovery: { enabled: false }
 `;
 
-test('a whole config says in documents what its fields implied: Flannel, the taint, and who may ask without a name', () => {
+test('a full config gets explicit documents for its implied defaults: Flannel, the taint and anonymous authentication', () => {
   const { text } = migrateConfig(WHOLE, { from: '1.13', to: '1.14' });
   const documents = parseAllDocuments(text).map((document) => document.toJS());
   const documentOf = (kind: string) => documents.find((document) => document.kind === kind);
@@ -26,7 +26,7 @@ test('a whole config says in documents what its fields implied: Flannel, the tai
   expect(text).not.toContain('$patch');
 });
 
-test('a whole config without a CNI and with open control planes stays so', () => {
+test('a full config with no CNI and with schedulable control planes gets neither Flannel nor the taint', () => {
   const open = WHOLE.replace('cluster:', 'cluster:\n  allowSchedulingOnControlPlanes: true').replace(
     '{ pod',
     '{ cni: { name: none }, pod',

@@ -3,7 +3,7 @@ import type { GoStruct, GoValue } from '../values/value.ts';
 import type { PatchedDocument } from './strategic.ts';
 import { isSame } from './strategic.ts';
 
-/** Paths of lists that hold an element more often than before, and more than once. */
+/** Returns the paths of lists that gained a duplicate element. */
 export function repeatedElements(
   before: readonly PatchedDocument[],
   after: readonly PatchedDocument[],

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { entryOf, resolveAlias } from '../yaml/node.ts';
 import type { MapEntry, MapNode, SequenceNode, YamlNode } from '../yaml/node.ts';
 
-/** The meaning of one `$patch: delete`. */
+/** The target of one `$patch: delete`. */
 export interface DeleteSelector {
   readonly kind: 'selector';
   /** Empty for a whole document. List indexes are written as `[0]`. */
@@ -148,7 +148,7 @@ class Search {
   }
 }
 
-/** Like the search itself, this does not follow aliases. */
+/** True if the node contains a delete directive. Like `#visit`, this does not follow aliases. */
 function holdsDelete(node: YamlNode): boolean {
   if (node.kind === 'seq') return node.items.some(holdsDelete);
   return (
@@ -174,7 +174,7 @@ function directText(root: MapNode, key: string): string | undefined {
   return value === undefined ? undefined : scalarText(value);
 }
 
-/** Nothing but `version`, `kind` and `name`: there is nothing to merge. */
+/** True if the document has no content to merge besides `version`, `kind` and `name`. */
 function isBare(node: YamlNode): boolean {
   const root = resolveAlias(node);
   if (root.kind !== 'map') return false;

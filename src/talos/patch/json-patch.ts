@@ -84,7 +84,7 @@ function tested(document: Container, operation: JsonOperation): JsonValue {
   throw failed(`the test of ${path} failed`);
 }
 
-/** Changes the container in which the path ends. */
+/** Edits the map or list that holds the path's last segment. */
 function change(document: JsonValue, path: string, edit: (parent: Container, key: string) => Container): Container {
   const steps = stepsOf(path);
   const last = steps.pop();

@@ -51,12 +51,12 @@ function fromParsed(value: unknown): JsonValue {
   return { kind: 'object', entries: new Map(entries.map(([key, inner]) => [key, fromParsed(inner)])) };
 }
 
-/** As yaml.v2 reads a document for `YAMLToJSON`. */
+/** Converts YAML to JSON as `YAMLToJSON` does with yaml.v2. */
 export function jsonOfYaml11(node: YamlNode): JsonValue {
   return fromNode(node, YAML_11);
 }
 
-/** The members of an operation that was written in YAML: any scalar can be a key of the operation, but only texts can be keys in its values. */
+/** Reads the members of an operation written in YAML. Top-level keys may be any scalar, but keys inside the values must be strings. */
 export function membersOf(operation: MapNode): ReadonlyMap<string, JsonValue> {
   return new Map(
     mergedEntries(operation).map(({ key, value }) => {

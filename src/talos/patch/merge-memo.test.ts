@@ -21,13 +21,13 @@ function read(patcher: Patcher, config: string, patches: readonly string[]): Cas
   return { documents: readDocuments(config, patcher.context), patches: patches.map((text) => patcher.load(text)) };
 }
 
-/** As a renderer does for what many nodes have. */
+/** Marks the values as shared, as the renderer does for values that many nodes have in common. */
 function share(shared: SharedValues, { documents, patches }: Case): void {
   const parts = patches.flatMap((patch) => (patch.kind === 'strategic' ? patch.parts : []));
   for (const part of [...documents, ...parts]) if (part.kind === 'typed') shared.addAll(part.value);
 }
 
-/** The config after the patches, each of them twice, and what was said; or why not. */
+/** Applies all patches twice. Returns the config and the warnings, or the error. */
 function patched(patcher: Patcher, { documents, patches }: Case, forms?: WrittenForms): unknown {
   try {
     let current = documents;
@@ -43,8 +43,8 @@ function patched(patcher: Patcher, { documents, patches }: Case, forms?: Written
   }
 }
 
-describe('merging what is shared once', () => {
-  test.each(TALOS_MINORS)('gives what merging it again gives, on Talos %s', (minor) => {
+describe('the merge cache', () => {
+  test.each(TALOS_MINORS)('gives the same result as an uncached merge on Talos %s', (minor) => {
     const table = documentTable(minor);
     const document = fc
       .constantFrom('v1alpha1', 'v1alpha1', ...table.kinds.keys())
@@ -63,7 +63,7 @@ describe('merging what is shared once', () => {
 
         const again = patched(plain, read(plain, config, patches));
 
-        // The second time all merges and forms are known.
+        // The second call gets its merges and written forms from the cache.
         expect(patched(remembering, one, forms)).toEqual(again);
         expect(patched(remembering, one, forms)).toEqual(again);
       }),
@@ -71,7 +71,7 @@ describe('merging what is shared once', () => {
     );
   });
 
-  test('gives the same object again, and another one for what is not shared', () => {
+  test('returns the same object for shared values, and a new object for unshared values', () => {
     const shared = new SharedValues();
     const patcher = createPatcher('1.13', { keepSelectors: true, shared });
     const config = 'machine: { kubelet: { image: a } }\ncluster: { network: { dnsDomain: b } }\n';

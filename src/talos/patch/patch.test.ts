@@ -25,7 +25,7 @@ encryption:
 const SANS =
   'machine: {certSANs: [10.5.0.2], network: {interfaces: [{deviceSelector: {physical: true}, dhcp: true}]}}\n';
 
-test('a patch to a volume loses its selector and size as in Talos, and says so', () => {
+test('patching a volume drops its selector and size as in Talos, with warnings', () => {
   const { text, warnings } = patchConfig(VOLUME, [ENCRYPTED], '1.13');
 
   expect(text).not.toContain('nvme');
@@ -35,7 +35,7 @@ test('a patch to a volume loses its selector and size as in Talos, and says so',
   ]);
 });
 
-test('with keepSelectors, a patch to a volume keeps what it does not mention, and a percentage replaces bytes', () => {
+test('with keepSelectors, a volume keeps the fields that a patch omits, and a percentage replaces bytes', () => {
   const percentage = 'apiVersion: v1alpha1\nkind: UserVolumeConfig\nname: data\nprovisioning: {maxSize: 80%}\n';
 
   const { text, warnings } = patchConfig(VOLUME, [ENCRYPTED, percentage], '1.13', { keepSelectors: true });
@@ -45,7 +45,7 @@ test('with keepSelectors, a patch to a volume keeps what it does not mention, an
   expect(warnings).toEqual([]);
 });
 
-test('a patch that is applied a second time is noticed by what it repeats', () => {
+test('applying a patch twice gives warnings about the duplicated list elements', () => {
   const once = patchConfig('version: v1alpha1\nmachine: {type: worker}\n', [SANS], '1.13');
   const twice = patchConfig(once.text, [SANS], '1.13');
 
@@ -56,14 +56,14 @@ test('a patch that is applied a second time is noticed by what it repeats', () =
   ]);
 });
 
-test('the delete of a document that is not there is refused before 1.14, where Talos crashes, and nothing from then on', () => {
+test('deleting a missing document is refused before 1.14, where Talos crashes, and is a no-op from 1.14 on', () => {
   const removal = 'apiVersion: v1alpha1\nkind: KmsgLogConfig\nname: x\n$patch: delete\n';
 
   expect(() => patchConfig(VOLUME, [removal], '1.13')).toThrow(PatchRefused);
   expect(patchConfig(VOLUME, [removal], '1.14').text).toBe(VOLUME);
 });
 
-test('structures are patched as texts are', () => {
+test('in-memory documents are patched in the same way as text', () => {
   const documents = [documentOf({ version: 'v1alpha1', machine: { type: 'worker' } })];
   const hostname = 'apiVersion: v1alpha1\nkind: HostnameConfig\nauto: off\nhostname: node-1\n';
 
@@ -122,7 +122,7 @@ test('a value that only a Talos newer than the tables understands is carried thr
   );
 });
 
-test('a refusal names what it refuses, and never the value', () => {
+test('a patch error describes the problem without quoting the value', () => {
   const secret = 'machine: {token: [swordfish]}\n';
 
   expect(() => patchConfig(VOLUME, [secret], '1.13')).toThrow(
@@ -131,7 +131,7 @@ test('a refusal names what it refuses, and never the value', () => {
 });
 
 // @proves F4-2
-test('a JSON patch is judged by the config that the patches before it leave, and the refusal says which they are', () => {
+test('a JSON patch is refused if earlier patches added documents, and the error names those patches', () => {
   const config = 'version: v1alpha1\nmachine:\n    type: worker\n';
   const json = '[{"op": "replace", "path": "/machine/type", "value": "controlplane"}]';
   const hostname = 'apiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n';
@@ -148,7 +148,7 @@ test('a JSON patch is judged by the config that the patches before it leave, and
   expect(() => patchConfig(`${config}---\n${hostname}`, [json], '1.13')).toThrow(/the config holds 2 documents$/);
 });
 
-test('a refusal of one of several patches names it', () => {
+test('with several patches, the error names the patch that failed', () => {
   const patches = ['machine: {token: a.b}\n', 'machine: {kubelet: {extraArgs: {a: {$patch: delete}}}}\n'];
 
   expect(() => patchConfig('version: v1alpha1\nmachine: {}\n', ['machine: {}\n', ...patches], '1.13')).toThrow(
@@ -156,7 +156,7 @@ test('a refusal of one of several patches names it', () => {
   );
 });
 
-test('what a Talos newer than known brings is carried through with a notice: kinds, keys and values', () => {
+test('kinds, keys and values from a newer Talos pass through with a notice', () => {
   const config =
     'apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nlinks: [a]\nbondMode: balance-quantum\nfuture: {a: 1}\n';
   const patch = 'apiVersion: v1alpha1\nkind: QuantumConfig\nname: q\n';

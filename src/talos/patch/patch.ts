@@ -51,7 +51,7 @@ export interface PatchOptions {
 }
 
 export interface PatcherOptions extends PatchOptions {
-  /** Values that many of the configs have in common: with `keepSelectors`, merging two such values is done once. */
+  /** Values that many configs have in common. With `keepSelectors`, merges of two shared values are cached. */
   readonly shared?: SharedValues;
 }
 
@@ -179,7 +179,7 @@ type State =
 class PatchRun {
   readonly warnings: PatchWarning[] = [];
   readonly #context: StrategicContext;
-  /** The patch that each document came from, to name it when a later patch cannot be applied because of the document. */
+  /** The patch that added each document. Used in the error if the document makes a later patch fail. */
   readonly #addedBy = new Map<string, string>();
 
   /** Document lists that are already validated and ordered. */

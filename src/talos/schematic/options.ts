@@ -15,7 +15,7 @@ export function optionsOf(node: SchematicNode | undefined): Emittable | undefine
   return node.entries.length === 0 ? undefined : rewritten(node, true);
 }
 
-/** `hasTextKeys`: the outermost map has text keys in Go, so that numbers there become text. */
+/** `hasTextKeys` is true for the outermost map. Go gives that map string keys, so its numeric keys become strings. */
 function rewritten(node: SchematicNode, hasTextKeys: boolean): Emittable {
   if (node.kind === 'seq') return { kind: 'seq', items: node.items.map((item) => rewritten(item, false)) };
   if (node.kind === 'scalar') return scalar(node.text, node.resolved);
@@ -62,7 +62,7 @@ function scalar(text: string, resolved: Resolved): Emittable {
   }
 }
 
-/** Go's `strconv.FormatFloat(value, 'g', -1, 64)`: an exponent below 1e-4 and from 1e6 on, of at least two digits. */
+/** Like Go's `strconv.FormatFloat(value, 'g', -1, 64)`. Values below 1e-4 or from 1e6 up get an exponent of at least two digits. */
 function goFloat(value: number): string {
   if (Number.isNaN(value)) return '.nan';
   if (!Number.isFinite(value)) return value > 0 ? '.inf' : '-.inf';

@@ -26,7 +26,7 @@ const CASES = FILES.flatMap((file) => readCases(file));
 const ACCEPTED = CASES.filter((entry) => entry.error === undefined);
 const REFUSED = CASES.filter((entry) => entry.error !== undefined);
 
-test('all recorded answers of the factory are here', () => {
+test('all recorded factory responses are loaded', () => {
   expect([CASES.length, ACCEPTED.length, REFUSED.length]).toEqual([682, 625, 57]);
 });
 
@@ -57,7 +57,7 @@ test('the vanilla schematic has its known id', () => {
 });
 
 // @proves F2-4
-test('an unknown key such as configPatches is an error that names the place and the known keys', () => {
+test('an unknown key such as configPatches is an error that gives its location and the valid keys', () => {
   expect(() => schematicId('customization:\n  configPatches: [a]\n')).toThrow(
     /line 2.*unknown key "configPatches" in customization/,
   );
@@ -70,14 +70,14 @@ test('an unknown key in an object is an error as well', () => {
   expect(() => schematicId({ customization })).toThrow(/unknown key "kernelArgs"/);
 });
 
-test('a date as a META value is refused with the remedy, because factories differ on it', () => {
+test('an unquoted date as a META value is refused with a hint, because factory versions treat it differently', () => {
   expect(() => schematicId('customization:\n  meta: [{key: 12, value: 2024-01-02}]\n')).toThrow(/quote it/);
 });
 
-test('any schematic given as an object has the id of the same schematic given as JSON', () => {
+test('a schematic has the same id whether it is given as an object or as JSON', () => {
   const word = fc
     .string({ unit: fc.constantFrom('a', 'yes', '0', ':', ' ', '#', '-', '\n', '"', "'", 'é', '=', '.'), maxLength: 8 })
-    // What go-yaml writes for several lines that begin with a blank is not read back as it was (a defect of its own).
+    // Because of a go-yaml bug, multi-line strings that start with white space do not round-trip.
     .filter((text) => !/^[ \n]/.test(text));
   const customization = fc.record(
     {

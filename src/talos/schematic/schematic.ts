@@ -49,7 +49,7 @@ export interface SchematicIdentity {
   /** 64 hexadecimal digits, as factories with go-yaml rc.5 or later compute it (image-factory 1.5 and the public one). */
   readonly id: string;
   readonly canonical: string;
-  /** Present only when a factory with an older go-yaml (image-factory 1.4.0 and before) answers another id. */
+  /** The id from a factory with an older go-yaml (image-factory 1.4.0 and before). Set if it differs from `id`. */
   readonly idOlder?: string;
   readonly canonicalOlder?: string;
 }

@@ -119,7 +119,7 @@ export function pemProblem(value: string, type?: string): Reason {
 
 const PEM_BLOCK = /(?:^|\n)-----BEGIN ([^\n]*?)-----[ \t\r]*\n([^-]*\n|)-----END \1-----[ \t\r]*(?=\n|$)/g;
 
-/** Go's `pem.Decode` recognises only such blocks: each on its own lines, with whole base64 inside. */
+/** Returns the labels of the blocks that Go's `pem.Decode` recognises. A block must be on its own lines and contain valid base64. */
 export function pemLabels(value: string): readonly string[] {
   return [...value.matchAll(PEM_BLOCK)].flatMap(([, label = '', body = '']) => {
     const packed = body.replaceAll(/\s/g, '');

@@ -1,4 +1,4 @@
-/** References of container images as go-containerregistry's `name.ParseReference` takes them (weak validation: defaults are filled in). */
+/** Parses image references like go-containerregistry's `name.ParseReference` with weak validation, which fills in defaults. */
 
 export interface ImageReference {
   readonly hasDigest: boolean;

@@ -13,7 +13,7 @@ cluster:
   controlPlane: {endpoint: https://10.5.0.2:6443}
 `;
 
-test('every problem is listed at once, with document, path and place', () => {
+test('all problems are listed at once, each with its document, path and position', () => {
   const text = `${WORKER}---
 apiVersion: v1alpha1
 kind: VLANConfig
@@ -30,7 +30,7 @@ vlanID: 9000
   ]);
 });
 
-test('unknown keys are all listed, with the nearest known one', () => {
+test('all unknown keys are listed, each with a suggestion', () => {
   const text = 'apiVersion: v1alpha1\nkind: HostnameConfig\nhostnam: a\nautos: off\n';
 
   const { load } = validateConfig(text, { talos: 'v1.13.9', mode: 'metal' });
@@ -41,7 +41,7 @@ test('unknown keys are all listed, with the nearest known one', () => {
   ]);
 });
 
-test('of a Talos newer than known, unknown kinds and keys are notices and never errors', () => {
+test('for a Talos newer than the tables, unknown kinds and keys are notices, not errors', () => {
   const text =
     'apiVersion: v1alpha1\nkind: QuantumConfig\nname: a\n---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\nfuture: 1\n';
 
@@ -54,7 +54,7 @@ test('of a Talos newer than known, unknown kinds and keys are notices and never 
 });
 
 // @proves S4-12
-test('a host name in the document without kind and a HostnameConfig conflict', () => {
+test('a hostname in v1alpha1 conflicts with a HostnameConfig', () => {
   const text = `${WORKER.replace('  install', '  network: {hostname: a}\n  install')}---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n`;
 
   const { errors } = validateConfig(text, { talos: 'v1.12.7', mode: 'metal' });
@@ -65,7 +65,7 @@ test('a host name in the document without kind and a HostnameConfig conflict', (
 });
 
 // @proves S4-78
-test('kernel arguments beside grubUseUKICmdline are refused from 1.12 on', () => {
+test('kernel arguments together with grubUseUKICmdline are refused from 1.12 on', () => {
   const text = WORKER.replace('{disk: /dev/sda}', '{disk: /dev/sda, extraKernelArgs: [a=b], grubUseUKICmdline: true}');
 
   expect(validateConfig(text, { talos: 'v1.12.7', mode: 'metal' }).errors).toHaveLength(1);
@@ -73,7 +73,7 @@ test('kernel arguments beside grubUseUKICmdline are refused from 1.12 on', () =>
   expect(validateConfig(text, { talos: 'v1.12.7', mode: 'cloud' }).errors).toEqual([]);
 });
 
-test('strict turns warnings about the document without kind into errors', () => {
+test('strict turns v1alpha1 warnings into errors', () => {
   const text = WORKER.replace('type: worker', 'type: join');
 
   const plain = validateConfig(text, { talos: 'v1.13.9', mode: 'metal' });
@@ -83,7 +83,7 @@ test('strict turns warnings about the document without kind into errors', () => 
   expect([strict.errors.length, strict.warnings.length]).toEqual([1, 0]);
 });
 
-test('a selector says what is wrong with it in words', () => {
+test('an invalid selector gets a readable error message', () => {
   const volume = (match: string): string =>
     `apiVersion: v1alpha1\nkind: UserVolumeConfig\nname: data\nprovisioning: {minSize: 1GiB, diskSelector: {match: '${match}'}}\n`;
   const said = (match: string): string | undefined =>
@@ -104,7 +104,7 @@ test('messages never quote keys and certificates', () => {
   expect(JSON.stringify(errors)).not.toContain('c2VjcmV0');
 });
 
-test('a kind that its own tag makes unreadable is a finding like any other', () => {
+test('a `kind` that does not match its YAML tag is reported as a load error', () => {
   const text = 'apiVersion: v1alpha1\nkind: !!bool HostnameConfig\nname: !!int a\n';
 
   expect(validateConfig(text, { talos: 'v1.14.1', mode: 'metal' }).load).toEqual([
@@ -116,7 +116,7 @@ test.each([
   ['v1.13.9', 'errors'],
   ['v1.13.40', 'warnings'],
   ['v1.16.0', 'warnings'],
-] as const)('what the tables object to is, for %s, among the %s', (talos, list) => {
+] as const)('for Talos %s, rule violations are reported as %s', (talos, list) => {
   const text = `${WORKER}---\n{ apiVersion: v1alpha1, kind: VLANConfig, name: lan.9000, parent: lan, vlanID: 9000 }`;
 
   const verdict = validateConfig(text, { talos, mode: 'metal' });

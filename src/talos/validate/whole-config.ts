@@ -146,7 +146,7 @@ function controlPlaneOnly(config: WholeConfig, context: RuleContext): void {
   }
 }
 
-/** Containers may depend on each other, but only on existing ones, and never in a circle. */
+/** Checks that container dependencies exist and have no cycles. */
 function containerDependencies(config: WholeConfig, context: RuleContext): void {
   const edges = new Map<string, readonly string[]>();
   const containers = config.documents.get('ContainerConfig') ?? [];

@@ -24,7 +24,7 @@ function readOrRefuse(text: string, minor: TalosMinor): string | undefined {
 interface Quoting {
   readonly place: 'map value' | 'map key' | 'free form';
   readonly word: string;
-  /** Absent where Talos refuses it. */
+  /** Absent if Talos rejects the input. */
   readonly text?: string;
 }
 
@@ -42,7 +42,7 @@ function asciiJson(value: PlainObject): string {
 }
 
 for (const minor of TALOS_MINORS) {
-  test(`configs are rewritten byte for byte as Talos ${minor} does, and refused where it refuses them`, () => {
+  test(`configs are rewritten byte for byte, or rejected, exactly as in Talos ${minor}`, () => {
     const cases = readCases(readFileSync(new URL(`${minor}.txtar`, fixtures), 'utf8'));
 
     const wrong = [...cases]
@@ -53,7 +53,7 @@ for (const minor of TALOS_MINORS) {
     expect(wrong).toEqual([]);
   });
 
-  test(`every word gets the quotes that Talos ${minor} gives it, as key, as value and in free-form data`, () => {
+  test(`every string is quoted as in Talos ${minor}, in keys, values and free-form data`, () => {
     const lines = readFileSync(new URL(`quoting-${minor}.jsonl`, fixtures), 'utf8')
       .trimEnd()
       .split('\n');
@@ -61,7 +61,7 @@ for (const minor of TALOS_MINORS) {
     const wrong = lines.filter((line) => {
       const { place, word, text }: Quoting = JSON.parse(line);
       const config = placed(place, word);
-      // Texts that Talos' own library could not read were given to it as ASCII JSON.
+      // Talos' library rejected these strings when they were passed as ASCII JSON, so use the same encoding here.
       return text === undefined
         ? readOrRefuse(asciiJson(config), minor) !== undefined
         : encodeDocuments([documentOf(config)], minor) !== text;

@@ -37,7 +37,7 @@ export interface TypedDocument {
   readonly value: GoStruct;
 }
 
-/** A kind that this Ichor does not know, of a newer Talos: carried through unchanged. */
+/** A document from a newer Talos, whose kind Ichor does not know. It passes through unchanged. */
 export interface UnknownDocument {
   readonly kind: 'unknown';
   readonly apiVersion: string;
@@ -73,7 +73,7 @@ export function readDocuments(text: string, context: ReadContext): readonly Conf
   return assemble(documents, context.minor);
 }
 
-/** One document of a stream; `seen` collects identities, since the same document twice is refused. Undefined for a skipped null. */
+/** Reads one document of a stream. `seen` tracks document identities, to reject duplicates. Returns undefined for a skipped null document. */
 export function readRoot(
   node: YamlNode,
   context: ReadContext,

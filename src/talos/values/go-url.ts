@@ -141,7 +141,7 @@ function checkPort(host: string, port: string): void {
 
 const USER_INFO = /^[A-Za-z0-9\-_.:~!$&'()*+,;=%@]*$/;
 
-/** `Userinfo.String` of what was parsed. */
+/** Normalises the user info like Go's `Userinfo.String`. */
 function canonicalUser(text: string): string {
   if (!USER_INFO.test(text)) throw bad(text, 'the part before its @ holds an invalid character');
   const colon = text.indexOf(':');
@@ -195,7 +195,7 @@ function unescape(text: string, part: Part): string {
   return Buffer.from(bytes).toString();
 }
 
-/** In a host only bytes beyond ASCII and the percent sign may be escaped; in a zone, also characters that need no escape, and a space. */
+/** A host may escape only non-ASCII bytes and `%`. A zone may escape `%`, spaces, and ASCII characters that need no escaping. */
 function mayBeEscaped(code: number, part: Part): boolean {
   if (code === 0x25) return true;
   if (part === 'host') return code >= 0x80;

@@ -7,7 +7,7 @@ const FOLDER = new URL('../../../test/fixtures/talos/odd/', import.meta.url);
 
 interface Recorded {
   readonly config: string;
-  /** Absent where Talos does not load it. */
+  /** Absent if Talos cannot load the config. */
   readonly text?: string;
 }
 
@@ -19,19 +19,16 @@ function recoded(config: string, context: ReturnType<typeof contextOfMinor>): st
   }
 }
 
-test.each(TALOS_MINORS)(
-  'odd values and unusual YAML are read, refused and written as Talos %s recorded it',
-  (minor) => {
-    const lines = readFileSync(new URL(`${minor}.jsonl`, FOLDER), 'utf8')
-      .trimEnd()
-      .split('\n');
-    const context = contextOfMinor(minor);
+test.each(TALOS_MINORS)('odd values and unusual YAML give the results that were recorded from Talos %s', (minor) => {
+  const lines = readFileSync(new URL(`${minor}.jsonl`, FOLDER), 'utf8')
+    .trimEnd()
+    .split('\n');
+  const context = contextOfMinor(minor);
 
-    const wrong = lines
-      .map((line): Recorded => JSON.parse(line))
-      .filter(({ config, text }) => recoded(config, context) !== text);
+  const wrong = lines
+    .map((line): Recorded => JSON.parse(line))
+    .filter(({ config, text }) => recoded(config, context) !== text);
 
-    expect(lines.length).toBeGreaterThan(500);
-    expect(wrong).toEqual([]);
-  },
-);
+  expect(lines.length).toBeGreaterThan(500);
+  expect(wrong).toEqual([]);
+});

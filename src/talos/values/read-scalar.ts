@@ -22,7 +22,7 @@ export function mismatch(node: YamlNode, wanted: string): IchorError {
   return new IchorError('invalid-input', `line ${node.at.line}: expected ${wanted}, got ${found}`);
 }
 
-/** The text of a scalar as a string field takes it: numbers and booleans become their text. */
+/** Reads a scalar into a string field. Numbers and booleans become strings. */
 export function readText(node: ScalarNode, minor: TalosMinor): string {
   if (node.resolved.kind === 'timestamp' && isAtLeastMinor(minor, '1.14')) throw mismatch(node, 'a string');
   return node.text;

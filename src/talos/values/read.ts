@@ -1,6 +1,6 @@
 /**
- * Reads a YAML tree as a value of a type of Talos' documents, as strictly as Talos does: unknown keys, wrong kinds of values and
- * keys that are there twice are errors.
+ * Decodes a YAML tree into one of Talos' document types, as strictly as Talos does: unknown keys, wrong value types and
+ * duplicate keys are errors.
  */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';

@@ -3,7 +3,7 @@
  * them differently. Values are never changed in place.
  */
 
-/** `null` is Go's nil: of a pointer, list, map or free-form value. A field that is missing in a struct has its type's zero value. */
+/** `null` stands for a nil Go pointer, list, map or free-form value. A missing struct field has its type's zero value. */
 export type GoValue =
   | null
   | string
@@ -39,7 +39,7 @@ export interface GoMap {
   readonly entries: ReadonlyMap<string, GoValue>;
 }
 
-/** A free-form map with keys that are not all strings: another Go type, which does not merge with the usual one. */
+/** A free-form map with non-string keys. Go gives it a different type, which cannot be merged with a string-keyed map. */
 export interface GoGeneralMap {
   readonly kind: 'general-map';
   readonly entries: readonly (readonly [key: GoValue, value: GoValue])[];

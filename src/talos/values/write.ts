@@ -112,7 +112,7 @@ function writeSortedMap(entries: ReadonlyMap<string, GoValue>, write: (value: Go
   return { kind: 'map', entries: sorted.map(([key, inner]) => [{ kind: 'str', text: key }, write(inner)] as const) };
 }
 
-/** Go's `strconv.FormatFloat(value, 'g', -1, 64)`: an exponent below 1e-4 and from 1e6 on, of at least two digits. */
+/** Like Go's `strconv.FormatFloat(value, 'g', -1, 64)`. Values below 1e-4 or from 1e6 up get an exponent of at least two digits. */
 function goFloat(value: number): string {
   if (Number.isNaN(value)) return '.nan';
   if (!Number.isFinite(value)) return value > 0 ? '.inf' : '-.inf';

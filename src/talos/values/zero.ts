@@ -56,7 +56,7 @@ export function isPlainlyZero(value: GoValue): boolean {
   return value.kind === 'float' && value.value === 0;
 }
 
-/** From 1.14 on, a list of search domains that is there but empty is written (`SearchDomainList.IsZero`). */
+/** From 1.14 on, an explicitly empty list of search domains is written out (`SearchDomainList.IsZero`). */
 function isEmptyButWritten(field: FieldShape, value: GoValue, context: TypeContext): boolean {
   return field.key === 'domains' && field.replace && value !== null && isAtLeastMinor(context.minor, '1.14');
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDocuments } from './parse.ts';
 
-/** As talosctl 1.13.9 and 1.14.1 judge these patches. */
+/** The expected results come from talosctl 1.13.9 and 1.14.1. */
 const CASES = [
   ['# a\n\t# b\nmachine: {}\n', true],
   ['machine:\n  # a\n\n \t# b\n  sysctls: {}\n', true],
@@ -15,7 +15,7 @@ const CASES = [
   ['# a\n\t\nmachine: {}\n', false],
 ] as const;
 
-test.each(CASES)('a tab before a comment, %j, is taken: %s', (text, isTaken) => {
+test.each(CASES)('the tab before the comment in %j is accepted: %s', (text, isTaken) => {
   for (const minor of ['1.13', '1.14'] as const) {
     const read = () => parseDocuments(text, minor);
     if (isTaken) expect(read()).toHaveLength(1);

@@ -319,7 +319,7 @@ function resolvedPlain(text: string, minor: TalosMinor): Resolved {
   return minor === '1.11' && text === '-0' ? { kind: 'int', value: 0n } : resolvePlain(text);
 }
 
-/** The core tags whose values are checked; under all others a scalar is a text. */
+/** The core tags whose values are checked. A scalar with any other tag is a string. */
 const CHECKED: ReadonlySet<string> = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map((word) => CORE + word));
 
 /** Undefined when the text does not fit the tag. */

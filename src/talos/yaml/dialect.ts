@@ -3,7 +3,7 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 
 export interface YamlDialect {
-  /** Quotes of strings that YAML 1.1 readers would take for booleans or base-60 numbers. */
+  /** The quote style for strings that YAML 1.1 would read as booleans or base-60 numbers. */
   readonly oldWords: 'single' | 'double';
   /** yaml.v3 does not quote `<<`. */
   readonly quotesMergeWord: boolean;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { parseDocuments } from './parse.ts';
 import { flatMapValue, plainValue } from './plain.ts';
 
-test('what the quick way reads of a map is what the parser reads', () => {
+test('the fast path for flat maps gives the same result as the parser', () => {
   const words = [
     'a',
     '/dev/sda',

@@ -1,4 +1,4 @@
-/** Natural order of texts as Go's YAML library has it for the keys of a map: a9 before a10, letters after everything else. */
+/** The natural sort order that Go's YAML library uses for map keys: a9 before a10, and letters after everything else. */
 
 const PLAIN_WORD = /^[a-zA-Z]*$/;
 

@@ -10,13 +10,13 @@ test.each([
   'base: &base {x: 1}\nother: *base\n',
   '{}\n',
   '12: twelve\n',
-])('the same values as the usual library gives: %j', (text) => {
+])('plain values match the result of the `yaml` package: %j', (text) => {
   const [document] = parseDocuments(text, '1.14');
 
   expect(document && plainValue(document)).toEqual(parse(text));
 });
 
-test('a value is written as Talos writes a resource, and read back as it was', () => {
+test('a value is written in the format of Talos resources, and round-trips', () => {
   const value = {
     since: '2026-01-02T03:04:05Z',
     mac: '00:23:24:00:00:01',

@@ -8,7 +8,7 @@ import { isBlankOrEnd, isWordCharacter } from './cursor.ts';
 import type { Cursor } from './cursor.ts';
 
 export interface ScanRules {
-  /** Whether the character ends a plain scalar inside `[]` or `{}`, beside white space and `: `. */
+  /** True if the character ends a plain scalar inside `[]` or `{}`. White space and `: ` are handled separately. */
   endsPlainInFlow(cursor: Cursor): boolean;
   /** True if `?` starts a key in flow context even without following white space. */
   readonly hasTightKeys: boolean;
@@ -53,7 +53,7 @@ function endsInRc6(cursor: Cursor): boolean {
   return cursor.code() === 0x3a && /^[ ,\]}]$/.test(cursor.character(1));
 }
 
-/** Printable ASCII but for `:`, flow indicators and white space. */
+/** Printable ASCII, except `:`, flow indicators and white space. */
 function isAnchorCharacter(code: number): boolean {
   return code > 0x20 && code < 0x7f && code !== 0x3a && !FLOW_INDICATOR.has(code);
 }

@@ -1,6 +1,6 @@
 /**
- * Cuts a YAML text into tokens as go-yaml's scanner does (a port of `internal/libyaml/scanner.go`). It refuses the same texts and reads
- * some differently from YAML 1.2, because this decides which configs Talos loads.
+ * Tokenises YAML like go-yaml's scanner (a port of `internal/libyaml/scanner.go`). It rejects the same input and has the same
+ * deviations from YAML 1.2, because go-yaml determines which configs Talos loads.
  */
 import { Cursor, isBlank, isBlankOrEnd, isBreak, TAB } from './cursor.ts';
 import type { NodePosition } from './node.ts';
@@ -36,7 +36,7 @@ export type SimpleTokenKind =
 
 /** Yields tokens by index. A token is returned once no other can be inserted before it. */
 export interface TokenSource {
-  /** Undefined beyond the last one, which is `end`. */
+  /** Returns undefined past the final `end` token. */
   token(index: number): Token | undefined;
 }
 

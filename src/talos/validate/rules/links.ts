@@ -48,7 +48,7 @@ function bond(document: Field, context: RuleContext): void {
   if (items(at(document, 'links')).length === 0) context.error(at(document, 'links'), 'a bond needs at least one link');
   const mode = at(document, 'bondMode');
   if (!isSet(mode)) context.error(mode, 'a bond needs its mode');
-  // Talos asks for the delays since 1.12.3.
+  // Talos warns about missing delays from 1.12.3 on.
   if (text(mode) !== '802.3ad' || (context.minor === '1.12' && context.patch < 3)) return;
   for (const key of ['miimon', 'updelay', 'downdelay']) {
     if (!isSet(at(document, key))) context.warning(at(document, key), `an 802.3ad bond should set ${key}`);

@@ -1,4 +1,4 @@
-/** Rules of the container runtime's and the discovery documents (Talos' `config/types/cri` and `cluster`). */
+/** Rules for the container runtime and discovery documents (Talos' `config/types/cri` and `cluster`). */
 import { readCertificate } from '../../../pki/inspect.ts';
 import { readPrivateKey } from '../../../pki/keys.ts';
 import { hostnameOf } from '../../values/go-url.ts';

@@ -83,7 +83,7 @@ function fitsScalar(name: string, value: GoValue): boolean {
     : whole >= -(2n ** (bits - 1n)) && whole < 2n ** (bits - 1n);
 }
 
-/** A float that JSON writes without fraction and exponent. */
+/** Converts a float to an integer if JSON would write it without a fraction or exponent. */
 function wholeOf(value: GoValue): bigint | undefined {
   if (!isFloat(value) || !Number.isInteger(value.value) || Math.abs(value.value) >= 1e21) return undefined;
   return BigInt(value.value);

@@ -68,7 +68,7 @@ function etcFile(document: Field, context: RuleContext): void {
   }
 }
 
-/** Go's `filepath.IsLocal`: relative, and never above where it starts. */
+/** Like Go's `filepath.IsLocal`: the path is relative, and never escapes its starting folder. */
 function isLocalPath(path: string): boolean {
   if (path.startsWith('/')) return false;
   let depth = 0;

@@ -158,7 +158,7 @@ function isGreater(least: Field, most: Field): boolean {
   return (parseByteSize(low.replace(/^-/, '')) ?? 0n) > (parseByteSize(high) ?? 0n);
 }
 
-/** A plain size, or bytes or percentage of a `maxSize`. */
+/** A size field as text. For `maxSize`, this is the byte size if set, or else the percentage. */
 export function sizeText(field: Field): string {
   const { value } = field;
   if (typeof value === 'object' && value !== null && value.kind === 'size')
