@@ -1,4 +1,4 @@
-/** Every form that `--confirm` takes. A test demands one for each action of `lifecycle/core/consent/consent.ts`. */
+/** Every form of value that `--confirm` accepts. A test checks that each action in `lifecycle/core/consent/consent.ts` has an entry. */
 
 /** `shortForm` is the legacy spelling from early versions; newer consents have none. */
 export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortForm?: string]>> = {

@@ -1,4 +1,4 @@
-/** The functions and values that the package exports, each in a sentence. */
+/** A one-sentence description of each function and value that the package exports. */
 
 export const EXPORTS: Readonly<Record<string, string>> = {
   openCluster: 'Opens a cluster file, to read its status and run operations. Rejects if the file has errors.',

@@ -1,4 +1,4 @@
-/** Keys of the cluster as a whole, and of how runs treat it. */
+/** Cluster-wide keys, including the settings for Ichor's runs. */
 import type { KeyEntries } from './key-entry.ts';
 
 export const CLUSTER_KEYS: KeyEntries = {

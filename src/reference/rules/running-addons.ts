@@ -1,4 +1,4 @@
-/** The findings of a plan about add-ons that run already. */
+/** Rules about add-ons that are already running. A plan reports their findings. */
 import type { RuleEntries } from './rule-entry.ts';
 
 export const RUNNING_ADDON_RULES = {

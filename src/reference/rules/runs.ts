@@ -1,4 +1,4 @@
-/** Rules about what one run would do, or what is in its way right now. */
+/** Rules about the actions that a run would take, and about anything that currently blocks the run. */
 import type { RuleEntries } from './rule-entry.ts';
 import { RUNNING_ADDON_RULES } from './running-addons.ts';
 
