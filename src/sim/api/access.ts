@@ -54,7 +54,7 @@ const ACCESS: Readonly<Record<string, readonly string[]>> = {
 /** Admin methods that any client may call on a node in maintenance mode. */
 const OPEN_IN_MAINTENANCE = ['ApplyConfiguration', 'BlockDeviceWipe'];
 
-/** The small maintenance server of 1.11 and 1.12. */
+/** The methods of the small API server that Talos 1.11 and 1.12 run in maintenance mode. */
 const SMALL_SERVER: Readonly<Record<string, readonly string[]>> = {
   'machine.MachineService': ['ApplyConfiguration', 'GenerateConfiguration'],
   'cosi.resource.State': ['Get', 'List', 'Watch', 'Create', 'Update', 'Destroy'],

@@ -7,7 +7,7 @@ export type Caller =
   | { readonly kind: 'anonymous' }
   | { readonly kind: 'certificate'; readonly roles: readonly string[] };
 
-/** Talos' extended key usage check: exactly client authentication. */
+/** The OID for client authentication. Talos requires this to be a client certificate's only extended key usage. */
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
 export type CertificateVerdict =
@@ -43,7 +43,7 @@ export function verifyClientCertificate(
   return { kind: 'accepted', roles: rolesOf(certificate) };
 }
 
-/** In Node `keyUsage` holds the extended key usage. */
+/** In Node.js, `keyUsage` holds the extended key usage. */
 export function hasOnlyClientAuth(certificate: X509Certificate): boolean {
   const usage: readonly string[] | undefined = certificate.keyUsage;
   return usage?.length === 1 && usage[0] === CLIENT_AUTH;
@@ -59,7 +59,7 @@ export function rolesOf(certificate: X509Certificate): readonly string[] {
 }
 
 function readRoles(certificate: X509Certificate): readonly string[] {
-  // Node returns undefined for an empty subject.
+  // Node.js returns undefined for an empty subject.
   const subject: string | undefined = certificate.subject;
   return (subject ?? '')
     .split('\n')

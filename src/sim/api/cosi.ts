@@ -1,4 +1,4 @@
-/** cosi.resource.State over the projected resources: Get, List, Watch, and the refusal of every write. */
+/** Serves cosi.resource.State from the simulated resources. Get, List and Watch work, and every write is refused. */
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { Code, ConnectError, type ServiceImpl } from '@connectrpc/connect';
@@ -55,7 +55,7 @@ export function stateService(served: ServedNode): ServiceImpl<typeof State> {
   };
 }
 
-/** Whether the caller lacks write permission. The small maintenance server makes no such distinction (recordings 03, 08). */
+/** Whether the caller lacks write permission. The maintenance server of 1.11 and 1.12 does not check this (recordings 03, 08). */
 function lacksWriteAccess(call: Call): boolean {
   const view = call.view();
   const isSmallServer = view.run.api.kind === 'maintenance' && !maintenanceIsFullApi(view.run.version);
@@ -134,7 +134,7 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
   }
 }
 
-/** Watches end with the API that they were opened on. */
+/** Ends a watch when the API that it was opened on stops. */
 function endWithNode(call: Call, opened: RunningView['run']): void {
   const { run } = call.simulation.view(call.machine);
   const isGone =

@@ -10,7 +10,7 @@ import type { Call } from './call.ts';
 import { requireControlPlane } from './etcd-methods.ts';
 import { tarEntry } from './machine-reads.ts';
 
-/** A gzip of a tar that is never closed: one entry without end blocks. */
+/** Returns the kubeconfig as a gzipped tar. The tar has one entry and no end-of-archive blocks. */
 export async function kubeconfigArchive(call: Call): Promise<Uint8Array> {
   const { run } = requireControlPlane(call, 'kubeconfig');
   const facts = run.config?.facts;

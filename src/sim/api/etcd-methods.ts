@@ -51,7 +51,7 @@ export async function listMembers(call: Call, isLocal: boolean): Promise<Message
 }
 
 /**
- * The etcd cluster that answers when all control planes are queried, if any runs. After a split, real Talos reaches either one by chance; the
+ * The running etcd cluster, if any, that answers a query to all control planes. After a split, real Talos reaches either cluster by chance; the
  * simulator prefers the older.
  */
 function anyEtcd(call: Call): ClusterState | undefined {

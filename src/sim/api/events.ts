@@ -40,11 +40,11 @@ export async function* streamEvents(call: Call, request: EventsRequest): AsyncGe
       if (request.withActorId !== '' && event.actor !== request.withActorId) continue;
       yield encodeEvent(event);
     }
-    // The stream ends without an error when the node goes down, right after the event about it.
+    // When the node goes down, the stream sends the event that announces this and then ends without an error.
     if (run.api.kind === 'down' && run.stage !== 'booting' && run.stage !== 'installing') return;
     // A stream opened on the maintenance API ends when that API stops.
     if (openedOn.kind === 'maintenance' && run.api.kind === 'secure') throw gracefulStop();
-    // Events that happened while the last ones were being sent are sent at once.
+    // If more events arrived while this batch was being sent, send them without waiting.
     if (call.simulation.view(call.machine).run !== run) continue;
     await call.simulation.nextChange(call.signal, call.machine);
     if (call.signal.aborted) await hang(call.signal);

@@ -73,7 +73,7 @@ function installerOf(text: string): string | undefined {
   }
 }
 
-/** An unknown mode is echoed back as requested. */
+/** Encodes the apply mode for the reply. An unknown mode is echoed back unchanged. */
 function encodeMode(mode: ApplyMode, asked: ApplyConfigurationRequest_Mode): ApplyConfigurationRequest_Mode {
   if (typeof mode === 'number') return asked;
   for (const [encoded, name] of MODES) if (name === mode) return encoded;
@@ -173,7 +173,7 @@ export function rollback(call: Call): Record<string, never> {
 /** The legacy upgrade: pulls the image, checks etcd, and reboots. Its etcd lock is released before the call returns. */
 export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ack: string; actorId: string }> {
   refuseInContainer(call);
-  // Always pull, since this call uses the in-memory image store and ignores the others.
+  // Always pull, since this call uses the in-memory image store and ignores the node's other stores.
   await pullImage(call, request.image, (why) => refusedInstaller(request.image, why));
   const { run } = call.view();
   const isUnchecked = request.force || (request.preserve && preserveSkipsEtcdChecks(run.version));
@@ -304,7 +304,7 @@ function metaId(key: number): string {
   return `0x${key.toString(16).padStart(2, '0')}`;
 }
 
-/** Pulls an image with the configured latency. Every valid reference outside an Image Factory exists. */
+/** Pulls an image with the configured latency. Any valid reference that does not point to an Image Factory is assumed to exist. */
 export async function pullImage(
   call: Call,
   reference: string,

@@ -224,7 +224,7 @@ export async function* logs(call: Call, request: LogsRequest): AsyncGenerator<{ 
   }
 }
 
-/** The CRI containerd answers only once it runs. */
+/** Throws Unavailable unless the CRI containerd is running. */
 export function requireCri(view: RunningView, what: string): void {
   if (view.run.services['cri']?.state === 'Running') return;
   const dialling = 'dial unix /run/containerd/containerd.sock: connect: no such file or directory';
@@ -266,7 +266,7 @@ const PULL_REPORT_MS = 15_000;
 /** The size of an installer with a few extensions, in MiB. */
 const INSTALLER_MIB = 120;
 
-/** machined reports a pull at its beginning, and then every 15 s. */
+/** machined logs an image pull when it starts, and then every 15 s. */
 function pullLines({ now, latencies, run: { pull } }: RunningView): readonly (readonly [number, string])[] {
   if (pull === undefined) return [];
   const { image, since } = pull;

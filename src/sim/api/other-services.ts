@@ -73,7 +73,7 @@ function encodeDisk(disk: DiskDefinition, isSystemDisk: boolean): MessageInitSha
   };
 }
 
-/** The checks and their texts are those of internal/app/storaged/server.go (1.13.9); secondaries are not simulated. */
+/** The checks and error texts follow internal/app/storaged/server.go (1.13.9). Secondary devices are not simulated. */
 function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
   const { machine } = call.view();
   const { device } = request;
@@ -212,7 +212,7 @@ async function* runInstaller(call: Call, order: InstallerRequest): AsyncGenerato
   yield { progress: { response: { case: 'exitCode', value: exitCode } } };
 }
 
-/** A node has three image stores, and LifecycleService looks only into the one that the request names. */
+/** A node has three image stores. LifecycleService searches only the store named in the request. */
 function imageStoreKey(store: ContainerdInstance | undefined, image: string): string {
   return `${store?.driver}/${store?.namespace} ${image}`;
 }
