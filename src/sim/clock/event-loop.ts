@@ -7,7 +7,7 @@ const QUIET_TURNS = 4;
 const LONGEST_REQUEST_MS = 2_000;
 
 export interface EventLoopWatch {
-  /** Resolves when all ready work has run, to true if any I/O occurred since the last call. */
+  /** Resolves when all ready work has run. The result is true if any I/O occurred since the last call. */
   settle(): Promise<boolean>;
   /** Excludes the message just read from the I/O count, because it belongs to the clock protocol. */
   ignoreEvent(): void;

@@ -9,7 +9,7 @@ import { watchEventLoop, type EventLoopWatch } from './event-loop.ts';
 import { readLines } from './lines.ts';
 import { Timers, type Timer } from './timers.ts';
 
-/** One clock per simulation. Two in the same process would each wait for the other to be idle, and time would stop. */
+/** One clock per simulation. Two clocks in the same process would each wait for the other to be idle, and time would stop. */
 const following = new Map<string, Clock>();
 
 export function createFollowingClock(address: SocketAddress, speed: number): Clock {

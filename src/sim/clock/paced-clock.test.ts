@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { sleep, withDeadline, type Clock } from '../../base/system.ts';
 import { createPacedClock, type Follower, type PacedClock } from './paced-clock.ts';
 
-/** Five simulated seconds are five milliseconds. */
+/** At this speed, five simulated seconds take five real milliseconds. */
 const SPEED = 1_000;
 
 const ends: (() => void)[] = [];
@@ -18,13 +18,13 @@ function paced(): PacedClock {
   return clock;
 }
 
-/** Keeps the processor, as a computer with other things to do. */
+/** Blocks the event loop, to imitate a busy computer. */
 function work(ms: number): void {
   const end = performance.now() + ms;
   while (performance.now() < end);
 }
 
-/** Answers each connection after work that takes longer than any deadline of the simulated world. */
+/** Starts a server that stays busy for longer than the simulated deadlines before it replies. Returns its port. */
 async function slowServer(): Promise<number> {
   const server = createServer((socket) => {
     socket.on('data', () => {
@@ -51,12 +51,12 @@ async function ask(port: number, clock: Clock, deadlineMs: number): Promise<stri
   }
 }
 
-describe('a simulated clock that waits for work', () => {
-  test('a deadline does not pass while the answer is being made', async () => {
+describe('a simulated clock that pauses while a process is busy', () => {
+  test('a deadline does not expire while the server is busy with the reply', async () => {
     expect(await ask(await slowServer(), paced(), 5_000)).toBe('here');
   });
 
-  test('a deadline passes where nobody answers', async () => {
+  test('a deadline expires if the server never replies', async () => {
     const server = createServer();
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -66,7 +66,7 @@ describe('a simulated clock that waits for work', () => {
     await expect(ask(port, paced(), 5_000)).rejects.toThrow();
   });
 
-  test('timers fire in the order of their time, however late it is', async () => {
+  test('timers fire in order of their due time, even if all are overdue', async () => {
     const clock = paced();
     const fired: number[] = [];
     const waits = [3_000, 1_000, 2_000].map((ms) => sleep(clock, ms).then(() => fired.push(ms)));
@@ -77,7 +77,7 @@ describe('a simulated clock that waits for work', () => {
     expect(fired).toEqual([1_000, 2_000, 3_000]);
   });
 
-  test('time waits for another process until it has nothing to do, and tells it when its timer is due', async () => {
+  test("the clock pauses until a follower is idle, and polls it when the follower's timer is due", async () => {
     const clock = paced();
     const start = clock.now();
     const asked: number[] = [];

@@ -8,7 +8,7 @@ import { Timers } from './timers.ts';
 
 export interface PacedClock extends Clock {
   readonly waitsForWork: true;
-  /** Counts the messages of followers. */
+  /** Detects when this process is idle. The clock server reports followers' messages to it, so that they do not count as work. */
   readonly watch: EventLoopWatch;
   /** Adds a follower, which must be idle for time to advance. Returns a function that removes it. */
   join(follower: Follower): () => void;
@@ -31,7 +31,7 @@ export interface FollowerState {
   readonly wasBusy: boolean;
 }
 
-/** The maximum lag behind the wall clock that is caught up later. */
+/** How far the simulation may fall behind the wall clock and still catch up. */
 const MAX_LAG_MS = 1_000;
 /** Shorter waits are skipped, since the timer overhead would exceed them. */
 const SHORTEST_WAIT_MS = 0.5;
