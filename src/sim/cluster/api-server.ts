@@ -31,9 +31,9 @@ export interface ApiRequest {
   readonly method: string;
   /** The path, including the query string. */
   readonly path: string;
-  /** PEM of the client's certificate, once the transport has checked who issued it; absent: anonymous. */
+  /** The client's certificate as PEM, after the transport has verified its issuer. Absent for an anonymous client. */
   readonly clientCertificate?: string;
-  /** Whatever certificate the client has shown, unchecked. */
+  /** The certificate that the client presented, whether or not it is valid. */
   readonly shownCertificate?: string | undefined;
   readonly headers?: Readonly<Record<string, unknown>> | undefined;
   readonly body?: string;
@@ -193,7 +193,7 @@ function answerList(
   all: readonly KubernetesObject[],
   query: URLSearchParams,
 ): ApiReply {
-  // Only a plain list with a limit is cheap enough to be passed on to etcd.
+  // While the cache is cold, a list is served from etcd only if it is cheap: it must have a limit and no selectors.
   const needsCache = !query.has('limit') || query.has('labelSelector') || query.has('fieldSelector');
   if (needsCache && isCacheCold(snapshot.cluster, kind, snapshot.now))
     return { ...status(429, 'TooManyRequests', 'storage is (re)initializing'), retryAfterMs: 1_000 };

@@ -82,7 +82,7 @@ export function metaPage(id: number, pageCount: number): Buffer {
   return page;
 }
 
-/** The entries of the root page are buckets. */
+/** Encodes a bbolt leaf page. On the root page, the entries are buckets. */
 export function leafPage(id: number, entries: readonly Entry[]): Buffer {
   const data = Buffer.concat(entries.flat());
   let at = 16 + 16 * entries.length;

@@ -1,5 +1,5 @@
 /**
- * etcd as the control planes of one cluster share it: membership, learners, quorum, leader, alarms. Data is not simulated, only its
+ * The etcd state that a cluster's control planes share: membership, learners, quorum, leader, alarms. Data is not simulated, only its
  * size.
  */
 
@@ -27,13 +27,13 @@ export interface EtcdMember {
 }
 
 export interface EtcdCluster {
-  /** How often a cluster was bootstrapped under this id. More than once means a split. */
+  /** How many times a cluster was bootstrapped under this id. More than once means a split brain. */
   readonly generation: number;
   readonly members: readonly EtcdMember[];
   readonly leader?: string;
   readonly raftTerm: number;
   readonly raftIndex: number;
-  /** `3.7` once all members run it, `downgraded` after EtcdDowngradeEnable; absent for 3.6. */
+  /** The storage version: `3.7` once all members run 3.7, `downgraded` after EtcdDowngradeEnable, and absent for 3.6. */
   readonly storage?: '3.7' | 'downgraded';
   /** The size of the data that every member holds. */
   readonly usedBytes?: number;
@@ -131,7 +131,7 @@ export function listedMembers(etcd: EtcdCluster): readonly EtcdMember[] {
   return etcd.members.toSorted((one, other) => (one.id < other.id ? -1 : 1));
 }
 
-/** Talos offers the leadership to the first other member of the list, in any state (internal/pkg/etcd/etcd.go). */
+/** Talos transfers leadership to the first other member in the list, even if that member is down (internal/pkg/etcd/etcd.go). */
 export function successorOf(etcd: EtcdCluster): EtcdMember | undefined {
   return listedMembers(etcd).find(({ id }) => id !== etcd.leader);
 }

@@ -1,6 +1,6 @@
 /**
- * PodDisruptionBudgets and evictions, as kubernetes/kubernetes has them in pkg/controller/disruption and pkg/registry/core/pod/storage/eviction.go.
- * The same contract suite runs against kube-apiserver with its controllers.
+ * PodDisruptionBudgets and evictions, modelled on kubernetes/kubernetes pkg/controller/disruption and pkg/registry/core/pod/storage/eviction.go.
+ * One contract suite tests both this code and a real kube-apiserver with its controllers.
  */
 import { listAt, numberAt, textAt, textMapAt, treeAt, type Tree } from '../machine/tree.ts';
 import { clusterOf, updateCluster, type Turn } from '../machine/turn.ts';
@@ -58,7 +58,7 @@ function statusOf(snapshot: ClusterSnapshot, budget: KubernetesObject, all: read
   };
 }
 
-/** The pod count for a numeric `minAvailable`, otherwise the controllers' total scale. A string is an error message. */
+/** Returns the number of pods if `minAvailable` is a number, otherwise their controllers' total replicas. On failure, returns the error text. */
 function expectedPods(
   snapshot: ClusterSnapshot,
   budget: KubernetesObject,
@@ -121,7 +121,7 @@ export interface Refusal {
   readonly code: number;
   readonly reason: string;
   readonly message: string;
-  /** The message of the budget. */
+  /** Explains why the disruption budget blocks the eviction. */
   readonly cause?: string;
 }
 

@@ -31,7 +31,7 @@ export function helmArgsOf(pod: Tree): Args | undefined {
   return pod['kind'] === 'Pod' && program === 'helm' ? args : undefined;
 }
 
-/** A new Helm pod does its work at once, if its account is an administrator. */
+/** Runs a new Helm pod's command immediately. The pod fails unless a ClusterRoleBinding makes its service account an administrator. */
 export function runHelmPod(turn: Turn, path: ObjectPath, pod: Tree): void {
   const args = helmArgsOf(pod);
   if (args === undefined || args[0] === 'template') return;

@@ -1,6 +1,6 @@
 /**
- * Kubernetes as bring-up sees it: which API servers answer, the Nodes with their readiness, the layer 2 VIP's owner. Pods and
- * leases are derived from it when they are asked for.
+ * The Kubernetes state that cluster bring-up depends on: running API servers, Nodes and their readiness, the layer 2 VIP's owner. Pods and
+ * Leases are derived from this state on request.
  */
 import type { Tree } from '../machine/tree.ts';
 import { hasQuorum, type EtcdCluster } from './etcd.ts';
@@ -54,7 +54,7 @@ export interface KubernetesCluster {
   readonly shared?: SharedAddress;
   /** Objects that clients have written, by kind, namespace and name. */
   readonly written: Readonly<Record<string, Tree>>;
-  /** The key with which each Secret of `written` is stored: `secretbox:key2:DIGEST`. */
+  /** The encryption key of each Secret in `written`, in the form `secretbox:key2:DIGEST`. */
   readonly secretKeys?: Readonly<Record<string, string>>;
   readonly resourceVersion: number;
 }
@@ -134,7 +134,7 @@ export function setApiServer(
   return { ...kubernetes, apiServers, resourceVersion: kubernetes.resourceVersion + 1 };
 }
 
-/** The kubelet of this machine sends no more status. Its Node stays Ready for the grace period. */
+/** Marks this machine's kubelet as down. Its Node stays Ready for the grace period. */
 export function withoutKubelet(kubernetes: KubernetesCluster, machine: string, now: number): KubernetesCluster {
   const node = Object.values(kubernetes.nodes).find((one) => one.isKubeletUp && one.machine === machine);
   return node === undefined ? kubernetes : updateNode(kubernetes, node.name, { isKubeletUp: false, heardAt: now });

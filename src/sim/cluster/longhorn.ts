@@ -1,6 +1,6 @@
 /**
- * Longhorn's Node objects, if its manager is installed. A Kubernetes node under pressure is not Ready for Longhorn, and neither are any of its
- * disks, whichever is full (longhorn-manager controller/node_controller.go, setReadyConditionForKubeNode,
+ * Longhorn's Node objects, if its manager is installed. When a Kubernetes node is under pressure, Longhorn marks the node and all its disks
+ * as not Ready, no matter which disk is full (longhorn-manager controller/node_controller.go, setReadyConditionForKubeNode,
  * markAllDisksNotReadyWhenNodeNotReady).
  */
 import { volumeViews } from '../machine/volume-views.ts';

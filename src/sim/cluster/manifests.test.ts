@@ -15,7 +15,7 @@ const MANIFEST = [
   '',
 ].join('\n');
 
-test('an inline manifest makes its object once; the object stays as it is when the config changes or loses it', async () => {
+test('an inline manifest creates its object once; editing or removing the manifest leaves the object unchanged', async () => {
   const clock = createVirtualClock();
   const cluster = await makeCluster('https://10.0.4.101:6443');
   const simulation = createSimulation({ clock, seed: 'manifests', machines: [makeMachine(1)] });

@@ -1,4 +1,4 @@
-/** Changes to a Node that do not come from its machine: by a person with kubectl, an operator, a cloud controller. */
+/** Changes to a Node that come from a kubectl user, an operator or a cloud controller, rather than from the Node's machine. */
 import * as z from 'zod';
 import { clusterOf, updateCluster, type Turn } from '../machine/turn.ts';
 import type { Simulation } from '../simulation.ts';

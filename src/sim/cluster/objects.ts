@@ -71,7 +71,7 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
   };
 }
 
-/** The kubelet reports disk pressure, so none is reported while the kubelet is down. */
+/** Whether the Node has disk pressure. Always false while the kubelet is down, because the kubelet reports this condition. */
 export function isUnderPressure(node: KubernetesNode, { world }: ClusterSnapshot): boolean {
   const machine = world.machines[node.machine];
   return machine !== undefined && node.isKubeletUp && imageSpace(machine).isUnderPressure;
@@ -224,7 +224,7 @@ export function leaseObjects(snapshot: ClusterSnapshot): readonly KubernetesObje
 
 export interface PodOptions {
   readonly name: string;
-  /** `kube-system` unless another one is named. */
+  /** Defaults to `kube-system`. */
   readonly namespace?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly image: string;

@@ -1,11 +1,11 @@
-/** Logs of pods: as the kubelet serves them, and as files on their node. Only a pod that renders a chart prints anything. */
+/** Pod logs, both from the kubelet's API and as files on the node. Logs are empty, except for pods that render a Helm chart. */
 import { gzipSync } from 'node:zlib';
 import { at, listAt, textAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { helmArgsOf, helmOutput } from './helm.ts';
 
-/** A pod's log, or the kubelet's health. Undefined for other paths, and for a pod that is on no node. */
+/** Serves a pod's log or the kubelet's health. Returns undefined for other paths, and for an unscheduled pod. */
 export function servedByKubelet(
   snapshot: ClusterSnapshot,
   pathname: string,
@@ -27,7 +27,7 @@ export function servedByKubelet(
   };
 }
 
-/** The file at this path of the node, in the format of the CRI. */
+/** The content of the node's log file at this path, in CRI log format. */
 export function logFile(snapshot: ClusterSnapshot, node: string, path: string): string | undefined {
   const pod = storedObjects(snapshot, 'Pod').find((one) => {
     const { namespace = '', name, uid } = one.metadata;
@@ -48,7 +48,7 @@ export function logFile(snapshot: ClusterSnapshot, node: string, path: string): 
 /** containerd splits lines at 16 KiB. The limit is lower here, so that the short stand-in logs are split too. */
 const CHUNK = /.{1,128}/g;
 
-/** A kubelet that requests its serving certificate from the cluster has none until an approver runs, which needs the pod network. */
+/** A kubelet that requests its serving certificate from the cluster must wait for a CSR approver. The approver needs the pod network. */
 function hasServingCertificate(snapshot: ClusterSnapshot, machine: string): boolean {
   const { extraArgs, rest } = snapshot.world.machines[machine]?.run?.config?.facts.kubelet ?? {};
   const asks =

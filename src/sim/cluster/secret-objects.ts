@@ -20,7 +20,7 @@ export function isBootstrapToken(cluster: ClusterState, token = ''): boolean {
   return secret === Buffer.from(token.slice(7)).toString('base64');
 }
 
-/** Talos creates the token's Secret once, and never changes or removes it. API servers only add to the CAs for extension servers. */
+/** Talos creates the token's Secret once, and never changes or removes it. The CA lists in `extension-apiserver-authentication` only grow. */
 export function publishSecrets(turn: Turn): void {
   const [cluster, run] = [clusterOf(turn), runOf(turn)];
   const secrets = run.following['kube-apiserver']?.secrets;
@@ -55,7 +55,7 @@ export function publishSecrets(turn: Turn): void {
     const missing = own.filter((pem) => !known.includes(pem));
     if (missing.length > 0) put(made, { data: { [key]: known + missing.join('') } });
   }
-  // The leading controller-manager publishes its issuing CA; here the first control plane by name leads.
+  // The controller-manager leader publishes its issuing CA. In the simulator, the leader is the control plane whose name sorts first.
   const root = pathOf('ConfigMap', 'kube-root-ca.crt');
   const leads = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
   if (leads && ca !== undefined && textAt(writtenObject(cluster, root), 'data', 'ca.crt') !== ca.crt)

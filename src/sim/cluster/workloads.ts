@@ -112,7 +112,7 @@ function controlled(snapshot: ClusterSnapshot): readonly Controlled[] {
 }
 
 /**
- * The pods to write to reach the replica count. A Deployment replaces a pod once it is terminating, a StatefulSet once it is gone. Surplus
+ * The pods to write to reach the replica count. A Deployment replaces a terminating pod at once; a StatefulSet waits until it is gone. Surplus
  * pods are marked for deletion.
  */
 function missingPods(snapshot: ClusterSnapshot, set: Controlled, all: readonly Tree[]): readonly Tree[] {
@@ -190,7 +190,7 @@ function isStranded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   return node !== undefined && !node.isKubeletUp && now - node.heardAt >= UNREACHABLE_MS;
 }
 
-/** Pods of Deployments, StatefulSets and DaemonSets, and those that clients have made, with the status from the kubelet. */
+/** The pods of Deployments, StatefulSets and DaemonSets, plus pods that clients created directly. Each has the status from its kubelet. */
 export function workloadPods(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
   return [...storedObjects(snapshot, 'Pod').map((pod) => withStatus(snapshot, pod)), ...daemonPods(snapshot)];
 }

@@ -134,7 +134,7 @@ function withServerMetadata(turn: Turn, { path, name, namespace, before, after }
   };
 }
 
-/** RFC 6902 as far as clients use it: `test`, `add`, `replace` and `remove`. Undefined when a test fails. */
+/** Applies the JSON Patch (RFC 6902) operations that clients use: `test`, `add`, `replace` and `remove`. Undefined if a `test` fails. */
 function patchedBy(object: Tree, operations: readonly unknown[]): Tree | undefined {
   let current: Tree | undefined = object;
   for (const operation of operations) {
