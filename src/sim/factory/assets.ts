@@ -22,7 +22,7 @@ export function assetContent(asset: SimAsset): Buffer {
   return content;
 }
 
-/** Schematic and version that a file of the simulated factory was made for. */
+/** Reads the schematic and Talos version that are embedded in a file from the simulated factory. */
 export function identifyAsset(
   content: Buffer,
 ): { readonly file: string; readonly talos: string; readonly schematicId: string } | undefined {

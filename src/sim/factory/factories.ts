@@ -10,7 +10,7 @@ import { createSimFactory, type SimFactory } from './factory.ts';
 export interface SimFactories {
   /** Returns the factory at a host, such as `factory.talos.dev` or `10.0.4.2:8080`. */
   at(host: string): SimFactory;
-  /** Resolves an image reference. Every image outside a factory exists. */
+  /** Resolves an image reference. An image that does not come from a factory is assumed to exist. */
   pull(reference: string): PulledImage;
   /** Whether this URL serves an ISO, disk image or other asset. */
   hasImage(url: string): boolean;

@@ -30,7 +30,7 @@ export interface SimFactoryOptions {
   readonly versions?: readonly string[] | 'every';
   /** False for a private factory, which has its own extensions and starts with no schematics. */
   readonly isPublic?: boolean;
-  /** How long the first request for an image takes to build it, in the clock's time; 0 by default. */
+  /** How long an image takes to build when it is first requested, measured on the given clock. Defaults to 0. */
   readonly coldBuildMs?: number;
   /** Publishes checksums beside the images. */
   readonly isEnterprise?: boolean;
@@ -44,7 +44,7 @@ export interface SimFactory {
   readonly faults: FaultPlan;
   /** Requests so far, `METHOD /path`. */
   readonly requests: readonly string[];
-  /** The schematic of an id that was submitted. The public factory has the vanilla one from the start. */
+  /** Looks up a submitted schematic by id. The public factory knows the vanilla schematic from the start. */
   schematic(id: string): Schematic | undefined;
   /** Marks the schematic of this id as submitted; its content is not known here. */
   rememberId(id: string): void;
