@@ -24,7 +24,7 @@ export type IpxeOutcome =
       readonly content: Buffer;
     }
   | { readonly kind: 'local'; readonly printed: readonly string[] }
-  /** Back to the firmware: `exit` with that status. */
+  /** The script ran `exit` with this status, which returns control to the firmware. */
   | { readonly kind: 'exit'; readonly status: number };
 
 interface Kernel {
