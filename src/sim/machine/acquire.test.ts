@@ -21,7 +21,7 @@ beforeAll(async () => {
   });
 });
 
-/** A machine half a minute after it was switched on: the kernel runs, and nothing is installed yet. */
+/** Powers a machine on and waits 30 seconds. By then the kernel is running, but nothing is installed. */
 async function boot(...commandLine: readonly string[]): Promise<Simulation> {
   const clock = createVirtualClock();
   const simulation = createSimulation({ clock, seed: 'unit', machines: [makeMachine(1, { commandLine })] });
@@ -32,13 +32,13 @@ async function boot(...commandLine: readonly string[]): Promise<Simulation> {
 
 const stage = (simulation: Simulation): string | undefined => simulation.view('m1').run?.stage;
 
-describe('where a machine looks for its config', () => {
-  it('waits in maintenance when nothing leads to one', async () => {
+describe('a machine acquiring its config', () => {
+  it('waits in maintenance mode if no source has a complete config', async () => {
     expect(stage(await boot())).toBe('maintenance');
     expect(stage(await boot('talos.config=none', `talos.config.early=${inlineConfig(PARTIAL)}`))).toBe('maintenance');
   });
 
-  it('installs a complete config from its command line, and asks no server', async () => {
+  it('installs with a complete config from the kernel command line, without contacting the server', async () => {
     const simulation = await boot(
       `talos.config.early=${inlineConfig(complete)}`,
       'talos.config=https://10.0.4.2/config',
@@ -47,14 +47,14 @@ describe('where a machine looks for its config', () => {
     expect(stage(simulation)).toBe('installing');
   });
 
-  it('takes a config in pieces, since arguments may be repeated', async () => {
+  it('joins a config that is split across repeated kernel arguments', async () => {
     const encoded = inlineConfig(complete);
     const pieces = [encoded.slice(0, 1000), encoded.slice(1000)].map((piece) => `talos.config.inline=${piece}`);
 
     expect(stage(await boot(...pieces))).toBe('installing');
   });
 
-  it('asks the server with what it was told early, and can be reached by nobody until it has an answer', async () => {
+  it('applies the early config before the download, and keeps its API down until the server replies', async () => {
     const simulation = await boot(
       `talos.config.early=${inlineConfig(PARTIAL)}`,
       'talos.config=https://10.0.4.2/config',
@@ -65,7 +65,7 @@ describe('where a machine looks for its config', () => {
     expect(run?.config?.facts.documents).toHaveLength(1);
   });
 
-  it('takes a whole config from the server, and begins again without one', async () => {
+  it('accepts a complete config from the server, and retries after an empty or invalid response', async () => {
     const simulation = await boot('talos.config=https://10.0.4.2/config');
     const take = (text: string): string | undefined =>
       simulation.act('m1', (turn) => loadDownloadedConfig(turn, text, simulation.validator));
@@ -76,7 +76,7 @@ describe('where a machine looks for its config', () => {
     expect(take(complete)).toBeUndefined();
     expect(stage(simulation)).toBe('installing');
   });
-  it('goes on to maintenance with a part of one', async () => {
+  it('enters maintenance mode if the server sends a partial config', async () => {
     const simulation = await boot('talos.config=https://10.0.4.2/config');
 
     simulation.act('m1', (turn) => loadDownloadedConfig(turn, PARTIAL, simulation.validator));

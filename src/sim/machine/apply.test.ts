@@ -41,8 +41,8 @@ async function configured(talos = 'v1.13.9'): Promise<Bench> {
   };
 }
 
-describe('a tried config', () => {
-  it('falls back when its time is over', async () => {
+describe('a config applied in try mode', () => {
+  it('is rolled back after its timeout', async () => {
     const { clock, configWith, apply, active } = await configured();
 
     apply(configWith('2'), 'try');
@@ -55,7 +55,7 @@ describe('a tried config', () => {
   it.each([
     ['a dry run', (bench: Bench) => bench.apply(bench.configWith('3'), 'auto', true)],
     ['a config that is refused', (bench: Bench) => bench.apply('machine: [', 'auto')],
-  ])('stays for good after %s', async (_, touch) => {
+  ])('is no longer rolled back after %s', async (_, touch) => {
     const bench = await configured();
 
     bench.apply(bench.configWith('2'), 'try');
@@ -65,7 +65,7 @@ describe('a tried config', () => {
     expect(bench.active()).toBe('2');
   });
 
-  it('falls back to the one that was tried before it', async () => {
+  it('is rolled back to the previous config, even if that was also applied in try mode', async () => {
     const { clock, configWith, apply, active } = await configured();
 
     apply(configWith('2'), 'try');
@@ -86,7 +86,7 @@ describe('an apply while the node reboots', () => {
     ['v1.11.6', { kind: 'applied' }],
     ['v1.12.11', refused],
     ['v1.13.9', refused],
-  ])('after one that reboots, on %s', async (talos, expected) => {
+  ])('is refused since 1.12 if an earlier apply caused the reboot: %s', async (talos, expected) => {
     const { configWith, apply } = await configured(talos);
 
     apply(configWith('2'), 'reboot');
@@ -94,7 +94,7 @@ describe('an apply while the node reboots', () => {
     expect(apply(configWith('3'), 'staged')).toMatchObject(expected);
   });
 
-  it('is taken when something else reboots it', async () => {
+  it('is accepted if the reboot was not caused by an apply', async () => {
     const { simulation, configWith, apply } = await configured();
 
     simulation.act('m1', (turn) => startSequence(turn, 'reboot', {}));
@@ -103,8 +103,8 @@ describe('an apply while the node reboots', () => {
   });
 });
 
-describe('the images of Kubernetes', () => {
-  it('a config whose kubelet has no version in its tag is refused', async () => {
+describe('Kubernetes images', () => {
+  it('a config is refused if the tag of its kubelet image is not a version', async () => {
     const { configWith, apply } = await configured();
     const text = configWith('2').replace(/(siderolabs\/kubelet):[^"]+/, '$1:latest');
 

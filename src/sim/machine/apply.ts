@@ -50,7 +50,7 @@ export function applyConfiguration(
       'FailedPrecondition',
       'configuration was already applied and node is rebooting, cannot apply more configuration changes until next reboot',
     );
-  // This happens before validation, so even a dry run or a rejected config cancels the rollback of a tried config.
+  // This happens before validation, so even a dry run or a rejected config cancels a pending try-mode rollback.
   if (request.mode !== 'try') endTrial(turn);
   const run = runOf(turn);
   const mode = effectiveMode(request.mode, isMaintenance, run);
@@ -89,7 +89,7 @@ function applyDecision(turn: Turn, { request, resolved, how, verdict }: Decision
       return reply(how);
     case 'try': {
       const timeout = request.tryTimeoutMs ?? 60_000;
-      // Roll back to the running config, which may itself be a tried one.
+      // The rollback target is the running config, even if that was also applied in try mode.
       updateRun(turn, { trial: { previous: runOf(turn).config } });
       activate(turn, { text: request.text, facts });
       startJob(turn, 'end-trial', timeout);
@@ -121,7 +121,7 @@ function activate(turn: Turn, config: ActiveConfig): void {
   refreshStatus(turn);
 }
 
-/** Rolls a tried config back to the previous one. */
+/** Rolls back a config that was applied in try mode. */
 export function revertTrial(turn: Turn): void {
   const { trial } = runOf(turn);
   if (trial === undefined) return;

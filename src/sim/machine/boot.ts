@@ -15,7 +15,7 @@ import { physicalNetworkFor } from './surroundings.ts';
 import { emit, machineNow, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
 import { requestWorkerCertificate } from './follow-secrets.ts';
 
-/** Writes the config where the next boot finds it: to STATE when installed, else only into memory. */
+/** Stores the config in STATE, where the next boot finds it. If Talos is not installed, the config is only kept in memory. */
 export function storeConfig(turn: Turn, text: string): void {
   const { installation } = machineOf(turn);
   if (installation !== undefined) updateMachine(turn, { installation: { ...installation, config: text } });

@@ -8,7 +8,7 @@ export interface KubernetesSecrets {
   /** The issuing CA comes first. */
   readonly acceptedCas: readonly string[];
   readonly aggregatorCas: readonly string[];
-  /** The private key that signs, then further public keys. */
+  /** The private signing key, followed by any additional public keys. */
   readonly serviceAccountKeys: readonly string[];
   readonly bootstrapToken: string | undefined;
   /** Secret encryption keys, in the form `secretbox:key2:DIGEST`. The first key encrypts new writes. */
@@ -18,7 +18,7 @@ export interface KubernetesSecrets {
 export interface SecretFacts {
   readonly trustdToken: string | undefined;
   readonly kubernetes: KubernetesSecrets;
-  /** A change of these restarts the kubelet (secrets/kubelet.go). */
+  /** The kubelet restarts when one of these secrets changes (secrets/kubelet.go). */
   readonly kubelet: Pick<KubernetesSecrets, 'acceptedCas' | 'bootstrapToken'>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The facts that a simulated machine reads from a machine config, in the form of any of the four minors: v1alpha1 fields and the documents
- * that replace them. It reads leniently; `validate.ts` decides whether a config is valid.
+ * The facts that a simulated machine reads from a machine config. All four Talos minors are supported: v1alpha1 fields and the documents
+ * that replace them. Parsing is lenient; `validate.ts` decides whether a config is valid.
  */
 import { isRecord } from '../../base/record.ts';
 import { createHash } from 'node:crypto';
@@ -21,7 +21,7 @@ export interface DesiredInstall {
   readonly device?: string;
   /** v1alpha1 `diskSelector`. */
   readonly selector?: Tree;
-  /** CEL of UnattendedInstallConfig. */
+  /** The CEL disk selector from UnattendedInstallConfig. */
   readonly match?: string;
   readonly image?: string;
   readonly wipe: boolean;

@@ -10,7 +10,7 @@ export function isContainer({ definition }: Pick<Machine, 'definition'>): boolea
   return definition.platform === 'container';
 }
 
-/** The boot id in /proc. A container always shows its host's, even after a restart. */
+/** The boot id in /proc. A container always shows its host's boot id, so restarting the container does not change it. */
 export function kernelBootId(machine: Machine, run: Run): string {
   return isContainer(machine) ? HOST_BOOT_ID : run.bootId;
 }

@@ -25,7 +25,7 @@ export function loadedModules(view: RunningView): readonly string[] {
   return [...new Set([...listedModules(view), ...devicesWithDriver(view).map(({ driver }) => driver)])].toSorted();
 }
 
-/** The extension of each module; all other modules are assumed to be in the base image. */
+/** The extension that provides each kernel module. Unlisted modules are assumed to be in the base image. */
 const MODULE_OWNERS: Readonly<Record<string, RegExp>> = {
   nvidia: /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia)-/,
   nvidia_uvm: /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia)-/,

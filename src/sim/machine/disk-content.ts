@@ -32,9 +32,9 @@ export interface DiskContent {
 export const BLANK: DiskContent = { format: '', partitions: [] };
 
 export const MIB = 2 ** 20;
-/** GPT at the start, up to the alignment of the first partition. */
+/** The space before the first partition: the GPT plus alignment padding. */
 const HEAD = MIB;
-/** The copy of the table at the end: 33 sectors. */
+/** The backup GPT at the end of the disk: 33 sectors. */
 const TAIL = 33 * 512;
 
 export const LINUX_FILESYSTEM = '0fc63daf-8483-4772-8e79-3d69d8477de4';

@@ -1,5 +1,5 @@
 /**
- * Talos' CEL over a disk: the variables `disk` (fields of the Disks resource) and `system_disk`, the size constants, and `glob`.
+ * Evaluates Talos' CEL disk selectors. They can use `disk` (fields of the Disks resource), `system_disk`, the size constants, and `glob`.
  */
 import { CelScalar, celFunc, celUint, isCelError, run, type CelInput } from '@bufbuild/cel';
 import type { DiskDefinition } from '../definition.ts';

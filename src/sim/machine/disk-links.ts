@@ -1,7 +1,7 @@
 /** A disk's serial number and symlinks, as udev and Talos report them. */
 import type { DiskDefinition } from '../definition.ts';
 
-/** The SCSI driver has no serial number in sysfs, and Talos asks udev's helpers for one only on some transports. */
+/** The SCSI driver exposes no serial number in sysfs. Talos falls back to udev's helpers, but not for every transport. */
 export function reportedSerial({ name, transport, serial }: DiskDefinition): string | undefined {
   return name.startsWith('sd') && ['virtio', 'sata', 'sas', 'usb'].includes(transport) ? undefined : serial;
 }

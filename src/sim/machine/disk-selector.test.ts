@@ -20,17 +20,17 @@ function choose(wish: Partial<DesiredInstall>): string | undefined {
   return choice.kind === 'found' ? choice.disk.name : undefined;
 }
 
-describe('the disk that an install wish means', () => {
+describe('selecting the install disk', () => {
   it.each<readonly [string, Partial<DesiredInstall>, string | undefined]>([
     ['a device', { device: '/dev/sdb' }, 'sdb'],
     ['a device that is not there', { device: '/dev/vda' }, undefined],
     ['a udev name', { device: '/dev/disk/by-id/nvme-Samsung_990_N1' }, 'nvme0n1'],
     ['a type', { selector: { type: 'nvme' } }, 'nvme0n1'],
     ['a spinning disk', { selector: { type: 'hdd' } }, 'sdb'],
-    ['a model with a star', { selector: { model: 'Samsung*' } }, 'nvme0n1'],
-    ['a size at least', { selector: { size: '>= 500GB' } }, 'sdb'],
-    ['a size at most', { selector: { size: '<= 64GB' } }, 'sda'],
-    ['type and serial that do not go together', { selector: { type: 'nvme', serial: 'H1' } }, undefined],
+    ['a model with a wildcard', { selector: { model: 'Samsung*' } }, 'nvme0n1'],
+    ['a minimum size', { selector: { size: '>= 500GB' } }, 'sdb'],
+    ['a maximum size', { selector: { size: '<= 64GB' } }, 'sda'],
+    ['a type and a serial of different disks', { selector: { type: 'nvme', serial: 'H1' } }, undefined],
     ['an expression', { match: 'disk.transport == "nvme" && !system_disk' }, 'nvme0n1'],
     ['an expression with a size', { match: 'disk.size > 500u * GB && !disk.rotational' }, 'nvme0n1'],
     ['an expression with a glob', { match: 'glob("WD*", disk.model)' }, 'sdb'],
@@ -40,7 +40,7 @@ describe('the disk that an install wish means', () => {
     expect(choose(wish)).toBe(expected);
   });
 
-  it('a disk that has gone is not chosen', () => {
+  it('a removed disk is not selected', () => {
     const choice = chooseDisk(
       { ...MACHINE, missingDisks: ['sdb'] },
       { device: '/dev/sdb', wipe: false, isUnattended: false, reboots: true },

@@ -19,7 +19,7 @@ beforeAll(async () => {
   cluster = await makeCluster('https://10.0.4.101:6443');
 });
 
-/** Control planes that have their config. */
+/** Starts `count` control planes and applies their configs, without bootstrapping etcd. */
 async function configured(count: number, latencies: Partial<Latencies> = {}): Promise<Bench> {
   const clock = createVirtualClock();
   const machines = Array.from({ length: count }, (_, index) => makeMachine(index + 1));
@@ -50,7 +50,7 @@ function voters({ simulation }: Bench): readonly string[] {
 }
 
 describe('Bootstrap', () => {
-  it('cancels the pull of the image that is under way, each time', async () => {
+  it('cancels the running pull of the etcd image on every call', async () => {
     const bench = await configured(1, { etcdPull: 75_000 });
 
     for (let call = 0; call < 5; call += 1) {
@@ -67,7 +67,7 @@ describe('Bootstrap', () => {
     expect(cancelled).toHaveLength(5);
   });
 
-  it('makes a second cluster on a second node, with a Kubernetes of its own', async () => {
+  it('creates a separate etcd and Kubernetes cluster when called on a second node', async () => {
     const bench = await configured(3);
     bootstrapOn(bench, 'm1');
     bootstrapOn(bench, 'm2');
@@ -82,7 +82,7 @@ describe('Bootstrap', () => {
 });
 
 describe('joining', () => {
-  it('takes one learner at a time, and one that restarts is never promoted', async () => {
+  it('etcd accepts one learner at a time, and a learner that restarts is never promoted', async () => {
     const bench = await configured(3);
     bootstrapOn(bench, 'm1');
     await bench.clock.advance(10_000);
@@ -101,7 +101,7 @@ describe('joining', () => {
   });
 });
 
-describe('what etcd refuses', () => {
+describe("etcd's checks on membership changes", () => {
   const member = (id: number, patch: Partial<EtcdMember> = {}): EtcdMember => ({
     id: String(id),
     name: `node-${id}`,

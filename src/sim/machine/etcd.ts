@@ -271,11 +271,11 @@ export function joinEtcd(turn: Turn): void {
   updateRun(turn, { etcd: 'starting' });
   keepData(turn, cluster.id, member.id);
   startJob(turn, 'etcd-start', 300);
-  // Only the process that joined requests promotion, so a reboot cancels it for good.
+  // Promotion is requested by the process that joined, so a learner that reboots is never promoted.
   startJob(turn, 'etcd-promote', Math.max(0, learnerPromotionMs(runOf(turn).version) - turn.latencies.etcdJoin));
 }
 
-/** Retries every 15 s, for up to ten minutes, while etcd has no quorum. */
+/** Promotes the learner to a voter. While etcd has no quorum, retries every 15 s for up to ten minutes. */
 export function promoteLearner(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
@@ -325,7 +325,7 @@ export function completeBoot(turn: Turn): void {
   if (run.stage !== 'booting' || run.sequence?.name !== 'boot' || run.kubelet !== 'healthy') return;
   const isControlPlane = run.config?.facts.role === 'controlplane';
   if (isControlPlane && !run.isBootstrapping && run.etcd !== 'running') return;
-  // The last task of the boot waits for every service, those of extensions included.
+  // The last task of the boot waits for every service, including extension services.
   if (Object.entries(run.services).some(([id, { state }]) => id.startsWith('ext-') && state === 'Waiting')) return;
   endJob(turn, 'boot-timeout');
   emit(turn, { kind: 'task', task: 'startAllServices', action: 'stop' });

@@ -1,6 +1,6 @@
 /**
  * Ids of events are xids, as in Talos (github.com/rs/xid): seconds, then machine and process, then a counter, so that a later event has the
- * greater id. A client that asks for the events after one of the previous boot gets all events of this boot.
+ * greater id. A client that resumes from an event id of the previous boot gets all events of this boot.
  */
 
 export interface EventOrigin {
@@ -23,7 +23,7 @@ export function nextEventId({ at, process }: EventOrigin, last?: string): string
   return (bits << PADDING_BITS).toString(32).padStart(20, '0');
 }
 
-/** The timestamp is the top 32 of the first seven digits' 35 bits. */
+/** The first seven digits hold 35 bits. The top 32 of them are the timestamp. */
 function secondsOf(id: string): number {
   return Math.floor(Number.parseInt(id.slice(0, 7), 32) / 8);
 }

@@ -76,7 +76,7 @@ function machineFile({ run }: RunningView, path: string): readonly string[] {
   );
 }
 
-/** The parts that the config adds to containerd's configuration; the shipped parts are not simulated (siderolabs/talos controllers/cri). */
+/** The containerd config fragments from the machine config. Talos' built-in fragments are not simulated (siderolabs/talos controllers/cri). */
 function containerdConfigFragments(view: RunningView): string {
   const documents = view.run.config?.facts.documents ?? [];
   const own = documents.flatMap((document) =>

@@ -34,7 +34,7 @@ function kubeletStarts({ simulation }: Bench): number {
   return notes.filter(({ message }) => message.startsWith('Started task kubelet')).length;
 }
 
-test('the kubelet restarts for its own arguments, and for no sysctl', async () => {
+test('the kubelet restarts when its arguments change, but not when a sysctl changes', async () => {
   const bench = await running();
   const before = kubeletStarts(bench);
 
@@ -49,7 +49,7 @@ test('the kubelet restarts for its own arguments, and for no sysctl', async () =
   expect(bench.simulation.view('m1').run?.kubelet).toBe('healthy');
 });
 
-test('a kubelet with an argument that it does not know never becomes healthy', async () => {
+test('a kubelet with an unknown argument never becomes healthy', async () => {
   const bench = await running();
 
   bench.send(bench.config.replace('kubelet: {', 'kubelet: {extraArgs: {cloud-config: "/x"}, '));

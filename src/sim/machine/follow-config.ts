@@ -161,7 +161,7 @@ function desiredVersions(facts: ConfigFacts): Readonly<Record<string, string>> {
   return wanted;
 }
 
-/** The version of the API server's config files includes the scheduler's (k8s/render_config_static_pods.go). */
+/** The API server's config version also changes when the scheduler's config does (k8s/render_config_static_pods.go). */
 function podVersion(facts: ConfigFacts, pod: Component): string {
   const versionedPods = pod === 'kube-apiserver' ? [pod, 'kube-scheduler' as const] : [pod];
   // All three pods carry the version of the Kubernetes secrets (k8s/control_plane_static_pod.go).
@@ -169,7 +169,7 @@ function podVersion(facts: ConfigFacts, pod: Component): string {
   return [...versionedPods.map((componentId) => componentVersion(facts, componentId)), secrets].join('/');
 }
 
-/** The version of the component's own config with which a static pod was started. */
+/** The component config version that a static pod started with. This is the first segment of `podVersion`. */
 export function startedVersion(pod: TrackedComponent | undefined): string | undefined {
   return pod?.started?.split('/')[0];
 }

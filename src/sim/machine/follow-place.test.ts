@@ -44,7 +44,7 @@ function startsOf({ simulation }: Bench): number {
   return notes.filter(({ message }) => message.startsWith('Started task kubelet')).length;
 }
 
-test('another address restarts the kubelet and changes the Node and the peer URL; the client URL is that of the last start', async () => {
+test('an address change restarts the kubelet and updates the Node and the etcd peer URL, but not the client URL', async () => {
   const bench = await running({ hostname: 'node-1', address: '10.0.4.101' });
   const before = startsOf(bench);
 
@@ -62,7 +62,7 @@ test('another address restarts the kubelet and changes the Node and the peer URL
   });
 });
 
-test('another name makes a second Node and leaves the first; etcd knows it only after a reboot', async () => {
+test('a rename registers a second Node and keeps the first; the etcd member keeps its old name until a reboot', async () => {
   const bench = await running({ hostname: 'node-1', address: '10.0.4.101' });
 
   send(bench, { hostname: 'other', address: '10.0.4.101' });

@@ -31,7 +31,7 @@ function runningControlPlanes(turn: Turn, { clusterKey }: ConfigFacts): readonly
 }
 
 /**
- * Requests a certificate for the worker if needed, and returns whether it has a current one. The token must match trustd's, and the worker
+ * Requests a certificate for the worker if needed, and returns whether its certificate is current. The worker must have trustd's token, and
  * must trust trustd's CA.
  */
 export function requestWorkerCertificate(turn: Turn): boolean {

@@ -147,7 +147,7 @@ export function installerFailed(turn: Turn): void {
 
 /** The restart delay of a failed controller. Real Talos uses a growing backoff. */
 const CONTROLLER_RESTART_MS = 30_000;
-/** How long the API still answers after a sequence failed: seen on a 1.13.9. */
+/** How long the API stays up after a sequence fails (observed on Talos 1.13.9). */
 const API_AFTER_FAILURE_MS = 4_000;
 
 /** Fails the install: machined stops its services, waits and reboots. Nothing was written to disk, so the machine returns to maintenance mode. */

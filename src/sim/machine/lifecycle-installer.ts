@@ -15,7 +15,7 @@ export function startInstaller(turn: Turn, order: InstallerRequest): string | un
   return error;
 }
 
-/** Talos logs the start of an upgrade before it creates the installer's container. Only the RPC's log line then shows the failure. */
+/** Talos logs the start of an upgrade before it creates the installer's container. If creation fails, the RPC's log line is the only trace. */
 export function logUnstartedInstaller(turn: Turn, reference: string, error: string): void {
   logStart(turn, reference);
   logLine(

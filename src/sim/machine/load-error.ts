@@ -85,7 +85,7 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
       : unknownKeys(Object.fromEntries(unknown.map((key) => [key, document[key]])));
   }
   const isKnown = isAtLeastMinor(version.text, OLDEST.minor) && !isBeyondTables(version.text);
-  // A Talos newer than the tables may have document kinds that they do not list.
+  // A Talos version newer than Ichor's document tables may have kinds that the tables do not list.
   if (!isKnown || documentTable(releaseWithTables(version.text).minor).kinds.has(kind)) return undefined;
   return `"${kind}" "${textAt(document, 'apiVersion') ?? ''}": not registered`;
 }

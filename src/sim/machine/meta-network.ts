@@ -15,7 +15,7 @@ export function metaOfMedium(values: readonly MetaValue[] = [], commandLine?: re
   return Object.fromEntries(all.map(({ key, value }) => [`0x${key.toString(16).padStart(2, '0')}`, value]));
 }
 
-/** The machine's leases plus its addresses from META. META addresses stay alongside the config's, and links listed in META do not use DHCP. */
+/** The machine's leases plus its addresses from META. A config does not remove META addresses, and links listed in META do not use DHCP. */
 export function initialAddresses({ definition, leases, meta }: Machine): readonly InitialAddress[] {
   const network = definition.platform === 'metal' ? metaNetworkOf(meta[NETWORK_ID]) : undefined;
   if (network === undefined) return leases;

@@ -26,12 +26,12 @@ function addresses(network: EffectiveNetwork): readonly string[] {
   return network.addresses.map((address) => `${address.link} ${address.ip}/${address.prefix}`);
 }
 
-describe('the network that a machine really has', () => {
-  it('without a config every link with a lease has it', () => {
+describe("a machine's effective network", () => {
+  it('without a config, every link uses its DHCP lease', () => {
     expect(addresses(networkOf(MACHINE, undefined, 'seed'))).toEqual(['eno1 10.0.4.150/24', 'eno2 10.0.9.150/24']);
   });
 
-  it('a v1alpha1 interface ends DHCP on its own link only', () => {
+  it('a v1alpha1 interface disables DHCP on its own link, but not on other links', () => {
     const network = networkFor(
       'machine:\n  network:\n    interfaces:\n      - deviceSelector: {hardwareAddr: "00:23:24:00:00:01"}\n        addresses: [10.0.4.101/24]\n',
     );
@@ -39,7 +39,7 @@ describe('the network that a machine really has', () => {
     expect(addresses(network)).toEqual(['eno1 10.0.4.101/24', 'eno2 10.0.9.150/24']);
   });
 
-  it('one link document ends default DHCP on all links', () => {
+  it('a single link document disables default DHCP on all links', () => {
     const network = networkFor(
       'machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: LinkConfig\nname: eno1\naddresses: [{address: 10.0.4.101/24}]\n',
     );
@@ -47,7 +47,7 @@ describe('the network that a machine really has', () => {
     expect(addresses(network)).toEqual(['eno1 10.0.4.101/24']);
   });
 
-  it('a DHCP document brings it back on its link', () => {
+  it('a DHCP document re-enables DHCP on its link', () => {
     const network = networkFor(
       'machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: LinkConfig\nname: eno1\naddresses: [{address: 10.0.4.101/24}]\n---\napiVersion: v1alpha1\nkind: DHCPv4Config\nname: eno2\n',
     );
@@ -55,7 +55,7 @@ describe('the network that a machine really has', () => {
     expect(addresses(network)).toEqual(['eno1 10.0.4.101/24', 'eno2 10.0.9.150/24']);
   });
 
-  it('an alias by MAC names its link', () => {
+  it('a link alias selects its link by MAC address', () => {
     const network = networkFor(
       'machine: {type: worker}\n---\napiVersion: v1alpha1\nkind: LinkAliasConfig\nname: net0\nselector:\n  match: mac(link.permanent_addr) == "00:23:24:00:00:02"\n---\napiVersion: v1alpha1\nkind: LinkConfig\nname: net0\naddresses: [{address: 10.0.9.5/24}]\n',
     );
@@ -63,7 +63,7 @@ describe('the network that a machine really has', () => {
     expect(addresses(network)).toEqual(['eno2 10.0.9.5/24']);
   });
 
-  it('takes its name from the config, from its identity where names are stable, else from its address', () => {
+  it("the hostname comes from the config, else from the machine's identity if stableHostname is set, else from its address", () => {
     expect(networkFor('machine: {network: {hostname: a.example}}').hostname).toBe('a');
     expect(networkFor('machine: {features: {stableHostname: true}}').hostname).toMatch(
       /^talos-[0-9a-z]{3}-[0-9a-z]{3}$/,

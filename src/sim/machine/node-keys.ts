@@ -27,7 +27,7 @@ function extensionLabels({ image, version }: Run): Readonly<Record<string, strin
   );
 }
 
-/** A worker writes its Node with the kubelet's permissions. One label that kubelets may not set makes Kubernetes reject the whole write. */
+/** A worker updates its Node with the kubelet's permissions. If any label is forbidden to kubelets, Kubernetes rejects the whole update. */
 export function mayWriteNode(turn: Turn): boolean {
   const run = runOf(turn);
   if (run.config?.facts.role !== 'worker') return true;

@@ -52,7 +52,7 @@ export function restartMachine(turn: Turn, isKexec: boolean): void {
   else startJob(turn, 'kernel', turn.latencies.firmware + turn.latencies.kernel);
 }
 
-/** machined loads the disk's active kernel, and logs that (KexecPrepare). */
+/** machined loads the disk's active kernel for kexec, and writes a log line (KexecPrepare). */
 export function prepareKexec(turn: Turn): void {
   const { installation } = machineOf(turn);
   if (installation !== undefined && canKexec(turn))
@@ -219,7 +219,7 @@ function halts(
   return isInstalled && source === 'media' && (hasHaltArgument || isIso);
 }
 
-/** Talos wipes the system disk, if there is one, and goes through the firmware once more (ResetSystemDiskPartitions). */
+/** Talos wipes the system disk, if there is one, and reboots through the firmware (ResetSystemDiskPartitions). */
 export function wipeAndRestart(turn: Turn): void {
   wipeSystemDisk(turn);
   restartMachine(turn, false);

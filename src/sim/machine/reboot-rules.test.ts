@@ -1,4 +1,4 @@
-/** Compares the table of effects that plans use with the rule by which Talos up to 1.13 refuses a change on a running node. */
+/** Checks the planner's table of change effects against Talos' own rule (up to 1.13) for which changes need a reboot. */
 import { expect, test } from 'vitest';
 import { effectOf } from '../../talos/change-effects.ts';
 import { documentTable, shapeOf, type DocumentTable, type TypeRef } from '../../talos/documents/tables.ts';
@@ -16,7 +16,7 @@ function configWith(path: string): string {
 }
 
 test.each(['1.11', '1.12', '1.13'] as const)(
-  'Talos %s takes at once what the table says, and refuses the rest',
+  'Talos %s needs no reboot for any change that the effects table lists as immediate',
   (minor) => {
     const table = documentTable(minor);
     const root = table.types.get(table.kinds.get('v1alpha1')?.root ?? '')?.fields ?? [];

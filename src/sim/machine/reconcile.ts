@@ -1,5 +1,5 @@
 /**
- * Finds the next actions of a running machine, again after every event: images, kubelet, etcd, static pods, the Node, its network, the VIP.
+ * Runs after every event to decide a running machine's next actions: images, kubelet, etcd, static pods, the Node, its network, the VIP.
  * Level-triggered, so that nothing is lost when machines come and go.
  */
 import { kernelBootId } from './container.ts';
@@ -214,7 +214,7 @@ function withoutOtherVips(turn: Turn, cluster: ClusterState, wanted: string | un
   return next;
 }
 
-/** The first control plane to ask owns the address until its etcd session ends. */
+/** The first control plane to claim the VIP owns it until that node's etcd session ends. */
 export function claimVip(turn: Turn): void {
   const cluster = clusterOf(turn);
   const desiredIp = desiredVip(turn);
@@ -279,7 +279,7 @@ export function nodeRegistered(turn: Turn): void {
     talos: run.version.text,
   };
   if (before !== undefined) {
-    // Talos removes its own cordon, and no other.
+    // Talos uncordons the Node only if Talos itself cordoned it.
     const { [CORDONED_BY_TALOS]: own, ...annotations } = before.annotations;
     const unschedulable = before.unschedulable && own === undefined;
     updateCluster(turn, {

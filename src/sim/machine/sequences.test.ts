@@ -47,7 +47,7 @@ function sequenceEvents(
 const RESET = { wholeDisk: false, labels: ['STATE', 'EPHEMERAL'], reboot: true, graceful: false };
 
 describe('sequences', () => {
-  it('a second Reboot takes over the first, which ends as canceled', async () => {
+  it('a second Reboot preempts the first, which ends as canceled', async () => {
     const { simulation } = await running();
     const since = simulation.view('m1').run?.events.length ?? 0;
 
@@ -62,7 +62,7 @@ describe('sequences', () => {
     ]);
   });
 
-  it('a Reset during a shutdown is answered and only an event without actor says that it is locked', async () => {
+  it('a Reset call during a shutdown succeeds, and the "locked" error appears only in an event without an actor', async () => {
     const { simulation } = await running();
     simulation.act('m1', (turn) => startSequence(turn, 'shutdown', {}));
 
@@ -74,7 +74,7 @@ describe('sequences', () => {
     expect(last?.data).toMatchObject({ kind: 'sequence', sequence: 'reset', error: { code: 'locked' } });
   });
 
-  it('a Reset of STATE and EPHEMERAL keeps the installation and comes back in maintenance', async () => {
+  it('a Reset of STATE and EPHEMERAL keeps the installation, and the node reboots into maintenance mode', async () => {
     const { clock, simulation } = await running();
 
     simulation.act('m1', (turn) => startSequence(turn, 'reset', { reset: RESET }));
@@ -84,7 +84,7 @@ describe('sequences', () => {
     expect(simulation.view('m1').machine.installation?.etcd).toBeUndefined();
   });
 
-  it('a Reset of the whole disk leaves nothing to boot from it', async () => {
+  it('a Reset of the whole disk leaves the disk unbootable', async () => {
     const { clock, simulation } = await running();
 
     simulation.act('m1', (turn) => startSequence(turn, 'reset', { reset: { ...RESET, wholeDisk: true, labels: [] } }));
@@ -94,7 +94,7 @@ describe('sequences', () => {
     expect(simulation.view('m1').run?.source).toBe('media');
   });
 
-  it('a graceful Reset leaves etcd first, and the last member does not get away', async () => {
+  it('a graceful Reset leaves etcd first, and fails on the last member', async () => {
     const { clock, simulation } = await running(3);
 
     simulation.act('m3', (turn) => startSequence(turn, 'reset', { reset: { ...RESET, graceful: true } }));
@@ -134,7 +134,7 @@ describe('sequences', () => {
     ['upgrade', {}, 'reboot', false],
     ['shutdown', { takesOver: true }, 'upgrade', true],
     ['reboot', { takesOver: true }, 'shutdown', true],
-  ] as const)('%s %j over a running %s: %s', async (asked, options, underWay, isTakenOver) => {
+  ] as const)('%s %j preempts a running %s: %s', async (asked, options, underWay, isTakenOver) => {
     const { simulation } = await running();
     simulation.act('m1', (turn) => startSequence(turn, underWay, { reset: RESET }));
 
@@ -143,7 +143,7 @@ describe('sequences', () => {
     expect(simulation.view('m1').run?.sequence?.name).toBe(isTakenOver ? asked : underWay);
   });
 
-  it('an installer that refuses the host costs a reboot into what ran before', async () => {
+  it('if the installer rejects the running version, the node reboots without upgrading', async () => {
     const { clock, simulation } = await running(3);
     const upgrade = { image: { talos: 'v1.16.0' }, stage: false };
 
@@ -153,7 +153,7 @@ describe('sequences', () => {
     expect(simulation.inspect()[1]).toMatchObject({ talos: 'v1.13.9', stage: 'running', ready: true, boots: 3 });
   });
 
-  it('without a Kubernetes API nothing can be cordoned: an upgrade fails after a minute, a shutdown powers off', async () => {
+  it('if the cordon fails because the Kubernetes API is down, an upgrade fails after a minute but a shutdown powers off', async () => {
     const { clock, simulation } = await running(3);
     simulation.power('m1', 'off');
     simulation.power('m2', 'off');
@@ -168,7 +168,7 @@ describe('sequences', () => {
     expect([waiting, simulation.inspect()[2]]).toMatchObject(['upgrading', { boots: 3, power: false }]);
   });
 
-  it('comes back from a reboot as the member that it was', async () => {
+  it('a rebooted node rejoins etcd as the same member', async () => {
     const { clock, simulation } = await running(3);
     const before = simulation.view('m2').member?.id;
 

@@ -163,7 +163,7 @@ function phasesBegun(turn: Turn, actor: string | undefined): number {
   return Math.max(1, begun.length);
 }
 
-/** Shutdown, rollback and an apply that reboots may take over every sequence, even an upgrade that is writing to the disk. */
+/** A shutdown, a rollback or a rebooting apply can preempt any sequence, even an upgrade that is writing to the disk. */
 function canTakeOver(asked: ActionName, { takesOver }: SequenceOptions, running: Sequence): boolean {
   if (takesOver === true || running.name === 'boot') return true;
   return asked === 'reboot' && (running.name === 'reboot' || running.name === 'reset');

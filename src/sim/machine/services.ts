@@ -10,7 +10,7 @@ export interface HealthChange {
   readonly message?: string;
 }
 
-/** The condition that etcd waits for before it prepares. */
+/** The condition that the etcd service waits for before it enters the Preparing state. */
 export const ETCD_WAITS =
   'Waiting for volumes /var/lib, ETCD to be mounted, service "cri" to be "up", time sync, network, etcd spec';
 

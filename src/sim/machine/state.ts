@@ -108,7 +108,7 @@ export interface VolumeState {
   readonly index?: number;
 }
 
-/** The system on the system disk, and the data on its partitions. */
+/** The Talos installation on the system disk, and the data on its partitions. */
 export interface Installation {
   /** Kernel name of the disk. */
   readonly disk: string;
@@ -171,7 +171,7 @@ export interface SequenceOptions {
     readonly stage: boolean;
   };
   readonly powerCycle?: boolean;
-  /** Takes over any running sequence. */
+  /** If true, this sequence preempts any running sequence. */
   readonly takesOver?: boolean;
   /** A shutdown that does not drain. */
   readonly force?: boolean;
@@ -184,7 +184,7 @@ export interface InstallerRequest {
   readonly reference: string;
   /** The target disk's kernel name (installs only). */
   readonly disk?: string;
-  /** The last line of an installer that fails. */
+  /** The installer's last output line, if it fails. */
   readonly error?: string;
 }
 
@@ -366,7 +366,7 @@ export function newMachine(definition: MachineDefinition, seed: Seed): Machine {
   };
 }
 
-/** The initial installation: a Talos from any cluster that is already on a disk, or a container's diskless volumes. */
+/** The installation that a machine starts with: a Talos already on one of its disks (from any cluster), or a container's diskless volumes. */
 function initialInstallation({ disks, platform, media }: MachineDefinition): Installation | undefined {
   if (platform === 'container' && media !== undefined) return { disk: '', current: media, images: [] };
   for (const { name, holds } of disks) {

@@ -14,9 +14,9 @@ function interfaceOf(fields: string): string {
 interface Bench {
   readonly clock: VirtualClock;
   readonly simulation: Simulation;
-  /** Applies the config with this network part and these documents. */
+  /** Applies the config with this `network` section and these extra documents. */
   readonly change: (network: string, documents?: string, mode?: ApplyMode) => void;
-  /** A neighbour's new connection to the Talos API. */
+  /** Whether a host on the same network can open a new connection to the Talos API at this address. */
   readonly answersAt: (host: string) => boolean;
 }
 
@@ -84,7 +84,7 @@ describe('the network around a machine', () => {
     expect([before, answersAt(host)]).toEqual([true, isReached]);
   });
 
-  it('a tried config that cuts the machine off ends by itself', async () => {
+  it('a try-mode config that cuts the machine off is rolled back automatically', async () => {
     const { clock, change, answersAt } = await configured();
 
     change(interfaceOf('addresses: [10.0.5.101/24]'), '', 'try');
@@ -94,7 +94,7 @@ describe('the network around a machine', () => {
     expect([during, answersAt('10.0.4.101')]).toEqual([false, true]);
   });
 
-  it('a wrong gateway leaves it to its neighbours, and to nobody else', async () => {
+  it('with a wrong gateway, the machine is reachable on its subnet but has no route out', async () => {
     const { simulation, change, answersAt } = await configured();
 
     change(interfaceOf('addresses: [10.0.4.101/24], routes: [{ network: 0.0.0.0/0, gateway: 10.0.4.254 }]'));
@@ -110,11 +110,11 @@ describe('a firewall', () => {
     `---\napiVersion: v1alpha1\nkind: NetworkRuleConfig\nname: r${port}\nportSelector: { ports: [${port}], protocol: tcp }\ningress: [{ subnet: ${subnet} }]\n`;
 
   it.each([
-    ['that blocks and names no port', block, false],
-    ['that blocks and takes the port from the subnet', block + rule('50000-50001', '10.0.4.0/24'), true],
-    ['that blocks and takes it from elsewhere', block + rule('50000', '192.168.7.0/24'), false],
-    ['that keeps all but another subnet from the port', rule('50000', '192.168.7.0/24'), false],
-    ['that is about another port', rule('6443', '192.168.7.0/24'), true],
+    ['that blocks by default and has no rules', block, false],
+    ['that blocks by default and opens the API to its own subnet', block + rule('50000-50001', '10.0.4.0/24'), true],
+    ['that blocks by default and opens the API to another subnet', block + rule('50000', '192.168.7.0/24'), false],
+    ['that restricts the API port to another subnet', rule('50000', '192.168.7.0/24'), false],
+    ['that restricts a different port', rule('6443', '192.168.7.0/24'), true],
   ])('%s', async (_, documents, isReached) => {
     const { change, answersAt } = await configured();
 

@@ -7,7 +7,7 @@ import { isInside, networkOf as subnetOf, parseCidr, parseIp } from '../../spec/
 import type { EffectiveNetwork } from './network.ts';
 
 export interface PhysicalNetwork {
-  /** Id 0 means packets without a tag. */
+  /** VLAN id 0 means untagged. */
   readonly vlans: readonly number[];
   readonly subnets: readonly Subnet[];
   /** If empty, the gateways are unknown and any gateway works. */
@@ -50,7 +50,7 @@ function attachmentOf({ vlan, ports }: Attachment): Attachment {
   return { vlan, ports };
 }
 
-/** Whether packets for the address reach the link that has it. */
+/** Whether the physical network delivers packets for this address to the link that it is assigned to. */
 export function isAddressReachable({ subnets }: PhysicalNetwork, ip: string, { vlan, ports }: Attachment): boolean {
   return subnets.some(
     (subnet) =>

@@ -3,7 +3,7 @@ import { isRecord } from '../../base/record.ts';
 
 export type Tree = Readonly<Record<string, unknown>>;
 
-/** The value under the keys, undefined as soon as one is missing. */
+/** Returns the value at this key path, or undefined if any key is missing. */
 export function at(value: unknown, ...path: readonly string[]): unknown {
   let current = value;
   for (const key of path) {

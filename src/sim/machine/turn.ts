@@ -12,7 +12,7 @@ import { seededHex, seededUuid, type Seed } from '../seeded.ts';
 import type { ConfigFacts } from './config.ts';
 import type { Machine, Run, TalosEventData } from './state.ts';
 
-/** State that several machines share: one etcd and the Kubernetes over it. */
+/** State that several machines share: one etcd cluster and the Kubernetes cluster that it backs. */
 export interface ClusterState {
   /** The cluster key from the configs. A second etcd with the same key gets the suffix `/2`. */
   readonly id: string;
@@ -38,7 +38,7 @@ export type PulledImage =
   | { readonly kind: 'missing'; readonly why: string };
 
 export interface World {
-  /** Images that a factory or a person has built, by schematic id, by the name of the installer image, or by its whole reference. */
+  /** Factory-built and custom images, keyed by schematic id, installer image name or full image reference. */
   readonly images: Readonly<Record<string, ImageContent>>;
   readonly seed: Seed;
   readonly machines: Readonly<Record<string, Machine>>;

@@ -64,7 +64,7 @@ const validateWithRecordedTexts: ConfigValidator = (text, context) => {
   return { kind: 'invalid', message: joinErrors(errors) };
 };
 
-/** Go's multierror: `2 errors occurred:` and a bullet each, ending in an empty line. */
+/** Formats errors like Go's multierror: `2 errors occurred:`, one bullet per error, then an empty line. */
 function joinErrors(errors: readonly string[]): string {
   const count = errors.length === 1 ? '1 error' : `${errors.length} errors`;
   return `${count} occurred:\n${errors.map((error) => `\t* ${error}\n`).join('')}\n`;
@@ -118,7 +118,7 @@ function authorityErrors(type: string, facts: ConfigFacts): readonly string[] {
   return errors;
 }
 
-/** Container mode requires host DNS. Before 1.14 this gives up to two v1alpha1 errors; 1.14 gives one for the whole config. */
+/** Container mode requires host DNS. Without it, Talos reports up to two v1alpha1 errors before 1.14, and one config-wide error in 1.14. */
 function containerErrors(legacy: Tree, { mode }: ValidationContext): readonly string[] {
   if (mode !== 'container') return [];
   const dns = treeAt(legacy, 'machine', 'features', 'hostDNS');

@@ -21,7 +21,7 @@ export interface VolumeView {
   readonly target?: string;
 }
 
-/** The status of STATE from when a new machine gets its config until the installer finishes. */
+/** The STATE volume's status on a new machine that has its config but has not finished installing. */
 const STATE_WITHOUT_DISK: VolumeView = {
   id: 'STATE',
   label: 'system-volume',

@@ -19,11 +19,11 @@ const DISKS: readonly DiskDefinition[] = [
 interface Bench {
   readonly clock: VirtualClock;
   readonly simulation: Simulation;
-  /** Applies the config with these further documents, as `talosctl apply-config --mode no-reboot` on a running node. */
+  /** Applies the config with these extra documents, like `talosctl apply-config --mode no-reboot` on a running node. */
   apply(documents: string): Promise<void>;
   reboot(): Promise<void>;
   reset(labels: readonly string[]): Promise<void>;
-  /** `u-data ready /dev/nvme0n1p1 10.0 GiB`, one a volume; text of an error behind it. */
+  /** One line per volume, such as `u-data ready /dev/nvme0n1p1 10.0 GiB`. Any error text is appended. */
   volumes(): readonly string[];
 }
 
@@ -81,7 +81,7 @@ const NVME = 'diskSelector: {match: "disk.transport == \'nvme\'"}';
 const CAP = '---\napiVersion: v1alpha1\nkind: VolumeConfig\nname: EPHEMERAL\nprovisioning: {maxSize: 20GiB}\n';
 
 describe('volumes of a simulated machine', () => {
-  it('EPHEMERAL takes the system disk unless it has a maximum', async () => {
+  it('EPHEMERAL fills the system disk unless it has a maxSize', async () => {
     const open = await running('');
     const capped = await running(CAP);
 
@@ -93,7 +93,7 @@ describe('volumes of a simulated machine', () => {
     expect(capped.volumes()).toContain('EPHEMERAL ready /dev/sda4 20.0 GiB');
   });
 
-  it('what does not grow is made first, then the smaller maximum; the one that grows takes the rest', async () => {
+  it('non-growing volumes are created first, by ascending maxSize, and a growing volume fills the remaining space', async () => {
     const bench = await running(
       userVolume('rest', `{${NVME}, minSize: 1GiB, grow: true}`) +
         userVolume('fixed', `{${NVME}, minSize: 30GiB, maxSize: 30GiB}`),
@@ -105,7 +105,7 @@ describe('volumes of a simulated machine', () => {
     ]);
   });
 
-  it('a document applied to a running node makes the partition at once', async () => {
+  it('applying a volume document to a running node creates the partition immediately', async () => {
     const bench = await running('');
     const boots = bench.simulation.view('m1').machine.boots;
 
@@ -116,7 +116,7 @@ describe('volumes of a simulated machine', () => {
     expect(bench.simulation.view('m1').machine.boots).toBe(boots);
   });
 
-  it('a volume without disk or room fails with the words of Talos, and is made once there is room', async () => {
+  it("a volume with no matching disk or too little space fails with Talos' error text, and is created once it fits", async () => {
     const bench = await running(
       userVolume('lost', '{diskSelector: {match: "disk.transport == \'scsi\'"}, minSize: 1GiB}') +
         userVolume('large', `{${NVME}, minSize: 200GiB}`),
@@ -137,7 +137,7 @@ describe('volumes of a simulated machine', () => {
     expect(bench.volumes().slice(3)).toEqual(['u-large ready /dev/nvme0n1p1 20.0 GiB']);
   });
 
-  it('volumes wait while EPHEMERAL cannot be made', async () => {
+  it('other volumes wait while EPHEMERAL cannot be created', async () => {
     const bench = await running(
       '---\napiVersion: v1alpha1\nkind: VolumeConfig\nname: EPHEMERAL\nprovisioning: {minSize: 500GiB}\n' +
         userVolume('data', `{${NVME}, minSize: 1GiB}`),
@@ -147,7 +147,7 @@ describe('volumes of a simulated machine', () => {
     expect(bench.simulation.view('m1').run?.services['cri']?.state).toBe('Waiting');
   });
 
-  it('a smaller maximum changes nothing; a larger one counts from the next boot, into the space behind', async () => {
+  it('lowering maxSize changes nothing; raising it grows the volume into adjacent free space at the next boot', async () => {
     const bench = await running(userVolume('data', `{${NVME}, minSize: 10GiB, maxSize: 40GiB, grow: true}`));
 
     await bench.apply(userVolume('data', `{${NVME}, minSize: 10GiB, maxSize: 20GiB, grow: true}`));
@@ -160,7 +160,7 @@ describe('volumes of a simulated machine', () => {
     expect(bench.volumes()).toContain('u-data ready /dev/nvme0n1p1 60.0 GiB');
   });
 
-  it('a volume that is no longer declared is let go, and its partition stays', async () => {
+  it('a volume that is no longer declared is released, and its partition is kept', async () => {
     const bench = await running(userVolume('data', `{${NVME}, minSize: 10GiB, maxSize: 10GiB}`));
 
     await bench.apply('');
@@ -197,7 +197,7 @@ describe('volumes of a simulated machine', () => {
   it.each([
     ['v1.11.6', '61.8'],
     ['v1.13.9', '20.0'],
-  ])('Talos %s: EPHEMERAL capped afterwards and reset has %s GiB', async (talos, gib) => {
+  ])('Talos %s: after adding a maxSize and resetting EPHEMERAL, its size is %s GiB', async (talos, gib) => {
     const bench = await running('', { talos });
     await bench.apply(CAP);
 
@@ -206,7 +206,7 @@ describe('volumes of a simulated machine', () => {
     expect(bench.volumes()).toContain(`EPHEMERAL ready /dev/sda4 ${gib} GiB`);
   });
 
-  it('encryption asked for on a volume that has none, and taken away from one that has it, fails at the next boot', async () => {
+  it('turning encryption on or off for an existing volume makes the volume fail at the next boot', async () => {
     const bench = await running(
       userVolume('plain', `{${NVME}, minSize: 5GiB, maxSize: 5GiB}`) +
         userVolume(
@@ -239,7 +239,7 @@ describe('volumes of a simulated machine', () => {
     expect(bench.simulation.view('m1').machine.contents['nvme0n1']?.format).not.toBe('');
   });
 
-  it('an install writes its own table over any content of the disk', async () => {
+  it('an install writes a new partition table, whatever the disk contained', async () => {
     const disks = DISKS.map((disk) => (disk.name === 'sda' ? { ...disk, holds: { kind: 'windows' as const } } : disk));
     const bench = await running('', { disks });
 
@@ -251,7 +251,7 @@ describe('volumes of a simulated machine', () => {
     ]);
   });
 
-  it('a disk that holds Talos already is not installed on again, until the boot menu wiped it', async () => {
+  it('Talos does not install over an existing installation until the disk is wiped from the boot menu', async () => {
     const disks = DISKS.map((disk) =>
       disk.name === 'sda' ? { ...disk, holds: { kind: 'talos' as const, talos: 'v1.12.4' } } : disk,
     );
@@ -268,7 +268,7 @@ describe('volumes of a simulated machine', () => {
     expect(after.machine.contents['sda']?.partitions).toEqual([]);
   });
 
-  it('partitions lie behind each other on whole mebibytes and never overlap', async () => {
+  it('partitions are consecutive, aligned to whole mebibytes, and never overlap', async () => {
     const bench = await running(
       userVolume('a', `{${NVME}, minSize: 1000000001, maxSize: 1000000001}`) +
         userVolume('b', `{${NVME}, minSize: 3GB, maxSize: 3GB}`),

@@ -1,5 +1,5 @@
 /**
- * Files that were written on a machine, as a pod with a hostPath does. They are deleted with their partition, and hidden while another is
+ * Files written on a machine, for example by a pod with a hostPath. They are deleted with their partition, and hidden while another partition is
  * mounted over them.
  */
 import type { Machine } from './state.ts';
@@ -24,7 +24,7 @@ export function visibleFiles(machine: Machine): readonly string[] {
     .map(({ path }) => path);
 }
 
-/** The UUID of the partition mounted closest above the path. Only /var is writable. */
+/** The UUID of the partition whose mount point is the path's nearest ancestor. Only /var is writable. */
 function backingPartition(machine: Machine, path: string): string | undefined {
   const [nearest] = volumeViews(machine)
     .filter(({ phase, target }) => phase === 'ready' && target !== undefined && path.startsWith(`${target}/`))

@@ -1,4 +1,4 @@
-/** The two forms of protobuf field that specs need here. */
+/** Encodes the two kinds of protobuf field that the resource specs need: length-delimited and varint. */
 
 /** Tag, length and content of field `number`. */
 export function protoField(number: number, content: string | Uint8Array): Buffer {

@@ -47,7 +47,7 @@ const UNCACHEABLE_TYPES: ReadonlySet<string> = new Set([
   'DiscoveredVolumes.block.talos.dev',
 ]);
 
-/** Whether the type's content can change while its machine and the state of their cluster stay the same. */
+/** Whether resources of this type can change even though the machine and its cluster state are unchanged. */
 export function dependsOnOthers(type: string): boolean {
   return UNCACHEABLE_TYPES.has(type);
 }
@@ -69,7 +69,7 @@ export class ResourceStore {
     return this.#types.get(type);
   }
 
-  /** The type's resources at this moment, in order of their ids. A namespace other than the type's own is empty. */
+  /** Lists the type's current resources, sorted by id. The list is empty if the type belongs to a different namespace. */
   list(view: RunningView, namespace: string, type: string): readonly StoredResource[] {
     const definition = this.#types.get(type);
     const projection = PROJECTIONS[type];
