@@ -67,7 +67,7 @@ export class Board {
     if (this.hasMains || !isOn) this.simulation.power(this.#name, isOn ? 'on' : 'off');
   }
 
-  /** Powers off after a delay, in which Talos stops its pods. */
+  /** Presses the power button. The machine powers off after a delay, during which Talos stops its pods. */
   pressButton(): void {
     const { boots } = this.machine;
     this.simulation.clock.setTimer(this.simulation.latencies.stop, () => {
@@ -75,7 +75,7 @@ export class Board {
     });
   }
 
-  /** Sets a one-time boot override, by Ichor's name for the source. An unbootable source is skipped, as in real firmware. */
+  /** Sets a one-time boot override. `name` is Ichor's name for the boot source. An unbootable source is skipped, as in real firmware. */
   chooseBoot(name: string | undefined): void {
     const sources: Readonly<Record<string, BootSource | 'setup' | false>> = {
       disk: 'disk',
