@@ -1,4 +1,4 @@
-/** The REST API of a simulated Proxmox cluster, as far as Ichor uses it; the answers have the format and texts of the real one. */
+/** The subset of the Proxmox REST API that Ichor uses. Responses have the same format and texts as the real API. */
 import type { ProxmoxState } from './state.ts';
 import { data, refusal, type ApiReply, type Parameters } from './replies.ts';
 import { VM_ROUTES, whyNotRead, type Route } from './vm-api.ts';

@@ -1,4 +1,4 @@
-/** A simulated Proxmox VE cluster before the first call to its API. */
+/** The initial state of a simulated Proxmox VE cluster. */
 import type { BootImage, DeviceDefinition, InitialAddress } from '../definition.ts';
 
 export interface ProxmoxDefinition {
@@ -19,7 +19,7 @@ export interface ProxmoxDefinition {
   readonly lacks?: readonly string[];
   /** Default 9.1. */
   readonly version?: string;
-  /** The token has its rights on VMs only through their pool. */
+  /** True if the token's VM permissions are granted on a pool, and so cover only that pool's VMs. */
   readonly isPoolToken?: boolean;
   /** The memory of each host. Unlimited if absent. */
   readonly memoryBytes?: number;
@@ -31,9 +31,9 @@ export interface ProxmoxDefinition {
   }[];
   /** Returns the PCI devices that the named VM gets through its resource mappings. */
   readonly devicesOf?: (name: string) => readonly DeviceDefinition[];
-  /** Whether a card on this bridge and VLAN reaches the nodes' network; absent: all do. */
+  /** Whether a NIC on this bridge and VLAN reaches the nodes' network. If absent, every NIC does. */
   readonly isConnected?: (bridge: string, tag: string | undefined) => boolean;
-  /** The MTU of each bridge that the hosts have. Absent: any bridge exists, and takes any MTU. */
+  /** The MTU of each bridge on the hosts. If absent, every bridge name and MTU is accepted. */
   readonly bridges?: Readonly<Record<string, number>>;
   /** Volumes whose deletion fails. */
   readonly stuckVolumes?: readonly string[];
@@ -41,7 +41,7 @@ export interface ProxmoxDefinition {
   readonly takesMs?: Partial<Readonly<Record<'create' | 'start' | 'download', number>>>;
   /** The Image Factory image at a URL, if any. */
   readonly isoAt: (url: string) => SimulatedIso | undefined;
-  /** The address that the DHCP server of the network gives a card. */
+  /** The address that the network's DHCP server leases to this MAC address. */
   readonly leaseOf: (mac: string) => InitialAddress;
 }
 

@@ -12,7 +12,7 @@ export interface SimulatedClusterOptions extends MachinesOptions {
   readonly isoOf: (node: NodeSpec) => string;
   /** Whether the factory has the image. If absent, every image exists. */
   readonly hasImage?: (url: string) => boolean;
-  /** Resolves images added to the cluster file after startup, through the installer with the same schematic. */
+  /** Resolves an image that was added to the cluster file after startup, by pulling the installer that has the same schematic. */
   readonly pull?: (reference: string) => PulledImage;
 }
 
@@ -111,7 +111,7 @@ function laterIso(url: string, { pull }: SimulatedClusterOptions): SimulatedIso 
   };
 }
 
-/** The storages of a fresh installation, and all others that the spec names, with the content types that it needs there. */
+/** Proxmox's default storages plus those named in the spec. Each allows the content types that the spec needs. */
 function storagesFor(machines: readonly VirtualMachine[]): readonly SimulatedStorage[] {
   const storages = new Map<string, Set<string>>([
     ['local', new Set(['iso', 'vztmpl', 'backup'])],

@@ -14,7 +14,7 @@ export interface VmContext extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesO
   readonly names: ReadonlyMap<string, string>;
 }
 
-/** A disk keeps the name that it has; a new one gets the first free name. */
+/** Assigns kernel names to disks. Existing disks keep their names, and a new disk gets the first free name. */
 export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const disks = keysLike(config, DISK).map((key) => ({ key, volume: propertyValue(config[key]) ?? '' }));
   const names = new Map([...before].filter(([volume]) => disks.some((disk) => disk.volume === volume)));
@@ -55,7 +55,7 @@ export function machineOfVm(config: VmConfig, context: VmContext): MachineDefini
     platform,
     ...(media === undefined ? {} : { media }),
     bootOrder: ['disk', 'media'],
-    // Only the network of the first card has a DHCP server.
+    // Only the first NIC's network has a DHCP server.
     addresses: links
       .slice(0, 1)
       .map((link, index) => addressOf(config, platform, index) ?? { ...leaseOf(link.mac), link: link.name }),
@@ -71,7 +71,7 @@ function canStart(config: VmConfig, iso: SimulatedIso | undefined): boolean {
   return iso?.boots !== undefined && !hasOldProcessor && !hasForeignKeys;
 }
 
-/** net.ifnames=0, which the nocloud image always has, gives the links plain names. */
+/** The nocloud image always boots with net.ifnames=0, so its links have plain names such as `eth0`. */
 function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmContext): readonly LinkDefinition[] {
   return keysLike(config, /^net\d+$/).map((key, index) => ({
     name: hasPlainNames ? `eth${index}` : `ens${18 + index}`,

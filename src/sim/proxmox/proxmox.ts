@@ -9,9 +9,9 @@ import { ProxmoxState } from './state.ts';
 
 export interface SimulatedProxmox {
   readonly definition: ProxmoxDefinition;
-  /** Rejects with Node's error code for a broken connection. Never settles if the server is silent. */
+  /** If the connection breaks, rejects with the Node.js error code. Never settles if the server is silent. */
   answer(request: ApiRequest): Promise<ApiReply>;
-  /** Takes a host down. Its VMs under HA start on another one. */
+  /** Takes a host down. Its HA-managed VMs restart on another host. */
   failHost(host: string): void;
   close(): void;
 }

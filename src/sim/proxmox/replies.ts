@@ -1,4 +1,4 @@
-/** The answers of a simulated Proxmox API, in the format of the real one. */
+/** Builds responses in the format of the real Proxmox API. */
 
 export interface ApiReply {
   readonly status: number;

@@ -1,4 +1,4 @@
-/** The calls of a simulated Proxmox API on virtual machines, with the refusals of the real one (qemu-server API2/Qemu.pm). */
+/** The VM endpoints of the simulated Proxmox API, with the real API's errors (qemu-server API2/Qemu.pm). */
 import { createHash } from 'node:crypto';
 import { data, missing, refusal, type ApiReply, type Parameters } from './replies.ts';
 import type { ProxmoxState, Vm } from './state.ts';
@@ -15,7 +15,7 @@ export interface Route {
 
 type VmCall = (state: ProxmoxState, vm: Vm, parameters: Parameters) => ApiReply;
 
-/** Only reading calls are answered while the VM is locked. */
+/** Defines a route for one VM. While the VM is locked, reads succeed and all other calls are refused. */
 function onVm(name: string, method: Route['method'], path: string, call: VmCall): Route {
   return {
     name,

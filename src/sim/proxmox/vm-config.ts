@@ -55,7 +55,7 @@ export function sizeOf(drive: string | undefined): number | undefined {
   return amount === undefined ? undefined : Number(amount) * 1024 ** ' KMGT'.indexOf(unit);
 }
 
-/** Whether a running VM takes the change at once, with the default `hotplug`. `to` is null for a deletion. */
+/** Whether the change applies immediately to a running VM with the default `hotplug` setting. `to` is null for a deletion. */
 export function isHotPlugged(key: string, from: string | undefined, to: string | null): boolean {
   if (/^(scsi|virtio)\d+$/.test(key))
     return from === undefined || to === null || propertyValue(from) !== propertyValue(to);
@@ -64,7 +64,7 @@ export function isHotPlugged(key: string, from: string | undefined, to: string |
   return /^(name|description|tags|onboot|startup|protection|nameserver|(net|usb|ipconfig|unused)\d+)$/.test(key);
 }
 
-/** A config may name any bridge and MTU. They are checked only when a card is plugged in. */
+/** A VM config may name any bridge and MTU. Proxmox does not check them until it attaches the NIC. */
 export function nicAttachError(
   config: VmConfig,
   bridges: Readonly<Record<string, number>> | undefined,
