@@ -5,7 +5,7 @@ import { rootCertificates } from 'node:tls';
 
 export interface TalosHttpRequest {
   readonly url: string;
-  /** Sent as a form by POST; absent: GET. */
+  /** Form data to POST. If absent, the request is a GET. */
   readonly form?: URLSearchParams;
   readonly authorization?: string;
   /** Additional trusted CAs, as PEM. */

@@ -10,7 +10,7 @@ import { apiTrustOf } from '../machine/follow-secrets.ts';
 
 export interface ServerIdentity {
   readonly pair: PemPair;
-  /** Authorities that client certificates must come from; absent: clients need none. */
+  /** The CAs accepted for client certificates. If absent, no client certificate is required. */
   readonly clientAuthorities?: readonly string[];
 }
 

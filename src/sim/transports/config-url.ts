@@ -1,6 +1,6 @@
 /** Expands variables in the `talos.config` URL. Talos does so only in query values (siderolabs/talos platform/metal/url). */
 
-/** `uuid`, `serial`, `mac`, `hostname`, `code`; absent where the machine has none. */
+/** The values of `uuid`, `serial`, `mac`, `hostname` and `code`. A variable is absent if the machine has no value for it. */
 export type UrlVariables = Readonly<Record<string, string | undefined>>;
 
 export function populateUrl(address: string, variables: UrlVariables): string {
@@ -14,7 +14,7 @@ export function populateUrl(address: string, variables: UrlVariables): string {
       ? (variables['uuid'] ?? '')
       : value.replaceAll(/\$\{(\w+)\}/g, (whole, key: string) => variables[key.toLowerCase()] ?? whole),
   ]);
-  // Go writes a query in the order of its keys.
+  // Go sorts query parameters by key.
   const query = new URLSearchParams(filled.toSorted(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0)));
   url.search = query.toString();
   return url.href;

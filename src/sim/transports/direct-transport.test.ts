@@ -9,7 +9,7 @@ const clientOf = (implementation: Partial<ServiceImpl<typeof MachineService>>) =
     createDirectTransport((router) => router.service(MachineService, implementation)),
   );
 
-test('a call gets its request, its metadata and the reply as they are on a wire', async () => {
+test('the request, metadata and reply arrive as they would over the wire, without unknown fields', async () => {
   const client = clientOf({
     serviceRestart: ({ id }, { requestHeader }) => ({
       messages: [{ resp: `${id} on ${requestHeader.get('node')}`, unknown: 1 }],
@@ -25,7 +25,7 @@ test('a call gets its request, its metadata and the reply as they are on a wire'
 test.each([
   ['a status of its own', new ConnectError('not yet', Code.FailedPrecondition), Code.FailedPrecondition, 'not yet'],
   ['any other error', new TypeError('private'), Code.Internal, 'internal error'],
-])('a method that fails with %s', async (_, thrown, code, rawMessage) => {
+])('the caller gets the right gRPC status when a method fails with %s', async (_, thrown, code, rawMessage) => {
   const fail = () => Promise.reject(thrown);
   const client = clientOf({ version: fail, logs: () => ({ [Symbol.asyncIterator]: () => ({ next: fail }) }) });
 
@@ -38,7 +38,7 @@ async function all(items: AsyncIterable<unknown>): Promise<void> {
   for await (const _ of items);
 }
 
-test('a caller that leaves does not wait, and the method is told', async () => {
+test('an aborted call rejects immediately, and its handler is cancelled', async () => {
   const ended: string[] = [];
   const client = clientOf({
     version: (_, { signal }) => new Promise(() => signal.addEventListener('abort', () => ended.push('version'))),

@@ -54,7 +54,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
       const replies = async function* (): AsyncGenerator<MessageShape<typeof output>> {
         try {
           const messages = await call.unlessAborted(open);
-          // Clients leave a stream only by aborting their signal. A generator suspended between messages must still clean up.
+          // Aborting the signal is a client's only way to end a stream early. A generator suspended between messages must still clean up.
           call.onAbort = () => void messages.return?.().catch(() => undefined);
           for (;;) {
             const next = await call.unlessAborted(() => messages.next());
@@ -81,7 +81,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
 class Call {
   /** The caller's signal is passed on as is, because creating a new one costs as much as a small call. */
   readonly signal: AbortSignal;
-  /** Cleans up when the caller has left or the call has ended. */
+  /** Cleans up when the caller aborts or the call ends. */
   onAbort: () => void = () => undefined;
   #reject: (reason: ConnectError) => void = () => undefined;
 

@@ -1,6 +1,6 @@
 /**
- * Serves Connect service implementations as gRPC on HTTP/2 streams, and nothing else. Connect's own adapter serves three protocols
- * through fetch Headers and a pipeline of async generators, which costs a simulator of a hundred machines most of its time.
+ * A minimal gRPC-only server for Connect service implementations, on HTTP/2 streams. Connect's own adapter serves three protocols
+ * through fetch Headers and a pipeline of async generators. With a hundred machines, that overhead takes most of the simulator's time.
  * Source: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
  */
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
@@ -93,7 +93,7 @@ async function answer(spec: MethodImplSpec, exchange: Exchange): Promise<void> {
 /** A gRPC frame starts with a one-byte compression flag and a four-byte length. */
 const PREFIX_BYTES = 5;
 
-/** The whole request of a method that takes one message. */
+/** Reads the single request message of a method without client streaming. */
 async function onlyMessage(
   schema: DescMessage,
   { stream, maxMessageBytes }: Exchange,
@@ -171,7 +171,7 @@ function frameOf<O extends DescMessage>(schema: O, message: MessageInitShape<O>)
   return frame;
 }
 
-/** The answer to one call. Nothing is sent any more once the stream is closed. */
+/** The response to one call. Writes are dropped once the stream is closed. */
 class Reply {
   readonly #stream: ServerHttp2Stream;
   #failure: ConnectError | undefined;
@@ -204,7 +204,7 @@ class Reply {
   end(failure: ConnectError | undefined): void {
     if (this.#isOver()) return;
     this.#failure = failure;
-    // An answer without a message is its status alone, as gRPC-Go sends it (Trailers-Only).
+    // A response without messages carries just the status, as in gRPC-Go (Trailers-Only).
     if (!this.#hasBegun && this.#frames.length === 0)
       return this.#stream.respond({ ...HEAD, ...this.#trailers() }, { endStream: true });
     this.#flush();
@@ -301,7 +301,7 @@ const PROTOCOL_HEADERS: ReadonlySet<string> = new Set(['content-type', 'te', 'us
 /** Shared empty headers, since nearly all calls have no metadata. */
 let noMetadata: Headers | undefined;
 
-/** Several values of one key are joined as fetch does, which is how Connect's handlers see them. */
+/** Joins repeated values of a key as fetch does, because Connect's handlers receive them in that form. */
 function metadataOf(headers: IncomingHttpHeaders): Headers {
   const keys = Object.keys(headers).filter((key) => !key.startsWith(':') && !PROTOCOL_HEADERS.has(key));
   if (keys.length === 0) return (noMetadata ??= new Headers());

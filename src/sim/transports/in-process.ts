@@ -1,6 +1,6 @@
 /**
- * The in-process transport: a network of simulated machines whose Talos and Kubernetes APIs are called without sockets, on any clock of the
- * simulation. Errors of a real connection (nothing there, a wrong certificate) come back as the errors of Node's sockets.
+ * The in-process transport calls the simulated machines' Talos and Kubernetes APIs without sockets, and works with any simulation clock.
+ * Connection failures, such as no listener or a wrong certificate, produce the same errors as Node.js sockets.
  */
 import { createHash } from 'node:crypto';
 import type { Transport } from '@connectrpc/connect';
@@ -73,7 +73,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
       if (port === TRUSTD_PORT) return connectTrustd({ simulation, certificateCache, host }, caller);
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
       if (view === undefined) return networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
-      // A silent machine accepts the connection and never finishes the handshake: every call hangs until it is given up.
+      // A silent machine accepts the connection but never finishes the handshake, so every call hangs until the caller aborts.
       if (view.machine.isSilent) return transportFor(view.name, { kind: 'anonymous' });
       const handshakeResult =
         connectionError(view, host, port) ?? verifyHandshake({ simulation, certificateCache, view, host }, caller);
@@ -181,7 +181,7 @@ function connectTrustd(
   return connectionError(view, host, TRUSTD_PORT) ?? createDirectTransport(trustdRoutes(simulation, view.name));
 }
 
-/** Checks both sides: whether the client trusts the machine, and the machine the client. */
+/** Checks that the client and the machine trust each other's certificates. */
 function verifyHandshake(
   { simulation, certificateCache, view, host }: Handshake,
   caller: InProcessCaller,

@@ -6,7 +6,7 @@ import type { SocketAddress } from '../../base/world.ts';
 /** The TLS server for one generation of a machine's API. It is handed raw connections. */
 export interface ServerGeneration {
   take(socket: Socket): void;
-  /** No new requests; open streams may end by themselves. */
+  /** Stops accepting requests, but lets open streams finish. */
   retire(): void;
   /** Closes all connections that are still open. */
   destroy(): void;
@@ -77,7 +77,7 @@ export class Listener {
     return true;
   }
 
-  /** Closes the open connections of earlier generations, after a moment for replies that are on their way. */
+  /** Closes the open connections of earlier generations, after a short grace period for in-flight replies. */
   #drop(latest: ServerGeneration | undefined): void {
     const leaving = [...this.#retired, ...(latest === undefined ? [] : [latest])];
     this.#retired = [];

@@ -78,10 +78,10 @@ export function endpointOf(view: RunningView): { readonly host: string; readonly
   return match === null ? undefined : { host: (match[1] ?? '').replace(/[[\]]/g, ''), port: Number(match[2] ?? 443) };
 }
 
-/** Remembers past CAs, since a worker keeps its certificate after the control planes rotate theirs. */
+/** Remembers past CAs, since a worker keeps its certificate after the control planes switch to a new CA. */
 const authorities = new WeakMap<Simulation, Map<string, PemPair>>();
 
-/** The Talos CA with its key. A worker's config has no key, so it comes from a control plane, whose trustd signs for workers. */
+/** The Talos CA with its key. A worker's config lacks the key, so the key is read from a control plane, whose trustd signs for workers. */
 export function talosAuthority(simulation: Simulation, view: RunningView): PemPair | undefined {
   const candidates = [view, ...simulation.views().filter(isRunningView)].filter(
     (other) => other.run.config?.facts.clusterKey === view.run.config?.facts.clusterKey,

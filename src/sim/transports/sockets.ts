@@ -41,14 +41,14 @@ export interface SocketsOptions {
   readonly clock?: SocketAddress;
   /** The socket of the Image Factories. */
   readonly factory?: SocketAddress;
-  /** Listen on the machines' own addresses and ports, which have to exist on this host: for a network namespace. */
+  /** Listen on the machines' own addresses and ports. The addresses must exist on this host, so this is meant for a network namespace. */
   readonly bindRealAddresses?: boolean;
   /** Called for errors of the transport itself. */
   readonly onProblem?: (message: string) => void;
 }
 
 export interface SocketDoor {
-  /** Resolves once every API that should listen at this moment does. */
+  /** Resolves once all APIs that should currently be up are listening. */
   settled(): Promise<void>;
   sockets(): Readonly<Record<string, SocketAddress>>;
   close(): Promise<void>;
@@ -115,7 +115,7 @@ class SocketTransport {
     return sockets;
   }
 
-  /** Endpoints that are not the VIP, each with the API servers that listen. */
+  /** Maps each load-balanced endpoint to the sockets of its listening API servers. VIPs are excluded. */
   #balancerBackends(): ReadonlyMap<string, readonly SocketAddress[]> {
     const found = new Map<string, SocketAddress[]>();
     for (const view of this.#options.simulation.views().filter(isRunningView)) {
@@ -186,7 +186,7 @@ class SocketTransport {
   #desiredTalosListener(view: RunningView): DesiredListener | undefined {
     const { run } = view;
     if (run.api.kind === 'down') {
-      // While the secured API comes up, open connections to the old one continue.
+      // While the secured API starts, connections to the previous API stay open.
       return {
         key: `${run.bootId}/down`,
         bootId: run.bootId,

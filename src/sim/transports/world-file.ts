@@ -11,7 +11,7 @@ export interface WorldFile {
 export interface WorldFileOptions {
   readonly path: string;
   readonly speed: number;
-  /** Further services besides the machines, for as long as the simulation runs. */
+  /** Services other than machines. They stay listed for as long as the simulation runs. */
   readonly services?: readonly WorldService[];
   readonly clock?: SocketAddress;
   readonly factory?: SocketAddress;
