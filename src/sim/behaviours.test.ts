@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { BEHAVIOURS } from './behaviours.ts';
 
-describe('what the simulator says of itself', () => {
-  it('names every behaviour once', () => {
+describe('the list of simulated behaviours', () => {
+  it('has no duplicate names', () => {
     expect(new Set(BEHAVIOURS.map((behaviour) => behaviour.name)).size).toBe(BEHAVIOURS.length);
   });
 
-  it('cites a recording or a suite that the real program passes for what is recorded, and a file of its upstream for what was read', () => {
+  it('cites real-world evidence for each "recorded" entry, and an upstream repository for each "read in source" entry', () => {
     const unfounded = BEHAVIOURS.filter(
       ({ mark, source }) =>
         (mark === 'recorded' && !/recordings|contract suite|seen on real Talos/.test(source)) ||

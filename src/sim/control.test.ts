@@ -23,8 +23,8 @@ function world() {
   return createSimulation({ clock: createVirtualClock(), seed: 'control', machines: [MACHINE] });
 }
 
-describe('live commands', () => {
-  test('act on machines and are answered', async () => {
+describe('control commands', () => {
+  test('power and fault commands change the machine and reply with ok', async () => {
     const simulation = world();
 
     const answers = await Promise.all(
@@ -40,7 +40,7 @@ describe('live commands', () => {
     expect(simulation.view('cp-1').machine).toMatchObject({ power: true, isSilent: true });
   });
 
-  test('add rules for calls, whose hits are told to listeners, and take them away again', async () => {
+  test('a fault rule hits the matching call and notifies listeners, and clear removes all rules', async () => {
     const simulation = world();
     const hits: unknown[] = [];
     simulation.faults.onHit((hit) => hits.push(hit));
@@ -55,7 +55,7 @@ describe('live commands', () => {
     expect(hits).toEqual([{ machine: 'cp-1', method: 'Bootstrap', fault: { kind: 'silent' } }]);
   });
 
-  test('show the world: machines, calls, and how many etcd clusters were born', async () => {
+  test('inspect reports the machines, the call counts and the number of bootstrapped etcd clusters', async () => {
     const simulation = world();
     simulation.faults.next('cp-1', 'Version');
 
@@ -70,7 +70,7 @@ describe('live commands', () => {
     ['{"machine":"cp-1","power":"sideways"}', 'expected one of: {"machine":"cp-1","fault":{"kind":"silent"}}'],
     ['{"rule":{"fault":{"kind":"gremlins"}}}', 'fault'],
     ['silent cp-1', 'not a command'],
-  ])('what cannot be done is said: %s', async (line, why) => {
+  ])('an invalid command returns an error: %s', async (line, why) => {
     expect(await runControl(world(), line)).toMatchObject({ ok: false, error: expect.stringContaining(why) });
   });
 });
@@ -83,7 +83,7 @@ describe('settle', () => {
     return { clock, simulation };
   }
 
-  test('answers only when a machine has finished booting', async () => {
+  test('does not reply until the machine has finished booting', async () => {
     const { clock, simulation } = poweredOn();
 
     const settled = runControl(simulation, '{"do":"settle"}').then(({ ok }) => [ok, simulation.inspect()[0]?.stage]);

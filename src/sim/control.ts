@@ -56,7 +56,7 @@ export type ControlAnswer =
 
 export interface WorldState {
   readonly machines: readonly MachineSummary[];
-  /** How many etcd clusters were ever bootstrapped. More than one means a split. */
+  /** How many etcd clusters were ever bootstrapped. More than one means a split brain. */
   readonly etcdBirths: number;
   /** `machine method` → how often it was called. */
   readonly calls: Readonly<Record<string, number>>;

@@ -37,14 +37,14 @@ export interface LinkDefinition {
   readonly mac: string;
   readonly driver?: string;
   readonly busPath?: string;
-  /** False: no cable. */
+  /** False if no cable is plugged in. */
   readonly carrier?: boolean;
   readonly speedMbit?: number;
-  /** The MTU that a hypervisor gives the card: its default, and its maximum. */
+  /** The MTU that a hypervisor sets for the NIC. It is both the default and the maximum. */
   readonly mtu?: number;
 }
 
-/** An address that a link has without any machine config: a lease, or one from the platform or META (0xa). */
+/** An address that a link has without any machine config. It comes from DHCP, the platform or META (0xa). */
 export interface InitialAddress {
   /** True if the address comes from META or a cloud-init drive. Its gateway then stays regardless of the config. */
   readonly isOfPlatform?: boolean;
@@ -89,7 +89,7 @@ export interface DeviceDefinition {
 /** A boot source. With `network`, the machine sends DHCP requests to a real boot server. */
 export type BootSource = 'disk' | 'media' | 'network';
 
-/** An extra network on the machine's ports, beyond those in its first config, to which the machine can be moved. */
+/** A network that is connected to the machine's ports but not used by its first config. A later config can move the machine there. */
 export interface NetworkDefinition {
   /** Absent for an untagged network. */
   readonly vlan?: number;

@@ -125,7 +125,7 @@ const DEVICES: Readonly<Record<string, Device>> = {
   },
 };
 
-/** One device for each hardware name that has one, in the same order. */
+/** Returns the PCI devices for these hardware names, in order. Names without a device are skipped. */
 export function devicesFor(hardware: readonly string[]): readonly DeviceDefinition[] {
   const devices = hardware.flatMap((name) => DEVICES[name] ?? []);
   return devices.map((device, index) => ({ address: `0000:c${(index + 1).toString(16)}:00.0`, ...device }));

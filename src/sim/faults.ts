@@ -23,11 +23,11 @@ export type CallFault =
   | { readonly kind: 'refused'; readonly code: RefusalCode; readonly message: string };
 
 export interface FaultRule {
-  /** Simulated machine; absent: any. */
+  /** The name of the simulated machine. If absent, the rule matches every machine. */
   readonly machine?: string;
-  /** Last part of the method, `ApplyConfiguration`; absent: any. */
+  /** The method name without its service, such as `ApplyConfiguration`. If absent, the rule matches every method. */
   readonly method?: string;
-  /** Only the n-th matching call, from 1; absent: every one. */
+  /** Limits the fault to the n-th matching call, counting from 1. If absent, every matching call is affected. */
   readonly nth?: number;
   readonly fault: CallFault;
 }
@@ -65,7 +65,7 @@ export type MachineFault =
   | { readonly kind: 'etcd-corrupt' }
   /** Sets the size of each etcd member's database file, and how much of it is in use. */
   | { readonly kind: 'etcd-size'; readonly fileBytes: number; readonly usedBytes: number }
-  /** This time server stops answering the machine. If it is the only one, a boot waits until the config names another. */
+  /** This time server stops answering the machine. If the machine has no other time server, its boot waits until the config adds one. */
   | { readonly kind: 'time-server-silent'; readonly server: string }
   /** No encrypted volume can be opened, as when a KMS is down, until the machine heals. Open volumes stay open until the next boot. */
   | { readonly kind: 'keys-unavailable' }
@@ -73,7 +73,7 @@ export type MachineFault =
   | { readonly kind: 'config-ignored' }
   /** The kernel logs this line at every boot. */
   | { readonly kind: 'kernel-log'; readonly line: string }
-  /** Images fill EPHEMERAL: those that no container uses, and one that is being pulled. */
+  /** EPHEMERAL fills up with unused images and an image that is being pulled. */
   | {
       readonly kind: 'images';
       readonly unusedBytes?: number | undefined;
@@ -83,7 +83,7 @@ export type MachineFault =
   | { readonly kind: 'image-missing'; readonly image: string }
   /** Somebody writes a file below /var, as a pod with a hostPath does. */
   | { readonly kind: 'file'; readonly path: string }
-  /** DHCP hands out this address from the next boot on, or at once. */
+  /** DHCP assigns this address at the next boot, or immediately if `atOnce` is set. */
   | { readonly kind: 'address'; readonly ip: string; readonly atOnce: boolean };
 
 export interface FaultBook {
@@ -96,7 +96,7 @@ export interface FaultBook {
   release(): void;
   /** Resolves at the next `release` or `clear`, or when the signal aborts. */
   untilReleased(signal: AbortSignal): Promise<void>;
-  /** Calls that took place, for tests: `machine method` and how often. */
+  /** Call counts for tests, keyed by `machine method`. */
   readonly calls: ReadonlyMap<string, number>;
   /** Notifies when a fault hits a call: before the call takes effect, or afterwards for reply faults. */
   onHit(listener: (hit: FaultHit) => void): () => void;

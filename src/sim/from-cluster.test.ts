@@ -11,7 +11,7 @@ function diskOf(install: Omit<Install, 'wipe'>): DiskDefinition | undefined {
 }
 
 test.each([{ device: '/dev/nvme0n1' }, { disk: { name: '/dev/nvme0n1' } }])(
-  'a machine has the install disk that the file names by %j',
+  'a machine has the install disk that the cluster file selects with %j',
   (install) => {
     expect(diskOf(install)).toMatchObject({ name: 'nvme0n1', transport: 'nvme' });
   },
@@ -21,7 +21,7 @@ test.each([
   [{ kind: 'path', path: '/dev/nvme0n1' }],
   [{ kind: 'selector', selector: { type: 'nvme' } }],
   [{ kind: 'expression', match: "disk.transport == 'nvme'" }],
-] as const)('a machine has the install disk that a patch names by %j', (target) => {
+] as const)('a machine has the install disk that a patch selects with %j', (target) => {
   const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { install: { wipe: false } } } });
 
   expect(machinesFor(cluster, { installOf: () => target })[0]?.disks).toMatchObject([{ name: 'nvme0n1' }]);
@@ -31,14 +31,14 @@ test.each([
   ['<= 2TB', 2e12],
   ['2TB', 2e12],
   ['< 2TB', 1.8e12],
-])('volumes do not grow a disk beyond its selector %s', (size, sizeBytes) => {
+])('a disk that is sized for its volumes still matches its size selector %s', (size, sizeBytes) => {
   const volumes = [{ kind: 'user', name: 'data', disk: { type: 'nvme' }, maxSizeBytes: 1_900_000_000_000n }];
   const nodes = { 'cp-1': { install: { disk: { type: 'nvme', size }, wipe: false }, volumes } } as never;
 
   expect(machinesFor(smallCluster({ controlPlanes: 1, nodes }))[0]?.disks).toMatchObject([{ sizeBytes }]);
 });
 
-test('a machine has the link by which the file names the install disk', () => {
+test('the install disk has the symlink that the cluster file refers to', () => {
   const link = '/dev/disk/by-id/nvme-Samsung_S6Z1';
   const disk = diskOf({ device: link });
 

@@ -11,8 +11,8 @@ const MACHINES = [
   }),
 ];
 
-describe('what disks hold beforehand', () => {
-  it('is the first disk unless one is named', () => {
+describe('initial disk contents', () => {
+  it('an entry applies to the first disk unless it names a disk', () => {
     const [machine] = withInitialDiskContents(MACHINES, ['m1=ceph', 'm1/nvme0n1=talos'], () => 'config');
 
     expect(machine?.disks.map(({ holds }) => holds)).toEqual([{ kind: 'ceph' }, { kind: 'talos', config: 'config' }]);

@@ -1,6 +1,6 @@
 /**
  * How long each step takes on a simulated machine, in simulated milliseconds. The defaults model a small server with an SSD and a decent
- * connection. Values measured on a real node say so.
+ * connection. Values from a real node are marked "measured".
  */
 export interface Latencies {
   /** From power-on to the kernel's first log line. */
@@ -39,7 +39,7 @@ export interface Latencies {
   readonly etcdStart: number;
   /** From etcd's first answer until the service is healthy and EtcdMembers exists (measured 4 s). */
   readonly etcdHealth: number;
-  /** Until a second Bootstrap is AlreadyExists instead of OK (measured 1 s). */
+  /** Until a second Bootstrap returns AlreadyExists instead of OK (measured 1 s). */
   readonly etcdDirectory: number;
   /** From etcd running on another node until this member is added as a learner (measured 1.6 s). */
   readonly etcdJoin: number;
@@ -57,7 +57,7 @@ export interface Latencies {
   readonly coreDns: number;
   /** Until Kubernetes marks a node Unknown after its kubelet stops reporting (node-monitor-grace-period, 50 s since Kubernetes 1.32). */
   readonly nodeMonitorGrace: number;
-  /** Until a dead owner's VIP is free for another: Talos leaves the TTL of its etcd session at the client's default. */
+  /** Until another node can claim a dead owner's VIP. This is the etcd client's default session TTL, which Talos does not change. */
   readonly vipLease: number;
   readonly vipClaim: number;
   readonly dhcp: number;
@@ -69,7 +69,7 @@ export interface Latencies {
   readonly bootPause: number;
   /** How long a boot waits for its services (constants.BootTimeout). */
   readonly bootTimeout: number;
-  /** One unary answer over the network. */
+  /** The network latency of one unary call. */
   readonly call: number;
 }
 

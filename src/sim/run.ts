@@ -1,4 +1,4 @@
-/** Runs a whole simulation behind sockets: what `ichor sim`, `ichor rehearse` and other people's tests start. */
+/** Runs a whole simulation and serves it on sockets. Used by `ichor sim`, `ichor rehearse` and third-party tests. */
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/system.ts';
 import { SIMULATED_POWER, socketKey, type SocketAddress } from '../base/world.ts';
@@ -37,7 +37,7 @@ export interface RunSimulatorOptions {
   readonly validator?: ConfigValidator;
   readonly imageSource?: ImageSource;
   readonly bindRealAddresses?: boolean;
-  /** False: machines stay off until `simulation.power`. */
+  /** If false, machines stay off until `simulation.power` is called. */
   readonly powerOn?: boolean;
   /** Nodes whose BMCs and plugs are simulated, each wired to the machine with the same name. */
   readonly wiring?: readonly NodeSpec[];
@@ -118,7 +118,7 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
   };
 }
 
-/** Proxmox, and the devices that power machines. */
+/** Starts the servers for Proxmox and for the power devices (BMCs and plugs). */
 async function openServices(options: RunSimulatorOptions, simulation: Simulation) {
   const proxmoxes = (options.proxmox ?? []).map((definition) => createSimulatedProxmox(definition, simulation));
   const servers = await Promise.all(proxmoxes.map(openProxmoxServer));

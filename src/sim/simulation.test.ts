@@ -68,7 +68,7 @@ async function bringUp(
 }
 
 describe('a simulated cluster', () => {
-  it('goes from power-on over install and bootstrap to three voters and Ready nodes', async () => {
+  it('powers on, installs and bootstraps, ending with three etcd voters and Ready nodes', async () => {
     const world = bench(3);
 
     await world.clock.advance(60_000);
@@ -95,7 +95,7 @@ describe('a simulated cluster', () => {
     expect(world.simulation.inspect().filter((machine) => machine.ownsVip)).toHaveLength(1);
   });
 
-  it('never becomes Ready without a CNI, and does once one is installed', async () => {
+  it('does not become Ready until a CNI is installed', async () => {
     const world = bench(1);
 
     await bringUp(world, { cni: 'none' });
@@ -120,7 +120,7 @@ describe('a simulated cluster', () => {
     expect(next).not.toBe(owner);
   });
 
-  it('answers a second Bootstrap OK within the first second and AlreadyExists after', async () => {
+  it('returns OK for a repeated Bootstrap within one second, and AlreadyExists after that', async () => {
     const world = bench(1);
     await world.clock.advance(60_000);
     apply(world.simulation, 'm1', configFor(world.simulation, 'm1'));
@@ -147,7 +147,7 @@ describe('a simulated cluster', () => {
     expect(Object.values(world.simulation.world().clusters)[0]?.etcd.generation).toBe(1);
   });
 
-  it('says running as soon as Bootstrap is accepted, before etcd is up', async () => {
+  it('reports the stage "running" as soon as Bootstrap is accepted, before etcd is up', async () => {
     const world = bench(1);
     await world.clock.advance(60_000);
     apply(world.simulation, 'm1', configFor(world.simulation, 'm1'));
@@ -158,7 +158,7 @@ describe('a simulated cluster', () => {
     expect(world.simulation.inspect()[0]).toMatchObject({ stage: 'running', ready: false, isVoter: false });
   });
 
-  it('goes back to maintenance when the disk to install to is missing', async () => {
+  it('returns to maintenance mode if the install disk is missing', async () => {
     const world = bench(1);
     world.simulation.fault('m1', { kind: 'disk-missing', disk: 'sda' });
     await world.clock.advance(60_000);
@@ -176,7 +176,7 @@ describe('a simulated cluster', () => {
     ['v1.12.11', 46_000],
     ['v1.13.9', 17_000],
     ['v1.14.1', 3_000],
-  ])('lets a second member of %s become a voter after its own time', async (talos, promotionMs) => {
+  ])('promotes a second etcd member to voter after the delay specific to Talos %s', async (talos, promotionMs) => {
     const world = bench(2, talos);
     await world.clock.advance(60_000);
     for (const name of world.simulation.names)
@@ -199,7 +199,7 @@ describe('a simulated cluster', () => {
     expect(world.simulation.inspect().every((machine) => machine.isVoter)).toBe(true);
   });
 
-  it('is the same world for the same seed', async () => {
+  it('produces the same state from the same seed', async () => {
     const first = bench(2);
     const second = bench(2);
 
@@ -209,7 +209,7 @@ describe('a simulated cluster', () => {
     expect(first.simulation.world()).toEqual(second.simulation.world());
   });
 
-  it('goes on from the state of another simulation as that one does, and leaves it alone', async () => {
+  it("resumes from another simulation's state and behaves identically, without changing the original", async () => {
     const first = bench(2);
     await first.clock.advance(60_000);
     for (const name of first.simulation.names) apply(first.simulation, name, configFor(first.simulation, name));

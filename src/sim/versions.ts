@@ -21,7 +21,7 @@ export function parseTalosVersion(text: string): TalosVersion {
   };
 }
 
-/** The whole API answers in maintenance, with the rights of os:reader. */
+/** Maintenance mode serves the full API, with os:reader permissions. */
 export function maintenanceIsFullApi(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -36,7 +36,7 @@ export function loopbackIsInCertificate(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
 
-/** An image that cannot be pulled is reported as a list of one error (recordings 07). */
+/** A failed image pull is reported as an error list with one entry (recordings 07). */
 export function listsPullErrors(version: TalosVersion): boolean {
   return !isAtLeastMinor(version.text, '1.14');
 }
@@ -50,7 +50,7 @@ export function skipsKexecOnArm(version: TalosVersion): boolean {
   return !isAtLeastMinor(version.text, '1.13');
 }
 
-/** The apply mode REBOOT is refused on a configured node, and nothing ever reboots by itself. */
+/** A configured node refuses the apply mode REBOOT, and no other apply mode triggers a reboot. */
 export function applyNeverReboots(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
@@ -91,7 +91,7 @@ export function hasUnattendedInstall(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
-/** `machine.install` may be absent; the node then runs on from memory. */
+/** `machine.install` is optional. Without it, the node keeps running from memory. */
 export function installIsOptional(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
@@ -105,7 +105,7 @@ export function nameIsInVersionResource(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
 
-/** Errors of decoding and validation share InvalidArgument in maintenance. */
+/** In maintenance mode, both parse errors and validation errors return InvalidArgument. */
 export function maintenanceParseErrorIsInvalidArgument(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -125,12 +125,12 @@ export function requiresClientRole(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
-/** Logs with an empty namespace fails with InvalidArgument. Older versions use Unknown. */
+/** A Logs call with an empty namespace fails with InvalidArgument. Older versions use Unknown. */
 export function emptyLogNamespaceIsInvalidArgument(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
 
-/** The reboot sequence passes the phase `preShutdown`. */
+/** The reboot sequence includes a `preShutdown` phase. */
 export function hasPreShutdownPhase(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
@@ -153,7 +153,7 @@ export function handoverGraceMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 10_000 : 5_000;
 }
 
-/** From the apply to the first answer of the secured API with no stream open. */
+/** The time from an apply until the secured API first answers, if no stream is open. */
 export function handoverMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 300 : 500;
 }
@@ -198,12 +198,12 @@ export function dropsWipedPartitions(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.12');
 }
 
-/** DiscoveredVolumes say where a partition begins, and the mapper names of encrypted volumes begin with `luks2-`. */
+/** DiscoveredVolumes include partition offsets, and the device mapper names of encrypted volumes begin with `luks2-`. */
 export function hasVolumeOffsets(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.12');
 }
 
-/** The file system type of swap volumes reads `swapi`. */
+/** The file system type of swap volumes is misspelled as `swapi`. */
 export function printsSwapi(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -213,7 +213,7 @@ export function logsLifecycleAsFields(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
-/** The installer's exit code tells the kind of its failure. */
+/** The installer uses different exit codes for different kinds of failure. */
 export function hasInstallerExitCodes(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }

@@ -1,5 +1,5 @@
 /**
- * A clock whose time jumps to the next timer when all code waits. Time does not pass while code runs; it moves only inside `advance`, `run`
+ * A clock that jumps to the next timer whenever all code is waiting. Time does not pass while code runs; it moves only inside `advance`, `run`
  * and `settle`, so that a run is the same every time.
  */
 import type { Clock } from '../base/system.ts';
@@ -58,7 +58,7 @@ export function createVirtualClock(options: VirtualClockOptions = {}): VirtualCl
       const finished = promise.finally(() => {
         isDone = true;
       });
-      // The caller that awaits the returned promise gets the error; here it only ends the loop.
+      // The caller gets the error from the returned promise. Here, a rejection just ends the loop.
       finished.catch(() => undefined);
       let idleRounds = 0;
       while (!isDone) {
