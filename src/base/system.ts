@@ -17,7 +17,7 @@ export interface Clock {
 }
 
 export interface Random {
-  /** Returns `length` random bytes, at most 65536. All secrets are generated from these; the system's source is cryptographically strong. */
+  /** Returns `length` random bytes. All secrets are generated from these; the system's source is cryptographically strong. */
   bytes(length: number): Uint8Array;
 }
 

@@ -57,8 +57,10 @@ test('a file is evicted a minute after its last download, and never during a dow
   expect((await read(second, 0, 9)).equals(old)).toBe(true);
   second?.release();
   await clock.advance(59_000);
-  expect((await read(held.take(file()), 0, 9)).equals(old)).toBe(true);
-  held.close();
+  const third = held.take(file());
+  expect((await read(third, 0, 9)).equals(old)).toBe(true);
+  third?.release();
+  await clock.advance(60_000);
   expect((await read(held.take(file()), 0, 9)).equals(old)).toBe(false);
 });
 

@@ -187,7 +187,7 @@ describe('the server', () => {
     expect(await fetchFile(port, '\0\x02autoexec.ipxe\0octet\0')).toBe('error 2');
   });
 
-  it('aborts a transfer whose file cannot be read, without revealing local paths', async () => {
+  it('aborts a transfer whose file cannot be read', async () => {
     const port = await start();
 
     expect(await fetchFile(port, '\0\x01away\0octet\0')).toBe('error 0');
@@ -198,6 +198,16 @@ describe('the server', () => {
       { kind: 'broken', file: 'cut', why: expect.stringContaining('was truncated') },
       { kind: 'refused', file: 'nothing' },
     ]);
+  });
+
+  it('does not reveal local paths to a client', async () => {
+    const socket = createSocket('udp4');
+    socket.send(Buffer.from('\0\x01away\0octet\0', 'latin1'), await start(), '127.0.0.1');
+    const [reply] = await once(socket, 'message');
+    socket.close();
+
+    expect(events).toMatchObject([{ why: 'ENOENT: /home/me/away' }]);
+    expect(reply.toString('latin1')).not.toContain('/home/me');
   });
 
   it('drops a client that stops responding', async () => {

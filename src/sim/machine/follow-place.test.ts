@@ -62,7 +62,7 @@ test('an address change restarts the kubelet and updates the Node and the etcd p
   });
 });
 
-test('a rename registers a second Node and keeps the first; the etcd member keeps its old name until a reboot', async () => {
+test('a rename registers a second Node and keeps the first; the etcd member keeps its old name', async () => {
   const bench = await running({ hostname: 'node-1', address: '10.0.4.101' });
 
   send(bench, { hostname: 'other', address: '10.0.4.101' });

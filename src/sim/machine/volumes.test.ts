@@ -93,7 +93,7 @@ describe('volumes of a simulated machine', () => {
     expect(capped.volumes()).toContain('EPHEMERAL ready /dev/sda4 20.0 GiB');
   });
 
-  it('non-growing volumes are created first, by ascending maxSize, and a growing volume fills the remaining space', async () => {
+  it('non-growing volumes are created first, and a growing volume fills the remaining space', async () => {
     const bench = await running(
       userVolume('rest', `{${NVME}, minSize: 1GiB, grow: true}`) +
         userVolume('fixed', `{${NVME}, minSize: 30GiB, maxSize: 30GiB}`),

@@ -75,7 +75,7 @@ describe('patches', () => {
     expect(rules(findings)).toEqual(Array.from({ length: 2 }, () => 'warning service-config-without-extension'));
   });
 
-  test('a mistake in a patch of a class is reported once, however many nodes have it', async () => {
+  test('a mistake in a shared patch is reported once, however many nodes have it', async () => {
     const findings = await lintWith('patches:\n  - machine: { install: { extraKernelArgs: [quiet] } }\n');
 
     expect(findings).toHaveLength(1);
