@@ -46,7 +46,7 @@ export const uiCommand = buildCommand<UiFlags, string[], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.ui,
-    'It prints a link with a token, and serves until it is stopped. The view changes nothing, and follows the files and the runs of other commands.',
+    'It prints a link with a token, and serves until it is stopped. The view is read-only. It updates when a file changes or another command runs.',
     'On a non-loopback address, the view needs TLS, or --insecure-http.',
   ),
 });

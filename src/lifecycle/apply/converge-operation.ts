@@ -171,7 +171,7 @@ const SETTLE_MS = 90_000;
 /** Checks that keep failing for a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
-/** A run never waits for an advisory rule. Even a run that does not wait for cluster health waits for its nodes' pods to start. */
+/** Advisory rules never block a run. A run waits for its nodes' pods to start even if the health wait is disabled. */
 function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);

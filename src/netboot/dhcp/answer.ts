@@ -105,7 +105,7 @@ interface Choice {
 /** Picks the first file that has not caused a boot loop, or the disk if all have. */
 function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): Choice {
   const { message, port, givesAddresses, server, pastReplies, now } = query;
-  if (plan.kind === 'disk') return { file: diskFile(server, client) };
+  if (plan.kind === 'disk') return { file: localBootFile(server, client) };
   const recent = pastReplies.filter(({ time }) => now - time < LOOP_MS);
   // A follow-up request in the same boot gets the same answer as the first.
   const last = recent.at(-1);
@@ -120,7 +120,7 @@ function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): Choic
   const file = files.find((one) => times(one) < MAX_BOOT_ATTEMPTS);
   if (file === undefined)
     return {
-      file: diskFile(server, client),
+      file: localBootFile(server, client),
       note: `it has asked again ${MAX_BOOT_ATTEMPTS} times within a minute after being offered ${files.join(' and ')}, so network boot seems to fail on this machine`,
     };
   return file === files[0] ? { file } : { file, note: `it keeps asking again after being offered ${files[0]}` };
@@ -148,7 +148,7 @@ export function isDiskFile(file: string): boolean {
 }
 
 /** HTTP boot has no "boot from disk" reply, but a missing file makes the firmware move on within seconds. */
-function diskFile({ http }: BootServer, { protocol }: BootClient): string {
+function localBootFile({ http }: BootServer, { protocol }: BootClient): string {
   return protocol === 'http' ? `${http}/boot-from-disk.efi` : '';
 }
 

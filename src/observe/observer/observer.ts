@@ -11,7 +11,7 @@ export interface ObserveRequest {
   readonly kubernetes: boolean;
   /** Also read the installed add-ons, as a full observation always does. */
   readonly platform?: boolean;
-  /** Also read the objects of Talos' own manifests, as a full observation does while the Kubernetes version differs from the file's. */
+  /** Also read the objects of Talos' own manifests. A full observation includes them if the Kubernetes version differs from the file's. */
   readonly manifests?: boolean;
   /** If a node is not found at once, `thorough` waits for a subnet search, and `quick` (default) uses the last search's result. */
   readonly effort?: 'quick' | 'thorough';

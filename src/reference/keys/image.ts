@@ -1,4 +1,4 @@
-/** Keys of the Talos image, and of how a machine first boots it. */
+/** Cluster file keys for the Talos image and a machine's first boot. */
 import type { KeyEntries } from './key-entry.ts';
 
 export const IMAGE_KEYS: KeyEntries = {

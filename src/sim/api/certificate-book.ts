@@ -7,16 +7,16 @@ import { X509Certificate } from 'node:crypto';
 const BLOCK = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 
 export class CertificateCache {
-  readonly #read = new Map<string, X509Certificate>();
+  readonly #parsedByPem = new Map<string, X509Certificate>();
   readonly #issued = new Map<string, Map<string, boolean>>();
   readonly #contained = new Map<string, Map<string, boolean>>();
 
   /** Rejects invalid certificates as `X509Certificate` does. */
   read(pem: string): X509Certificate {
-    const known = this.#read.get(pem);
+    const known = this.#parsedByPem.get(pem);
     if (known !== undefined) return known;
     const certificate = new X509Certificate(pem);
-    this.#read.set(pem, certificate);
+    this.#parsedByPem.set(pem, certificate);
     return certificate;
   }
 

@@ -51,7 +51,7 @@ function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] 
 function literals({ values }: SpecDraft): readonly ImportNote[] {
   const texts = textList(values['literal']);
   const reason =
-    'the old configs contain these strings literally, so the nodes get them unchanged. Move any that should have been filled in to `variables`';
+    'the old configs contain these strings literally, so the nodes get them unchanged. If any of them is a placeholder, move it to `variables`';
   return texts.length === 0 ? [] : [check('literal', texts.join(', '), reason)];
 }
 

@@ -83,7 +83,7 @@ function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
       key: 'primary',
       ...byRule('usb-behind-disk'),
       message: `\`${name}\` boots by USB. ${USB_BEHIND_DISK}`,
-      hint: 'Put the disk first in the firmware. The machine then boots the drive when its disk is empty.',
+      hint: 'Put the internal disk first in the boot order. The machine then boots from USB only when that disk is empty.',
     },
   ];
 }

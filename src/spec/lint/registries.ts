@@ -19,7 +19,7 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const registries = cluster.configOf(node)?.registries;
     if (registries === undefined) return [];
-    return [...mirrorProblems(registries), ...hostProblems(registries), ...plainProblems(registries)].map(
+    return [...mirrorProblems(registries), ...hostProblems(registries), ...plainHttpProblems(registries)].map(
       ({ name, ...problem }) => {
         const config = [
           ['machine', 'registries', 'mirrors', name],
@@ -68,7 +68,7 @@ function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly Nam
 }
 
 /** TLS settings on an http:// mirror make Talos' `RegistryHosts` fail, so nothing is pulled from that registry. */
-function plainProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedProblem[] {
+function plainHttpProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedProblem[] {
   const plain = new Set(
     mirrors.flatMap(({ endpoints }) => endpoints.filter((endpoint) => /^http:\/\//i.test(endpoint)).map(hostOf)),
   );

@@ -101,7 +101,7 @@ function boundsOf(name: string): { readonly least: bigint; readonly most: bigint
 }
 
 function describe(node: ScalarNode): string {
-  // Do not quote strings, which may be misplaced secrets.
+  // Never print a string's value: it may be a misplaced secret.
   switch (node.resolved.kind) {
     case 'str':
       return 'a string';
