@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { CLIENT_SCRIPT, SERVER_SCRIPT } from '../../src/health/probe/manifests.ts';
+import { CLIENT_SCRIPT, SERVER_SCRIPT } from '../../src/health/pod-probe/manifests.ts';
 import { noteSkip } from '../support/real.ts';
 
 const NAMESPACES = ['--net', '--mount', '--pid', '--kill-child'];

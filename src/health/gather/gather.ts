@@ -11,7 +11,7 @@ import { withoutSecrets } from './redact.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { DOCTOR_SOURCES } from '../sources.ts';
-import { runProbe, type Probe } from '../probe/probe.ts';
+import { runProbe, type Probe } from '../pod-probe/probe.ts';
 import { isUp, serviceOf } from '../search.ts';
 import { createLists } from './lists.ts';
 import { readObjects } from './objects.ts';
