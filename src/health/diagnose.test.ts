@@ -32,6 +32,17 @@ test('a chain of consequences is grouped under its root cause', () => {
   ]);
 });
 
+test('the remedy for a dead machine is a restore if it was the only control plane', () => {
+  const onePlane: Change = (evidence) => evidence.nodes.splice(1, 2);
+  const remedy = (...changes: readonly Change[]) =>
+    diagnose(evidenceWith(...changes)).find(({ rule }) => rule === 'node-down')?.remedy;
+
+  expect(remedy(onePlane, port('no-host', 'cp-1'))).toContain('ichor restore');
+  expect(remedy(onePlane, port('no-host', 'cp-1'), port('no-host', 'w-1'))).toContain('ichor restore');
+  expect(remedy(onePlane, port('no-host', 'w-1'))).toContain('To replace a dead machine');
+  expect(remedy(port('no-host', 'cp-1'))).toContain('To replace a dead machine');
+});
+
 test('a fault on one node does not explain a fault on another, and causes are listed in boot order', () => {
   expect(outline(notReady, noDns('cp-2'))).toEqual([['dns-fails cp-2'], ['node-not-ready w-1']]);
 });

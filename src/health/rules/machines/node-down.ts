@@ -1,7 +1,10 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
 import type { Rule } from '../../rule.ts';
-import { onAnyNode } from '../../search.ts';
+import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
+
+const CHECKS =
+  'Check power, cable and that no firewall blocks TCP port 50000, then its console: `ichor runbook NODE` has the steps.';
 
 export const nodeDown: Rule = {
   id: 'node-down',
@@ -11,13 +14,17 @@ export const nodeDown: Rule = {
   restates: ['talos-api'],
   title: 'The node does not answer',
   why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, or has another address.',
-  remedy:
-    "Check power, cable and that no firewall blocks TCP port 50000, then its console: `ichor runbook NODE` has the steps. To replace a dead machine, write the new one's identity into the file and run `ichor apply`.",
+  remedy: `${CHECKS} To replace a dead machine, write the new one's identity into the file and run \`ichor apply\`.`,
   find: onAnyNode((node, evidence) => {
     const { reached } = node;
+    const planes = controlPlaneEvidence(evidence);
+    const hasOnlyEtcd = planes.length === 1 && planes[0]?.name === node.name;
     return (
       reached.kind === 'unreachable' &&
       reached.ports?.some(({ state }) => state === 'refused' || state === 'open') !== true && {
+        ...(hasOnlyEtcd && {
+          remedy: `${CHECKS} If its disk is lost, run \`ichor restore FILE\`: \`ichor apply\` would create an empty cluster.`,
+        }),
         ...asUnreachable(node, evidence),
         evidence: [reached.ports?.map(describePort) ?? reached.why, reached.hint ?? []].flat(),
       }
