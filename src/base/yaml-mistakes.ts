@@ -37,7 +37,7 @@ export function describeYamlError(
     explainBrokenYaml(text, before.length) ?? {
       ...place,
       message: `not valid YAML: ${error.message}`,
-      hint: 'Check the indentation and the quotes near that line.',
+      hint: 'Check the indentation and the quotes near that line, and look for an unclosed `{` or `[` above it.',
     }
   );
 }

@@ -34,7 +34,7 @@ export function openSockets(
   const dial = (): SocketAddress => {
     const address = dialer.dial(target.host, target.port);
     if (address !== undefined) return address;
-    throw new IchorError('unreachable', `Kubernetes API at ${authority}: nothing is there`);
+    throw new IchorError('unreachable', `Kubernetes API at ${authority}: nothing listens at that address`);
   };
   const tls = {
     host: target.host,

@@ -66,7 +66,7 @@ export class KubernetesReader {
         problems.push(messageOf(reason));
       }
     }
-    return unread(problems[0] ?? 'no control plane runs its config yet');
+    return unread(problems[0] ?? 'no configured control plane answers');
   }
 
   /** The creation time of the cluster that answered last. Undefined if none answers. */

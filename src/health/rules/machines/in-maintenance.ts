@@ -8,7 +8,7 @@ export const inMaintenance: Rule = {
   restates: ['talos-api'],
   title: 'The node is in maintenance mode',
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
-  remedy: 'Run `ichor apply` to give it its config.',
+  remedy: 'Run `ichor apply` to send the machine config.',
   texts: { talos: ['entering maintenance service'] },
   find: preferringRestore(
     onAnyNode(
