@@ -165,7 +165,7 @@ describe('pruning', () => {
     expect((await world.offline('backup prune --from unsure', { SOPS_AGE_KEY: '' })).code).toBe(1);
     for (const name of names) writeFileSync(world.path('unsure', name), 'nothing');
 
-    expect((await world.offline('backup prune --from unsure')).stderr).toContain('no backup in unsure is good');
+    expect((await world.offline('backup prune --from unsure')).stderr).toContain('no backup in unsure is usable');
     expect(left('unsure')).toEqual(names);
   });
 });

@@ -55,7 +55,7 @@ describe('what is listed beside a pinned image', () => {
     };
 
     expect(await gaps('')).toEqual([]);
-    expect(await gaps('features: { gvisor: true }\n')).toEqual([expect.stringContaining('does not have gvisor')]);
+    expect(await gaps('features: { gvisor: true }\n')).toEqual([expect.stringContaining('does not get gvisor')]);
   }, 120_000);
 });
 

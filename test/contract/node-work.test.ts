@@ -274,5 +274,5 @@ test('a dry run says that it would wait for a worker that is away', async () => 
 
   const preview = await previewOn(home, { verb: 'reboot', node: 'w-2' });
 
-  expect(preview.findings.at(-1)?.message).toMatch(/^this would wait: w-1 is away/);
+  expect(preview.findings.at(-1)?.message).toMatch(/^this would wait: w-1 is down or not Ready/);
 });

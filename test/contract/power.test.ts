@@ -143,7 +143,7 @@ describe('power control', () => {
     const { power, run } = await open(REDFISH, { redfish: ['blades'] });
 
     await expect(run(power.control.on(CALL))).rejects.toMatchObject({
-      hint: expect.stringContaining('`power.redfish.system`: 0, 1'),
+      hint: expect.stringContaining('`power.redfish.system` to one of these: 0, 1'),
     });
   });
 

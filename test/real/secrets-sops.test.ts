@@ -161,7 +161,7 @@ describe.skipIf(sops === undefined)('sops 3.13.3', () => {
 
     expect(readSopsValue(opened, ['a'])).toBe('secret');
     expect(run(['decrypt', changed], { SOPS_AGE_KEY_FILE: keys }).stdout).toBe('a: new\n# said\nb: 2\n');
-    await expect(open(first)).rejects.toThrow('keys of 2 of its 3 key groups, but keys were found for only 1');
+    await expect(open(first)).rejects.toThrow('keys from 2 of its 3 key groups, but keys were found for only 1');
     await expect(rotateSops(opened, context)).rejects.toMatchObject({ hint: 'Use sops rotate or sops updatekeys.' });
   });
 
