@@ -2,7 +2,7 @@
  * Private keys in the PEM forms that Talos and Kubernetes write: `ED25519 PRIVATE KEY` (PKCS#8 under a label of Talos' own),
  * `EC PRIVATE KEY` (SEC 1) and `RSA PRIVATE KEY` (PKCS#1). Source: siderolabs/crypto, x509.
  */
-import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPair, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
 import { IchorError } from '../base/errors.ts';
 import { firstPemBlock, renderPem } from './pem.ts';
@@ -12,15 +12,28 @@ export type KeyAlgorithm = 'ed25519' | 'ecdsa-p256' | 'rsa-4096';
 
 const generate = promisify(generateKeyPair);
 
+const publicKeyEncoding = { type: 'spki', format: 'der' } as const;
+
+/**
+ * Only RSA keys are slow enough to need the thread pool. Simulated time cannot see work there, and would jump to the next deadline while
+ * a session waits for its client key.
+ */
 export async function generateKey(algorithm: KeyAlgorithm): Promise<string> {
   switch (algorithm) {
     case 'ed25519': {
-      const { privateKey } = await generate('ed25519');
-      return renderPem('ED25519 PRIVATE KEY', privateKey.export({ type: 'pkcs8', format: 'der' }));
+      const { privateKey } = generateKeyPairSync('ed25519', {
+        publicKeyEncoding,
+        privateKeyEncoding: { type: 'pkcs8', format: 'der' },
+      });
+      return renderPem('ED25519 PRIVATE KEY', privateKey);
     }
     case 'ecdsa-p256': {
-      const { privateKey } = await generate('ec', { namedCurve: 'P-256' });
-      return renderPem('EC PRIVATE KEY', privateKey.export({ type: 'sec1', format: 'der' }));
+      const { privateKey } = generateKeyPairSync('ec', {
+        namedCurve: 'P-256',
+        publicKeyEncoding,
+        privateKeyEncoding: { type: 'sec1', format: 'der' },
+      });
+      return renderPem('EC PRIVATE KEY', privateKey);
     }
     case 'rsa-4096': {
       const { privateKey } = await generate('rsa', { modulusLength: 4096 });
