@@ -31,7 +31,7 @@ export async function benchBackup(): Promise<readonly BenchResult[]> {
   writeFileSync(join(folder, 'secrets.yaml'), renderBundle(bundle), { mode: 0o600 });
   writeFileSync(join(folder, 'peak.cjs'), NOTE_PEAK);
   let sizeBytes = SMALL;
-  const etcdSnapshot = (): Iterable<Uint8Array> => largeSnapshot(sizeBytes);
+  const etcdSnapshot = (): Iterable<Uint8Array> => largeSnapshot(sizeBytes, bundle);
   const simulation = createSimulation({
     clock: wallClock,
     seed: state.seed,
