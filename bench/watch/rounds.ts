@@ -21,7 +21,6 @@ export interface Watched {
 async function watchFor(clusters: number, count: number): Promise<Watched> {
   const fleet = await simulatedFleet(
     Object.fromEntries(Array.from({ length: clusters }, (_, index) => [`c${index}`, NODES])),
-    { isMeasured: true },
   );
   const idleBytes = liveBytes();
   let [looks, address] = [0, ''];

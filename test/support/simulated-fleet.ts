@@ -1,5 +1,4 @@
 /** Several running clusters in this process, each a simulation of its own in the subnet 10.(20+N).0.0/24, on a clock that moves only when it is asked to. */
-import { createHook } from 'node:async_hooks';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -35,7 +34,7 @@ const broughtUp = new Map<string, ReturnType<typeof bringUpSimulated>>();
 /** By name, the number of nodes: `node-0` and up, the first three of them control planes. The files are `clusters/NAME.yaml`. */
 export async function simulatedFleet(
   sizes: Readonly<Record<string, number>>,
-  { isMeasured = false, change = (text: string) => text } = {},
+  { change = (text: string) => text } = {},
 ) {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-fleet-'));
   const write = (name: string, content: string): void => {
@@ -55,8 +54,6 @@ export async function simulatedFleet(
     states.push(structuredClone(state));
   }
   const clock = createSteppedClock();
-  // The hook slows every promise down.
-  if (!isMeasured) clock.keyHook.enable();
   const simulations = states.map((state) => createSimulation({ clock, seed: state.seed, machines: [], state }));
   const ports = portsOf(clock, simulations);
   const environment = (computer: string): Environment => {
@@ -102,7 +99,6 @@ export async function simulatedFleet(
       };
     },
     close(): void {
-      clock.keyHook.disable();
       for (const simulation of simulations) simulation.close();
       rmSync(folder, { recursive: true, force: true });
     },
@@ -116,16 +112,9 @@ function createSteppedClock() {
   const [timers, loop] = [new Timers(), watchEventLoop()];
   const start = Date.now() + 3_600_000;
   let now = start;
-  // Keys are made on other threads, and unlike files they are no open request of the process.
-  const keys = new Set<number>();
-  const keyHook = createHook({
-    init: (id, type) => void (type === 'KEYPAIRGENREQUEST' && keys.add(id)),
-    after: (id) => void keys.delete(id),
-  });
   /** Jumps to the next timer whenever the process has nothing else to do. */
   const until = async (isReached: () => boolean): Promise<void> => {
     for (await loop.settle(); !isReached(); await loop.settle()) {
-      if (keys.size > 0) continue;
       if (now - start > LIFE_MS) throw new Error(`waited in vain for ${isReached.toString()}`);
       const next = timers.takeDue(Number.POSITIVE_INFINITY);
       now = Math.max(now, next?.at ?? now);
@@ -137,7 +126,6 @@ function createSteppedClock() {
     now: () => now,
     setTimer,
     until,
-    keyHook,
     pendingTimers: () => timers.size,
     pass(ms: number): Promise<void> {
       let isOver = false;
