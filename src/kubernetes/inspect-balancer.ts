@@ -1,4 +1,5 @@
 /** Discovers a load balancer's backends by connecting through it. Finds unused control planes, and backends that are not control planes. */
+import { KUBERNETES_API_PORT } from '../base/kubernetes-port.ts';
 import { plural } from '../base/plural.ts';
 import type { InspectServer } from './inspect-server.ts';
 
@@ -20,7 +21,6 @@ export interface BalancerReport {
   readonly strangers: readonly string[];
 }
 
-const API_SERVER_PORT = 6443;
 /** Rounds of test connections. If the balancer picks among three backends at random, about one check in 6,000 misses a backend. */
 const ROUNDS = 4;
 const SHOWN_NAMES = 3;
@@ -32,7 +32,7 @@ export async function inspectBalancer(
 ): Promise<BalancerReport | undefined> {
   const direct = await Promise.all(
     controlPlanes.map(async ({ name, address }) => {
-      const found = await inspect(address, API_SERVER_PORT, signal);
+      const found = await inspect(address, KUBERNETES_API_PORT, signal);
       return found === undefined ? [] : [[found.fingerprint, name] as const];
     }),
   );

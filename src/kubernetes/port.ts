@@ -3,8 +3,6 @@
  * control plane, and never uses the VIP before it exists.
  */
 
-export const KUBERNETES_API_PORT = 6443;
-
 export interface KubernetesTarget {
   /** The host name that the server's certificate must match. The dialer may connect to a different address. */
   readonly host: string;

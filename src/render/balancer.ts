@@ -2,15 +2,13 @@
  * Renders the config of an external load balancer for the Kubernetes API. The backends come from the cluster file, so nobody has to
  * maintain a second list. The balancer passes TCP through, so clients verify the API server's own certificate.
  */
+import { KUBERNETES_API_PORT } from '../base/kubernetes-port.ts';
 import { IchorError } from '../base/errors.ts';
 import { visibleText } from '../base/visible-text.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../spec/model.ts';
 
 export const BALANCERS = ['haproxy', 'nginx'] as const;
 export type Balancer = (typeof BALANCERS)[number];
-
-/** The port of the Kubernetes API server on each control plane, regardless of the endpoint's port. */
-const API_SERVER_PORT = 6443;
 
 export interface Backend {
   readonly name: string;
@@ -59,7 +57,7 @@ function haproxyLines(cluster: Cluster): readonly string[] {
     '    option httpchk GET /readyz',
     '    http-check expect status 200',
     '    default-server check check-ssl verify none inter 3s fall 3 rise 2',
-    ...backendsOf(cluster).map(({ name, host }) => `    server ${name} ${host}:${API_SERVER_PORT}`),
+    ...backendsOf(cluster).map(({ name, host }) => `    server ${name} ${host}:${KUBERNETES_API_PORT}`),
   ];
 }
 
@@ -72,7 +70,7 @@ function nginxLines(cluster: Cluster): readonly string[] {
     `    upstream ${cluster.name}-control-planes {`,
     '        least_conn;',
     ...backendsOf(cluster).map(
-      ({ name, host }) => `        server ${host}:${API_SERVER_PORT} max_fails=2 fail_timeout=10s; # ${name}`,
+      ({ name, host }) => `        server ${host}:${KUBERNETES_API_PORT} max_fails=2 fail_timeout=10s; # ${name}`,
     ),
     '    }',
     '    server {',

@@ -1,4 +1,5 @@
 /** Builds the model (`model.ts`) from a validated document by applying defaults, parsing units and expanding short forms. */
+import { KUBERNETES_API_PORT } from '../base/kubernetes-port.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import { readAddonFiles } from './addon-files.ts';
 import { cniOf, resolveLocations } from './assemble-cni.ts';
@@ -9,16 +10,7 @@ import { backupOf } from './backup.ts';
 import { chartBeside } from './chart-mirror.ts';
 import { IPV4_RANGES } from './default-ranges.ts';
 import type { Finding } from './finding.ts';
-import {
-  KUBERNETES_API_PORT,
-  type Cluster,
-  type ClusterNetwork,
-  type Endpoint,
-  type Feature,
-  type Limits,
-  type NodeSpec,
-  type Wave,
-} from './model.ts';
+import type { Cluster, ClusterNetwork, Endpoint, Feature, Limits, NodeSpec, Wave } from './model.ts';
 import type { DocumentInput, FeatureInput } from './schema/document.ts';
 import { readWindow } from './schema/window.ts';
 import { beside } from './secret-reference.ts';

@@ -40,9 +40,6 @@ type SecretLocation =
   | { readonly kind: 'sops'; readonly path: string; readonly key: string }
   | { readonly kind: 'exec'; readonly command: readonly string[] };
 
-/** The API server's port on a control plane, unless a patch changes it. */
-export const KUBERNETES_API_PORT = 6443;
-
 export interface Endpoint {
   readonly url: string;
   readonly host: string;

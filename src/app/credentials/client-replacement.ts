@@ -1,7 +1,7 @@
 /** Tries the old and the new credential before an entry of a talosconfig or kubeconfig is replaced, so that nobody loses access. */
 import { isIPv6 } from 'node:net';
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError } from '../../base/errors.ts';
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { ReplacementCheck } from '../../secrets/client-file.ts';

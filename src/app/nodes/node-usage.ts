@@ -1,11 +1,11 @@
 /** Reads fast-changing data on demand: node load, uptime and pods. */
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { TroubledPod, WarningEvent } from '../../health/evidence.ts';
 import { troubleOf, warningOf } from '../../health/gather/kubernetes.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
-import { KUBERNETES_API_PORT } from '../../spec/model.ts';
 import { TALOS_API_PORT, type CallOptions, type TalosNodeSession } from '../../talos-api/port.ts';
 import type { Host } from '../environment/host.ts';
 import { issueCredentials } from '../credentials/secrets.ts';

@@ -1,4 +1,5 @@
 /** The live half of `ichor check`: whether every machine can be reached from here, and if not, why. Nothing is changed. */
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../../app/credentials/talosconfig-check.ts';
 import { withDnsNames } from '../../app/nodes/access.ts';
@@ -35,7 +36,6 @@ interface LiveNode extends Pick<NodeObservation, 'node' | 'reached'> {
   readonly isToBeMade?: true;
 }
 
-const KUBERNETES_PORT = 6443;
 const PROBE_TIMEOUT_MS = 3_000;
 
 export async function checkLive(context: IchorContext, cluster: Cluster, flags: WorldFlags): Promise<LiveCheck> {
@@ -127,15 +127,15 @@ async function kubernetesFindings(
     if (!isControlPlane || reached.kind !== 'secure') return [];
     const portResult = {
       address: reached.address,
-      port: KUBERNETES_PORT,
-      state: await probe.look(reached.address, KUBERNETES_PORT, context.signal, PROBE_TIMEOUT_MS),
+      port: KUBERNETES_API_PORT,
+      state: await probe.look(reached.address, KUBERNETES_API_PORT, context.signal, PROBE_TIMEOUT_MS),
     };
     if (portResult.state === 'open' || portResult.state === 'refused') return [];
     return [
       {
         ...byRule('kubernetes-port-closed'),
         message: `${node}: Talos answers, and ${describePort(portResult)}`,
-        hint: portHint(portResult.state).replace('50000', String(KUBERNETES_PORT)),
+        hint: portHint(portResult.state).replace('50000', String(KUBERNETES_API_PORT)),
         node,
       } satisfies Finding,
     ];

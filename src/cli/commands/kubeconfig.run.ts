@@ -1,5 +1,6 @@
 import { isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { wallClock } from '../../base/system.ts';
 import { mergeKubeconfigFiles, mergeTalosconfigFile, type MergedFile } from '../../secrets/client-file.ts';
 import {
@@ -9,7 +10,6 @@ import {
   renderKubeconfig,
   type KubeconfigEntry,
 } from '../../secrets/kubeconfig.ts';
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { createTalosContext, renderTalosconfig, talosconfigPath } from '../../secrets/talosconfig.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';

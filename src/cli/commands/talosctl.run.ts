@@ -1,10 +1,10 @@
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { issueCredentials, openBundle } from '../../app/credentials/secrets.ts';
 import { openAccess } from '../../app/nodes/access.ts';
 import { openNode } from '../../app/nodes/open-node.ts';
 import { findNode, selectNodes } from '../../app/project/cluster-file.ts';
 import { IchorError } from '../../base/errors.ts';
 import { socketKey } from '../../base/world.ts';
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { refuseDuringTry } from '../../lifecycle/core/index.ts';
 import { FIRST_ANSWER_MS } from '../../observe/discovery/connect.ts';
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';

@@ -2,9 +2,9 @@
  * Verifies and keeps a config sent in Talos' try mode. The node reverts that config unless it is sent again in time. No other config may be sent
  * meanwhile: even a dry run would cancel the rollback, and a second try would roll back to the first tried config.
  */
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
 import { readAddresses } from '../../observe/facts/identity.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { settingDifferences } from '../../observe/machine-config/diff.ts';

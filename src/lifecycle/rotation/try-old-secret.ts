@@ -3,8 +3,9 @@
  * only if the new credential works both before and after it.
  */
 import { sign } from 'node:crypto';
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { KUBERNETES_API_PORT, type KubernetesCredentials, type KubernetesSession } from '../../kubernetes/port.ts';
+import type { KubernetesCredentials, KubernetesSession } from '../../kubernetes/port.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../pki/issue.ts';
 import { readPrivateKey } from '../../pki/keys.ts';
 import type { PemPair } from '../../pki/pem.ts';

@@ -1,11 +1,11 @@
 /** Reads node facts from the Kubernetes API. Tries each control plane's own address in turn, never the VIP. */
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { COMMANDS_DUE, GATES_DUE } from '../../kubernetes/gates/due-gates.ts';
 import { CORDONED_BY } from '../../kubernetes/drain/cordon.ts';
 import { parsePreviousAddress } from '../../kubernetes/moved-node.ts';
 import { wantedIp } from '../../spec/model.ts';
 import {
-  KUBERNETES_API_PORT,
   isTrue,
   type KubernetesConnector,
   type KubernetesCredentials,

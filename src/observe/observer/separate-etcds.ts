@@ -2,7 +2,7 @@
  * After a second etcd bootstrap, two Kubernetes clusters share the same secrets. Reads what distinguishes them, so that the user can tell
  * which one is in use.
  */
-import { KUBERNETES_API_PORT } from '../../kubernetes/port.ts';
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { etcdClusters } from '../facts/etcd-clusters.ts';
 import type { NodeObservation, ServedCluster } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';

@@ -1,4 +1,5 @@
 /** The Kubernetes settings of a machine config: endpoint, address ranges, CNI and component arguments. */
+import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { optional } from '../../base/record.ts';
 import type { ConfigDocuments } from './documents.ts';
 import type { ConfigRecord } from './accessors.ts';
@@ -50,7 +51,6 @@ export interface EffectiveComponent {
   readonly image?: string;
 }
 
-const API_PORT = 6443;
 const KUBEPRISM_PORT = 7445;
 const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 
@@ -65,7 +65,7 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
   const kubePrism = valueAt(features, 'kubePrism', 'enabled') === true || config.has('KubePrismConfig');
   return {
     ...(endpoint !== undefined && { endpoint }),
-    apiPort: typeof port === 'number' && port > 0 ? port : API_PORT,
+    apiPort: typeof port === 'number' && port > 0 ? port : KUBERNETES_API_PORT,
     pods: first(textsAt(cluster, 'network', 'podSubnets'), textsAt(network, 'podSubnets')),
     services: servicesOf(config, parts),
     cni: cniOf(config),

@@ -3,9 +3,9 @@
  * (network/operator/vip.go resigns from the etcd election). That config is applied in try mode, so the node reverts by itself. With kube-vip,
  * the holder's pod is replaced instead.
  */
+import { KUBERNETES_API_PORT } from '../../../base/kubernetes-port.ts';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { monotonic, sleep, withDeadline } from '../../../base/system.ts';
-import { KUBERNETES_API_PORT } from '../../../kubernetes/port.ts';
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import { withReleasedVip } from '../../../observe/machine-config/release-vip.ts';
 import { controlPlanes } from '../../../spec/model.ts';
