@@ -36,7 +36,7 @@ export interface Bucket {
 export type Page = { readonly span: number } & (
   | Leaf
   | { readonly kind: 'meta' }
-  | { readonly kind: 'branch'; readonly children: readonly number[]; readonly keys: readonly number[] }
+  | { readonly kind: 'branch'; readonly children: Float64Array; readonly keys: Float64Array }
   | { readonly kind: 'free-list'; readonly ids: readonly number[] }
 );
 
@@ -49,12 +49,19 @@ interface OpenPage {
 /** Caps the memory used when random bytes look like a page header. By default, etcd's values are at most 1.5 MiB. */
 const MAX_PAGE_BYTES = 256 * 2 ** 20;
 const MAX_OPEN_PAGES = 64;
-const COLUMNS = 4;
+
+/** One typed array per field, indexed by page id. A span of 0 means that the page is not in the table. */
+interface LeafTable {
+  readonly span: Uint32Array;
+  readonly first: Float64Array;
+  readonly last: Float64Array;
+  readonly holdsRevisions: Uint8Array;
+}
 
 export class PageIndex {
   readonly meta: Meta;
-  /** Nearly all pages are leaves without buckets and notes. Each has a row here: span, first key, last key, whether it holds revisions. */
-  readonly #leaves: Float64Array;
+  /** Nearly all pages are leaves without buckets and notes. They are stored compactly here. */
+  readonly #leaves: LeafTable;
   readonly #others = new Map<number, Page>();
   /** Multi-page spans that are not yet fully read. They can overlap: a freed page keeps its header while its overflow pages are reused. */
   #open: OpenPage[] = [];
@@ -64,7 +71,12 @@ export class PageIndex {
   constructor(meta: Meta, note: SummarizeEntry) {
     this.#summarize = note;
     this.meta = meta;
-    this.#leaves = new Float64Array(meta.pageCount * COLUMNS);
+    this.#leaves = {
+      span: new Uint32Array(meta.pageCount),
+      first: new Float64Array(meta.pageCount),
+      last: new Float64Array(meta.pageCount),
+      holdsRevisions: new Uint8Array(meta.pageCount),
+    };
   }
 
   /**
@@ -85,16 +97,20 @@ export class PageIndex {
 
   /** Undefined when no well-formed page begins there. */
   get(id: number): Page | undefined {
-    const [span = 0, first = 0, last = 0, holds] = this.#leaves.subarray(id * COLUMNS, (id + 1) * COLUMNS);
+    const leaves = this.#leaves;
+    const [span = 0, first = 0, last = 0] = [leaves.span[id], leaves.first[id], leaves.last[id]];
     if (span === 0) return this.#others.get(id);
-    return { kind: 'leaf', span, first, last, holdsRevisions: holds === 1, buckets: [], notes: [] };
+    return { kind: 'leaf', span, first, last, holdsRevisions: leaves.holdsRevisions[id] === 1, buckets: [], notes: [] };
   }
 
   #keep(open: OpenPage, bytes: Buffer): void {
     const page = decode(open.header, bytes, this.#summarize);
-    if (page?.kind === 'leaf' && page.buckets.length + page.notes.length === 0)
-      this.#leaves.set([page.span, page.first, page.last, Number(page.holdsRevisions)], open.id * COLUMNS);
-    else if (page !== undefined) this.#others.set(open.id, page);
+    if (page?.kind === 'leaf' && page.buckets.length + page.notes.length === 0) {
+      this.#leaves.span[open.id] = page.span;
+      this.#leaves.first[open.id] = page.first;
+      this.#leaves.last[open.id] = page.last;
+      this.#leaves.holdsRevisions[open.id] = Number(page.holdsRevisions);
+    } else if (page !== undefined) this.#others.set(open.id, page);
   }
 }
 
@@ -110,7 +126,12 @@ function decode({ kind, span }: PageHeader, bytes: Buffer, note: SummarizeEntry)
   }
   const branches = parseBranch(bytes);
   if (branches === undefined || branches.length === 0 || !isSorted(branches)) return undefined;
-  return { kind, span, children: branches.map(({ child }) => child), keys: branches.map(({ key }) => rankOf(key)) };
+  return {
+    kind,
+    span,
+    children: Float64Array.from(branches, ({ child }) => child),
+    keys: Float64Array.from(branches, ({ key }) => rankOf(key)),
+  };
 }
 
 function leafOf(entries: readonly LeafEntry[] | undefined, note: SummarizeEntry): Leaf | undefined {

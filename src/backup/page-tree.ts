@@ -34,16 +34,16 @@ export function checkTree(index: PageIndex): TreeVerdict {
     const { at, bucket, low, high } = visit;
     const page = typeof at === 'number' ? claimPage(index, used, at) : at;
     if (typeof page === 'string') return damaged(page);
-    const place = typeof at === 'number' ? `page ${at}` : 'a bucket';
-    if (page.kind !== 'leaf' && page.kind !== 'branch') return damaged(`${place} is not part of a bucket`);
+    if (page.kind !== 'leaf' && page.kind !== 'branch') return damaged(`${locationOf(visit)} is not part of a bucket`);
     const [first = 0, last = 0] = page.kind === 'leaf' ? [page.first, page.last] : [page.keys[0], page.keys.at(-1)];
-    if (first < low || last > high) return damaged(`the keys of ${place} are out of order`);
+    if (first < low || last > high) return damaged(`the keys of ${locationOf(visit)} are out of order`);
     if (page.kind === 'branch') {
       for (const [nth, child] of page.children.entries())
         visits.push({ at: child, bucket, low: page.keys[nth] ?? low, high: page.keys[nth + 1] ?? high });
       continue;
     }
-    if (bucket === REVISIONS && !page.holdsRevisions) return damaged(`${place} has an entry that etcd cannot decode`);
+    if (bucket === REVISIONS && !page.holdsRevisions)
+      return damaged(`${locationOf(visit)} has an entry that etcd cannot decode`);
     if (bucket === REVISIONS) revision = Math.max(revision, last);
     buckets.add(bucket);
     for (const note of page.notes) notes.push({ bucket, note });
@@ -53,6 +53,10 @@ export function checkTree(index: PageIndex): TreeVerdict {
   if (missing !== undefined) return damaged(`it has no bucket \`${missing}\``);
   const why = checkFreeList(index, used);
   return why === undefined ? { kind: 'whole', revision, notes } : damaged(why);
+}
+
+function locationOf({ at }: Visit): string {
+  return typeof at === 'number' ? `page ${at}` : 'a bucket';
 }
 
 /** Marks the page as used and returns it, or returns an error message. */
