@@ -53,7 +53,7 @@ export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
     const isRead = isNewerThanCatalogue(talos) && releaseOf(talos) !== undefined;
     return {
       ...byRule('talos-without-notes'),
-      message: `Talos ${talos} is newer than this Ichor, which has no notes for this release${isRead ? ', only untested ones from its beta' : ''}`,
+      message: `this Ichor has no upgrade notes for Talos ${talos}${isRead ? ', only untested ones from its beta' : ''}`,
       hint: 'Read the Talos release notes. Each node validates its config before applying it.',
     };
   });

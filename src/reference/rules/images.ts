@@ -222,7 +222,7 @@ export const IMAGE_RULES = {
   'talos-known-bad': ['any', 'This Talos release has a known defect.', 'Use the release that the finding names.'],
   'talos-without-notes': [
     'notice',
-    'The Talos release is newer than this Ichor release, so the plan cannot warn of its changes.',
+    'This Ichor has no upgrade notes for the Talos release, so the plan cannot warn of its changes.',
     'Read its release notes.',
   ],
   'talos-newer-than-catalogue': [
