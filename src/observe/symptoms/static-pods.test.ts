@@ -35,7 +35,7 @@ test.each([
   '"leaderelection lost"',
   '"leaderelection lost"\n"Stopping" logger="garbage-collector-controller" component="GraphBuilder"',
   'unable to load configmap based request-header-client-ca-file: Get "https://127.0.0.1:7445/api/v1": EOF',
-  'unable to load configmap based request-header-client-ca-file: configmaps "extension-apiserver-authentication" is forbidden: User "system:kube-controller-manager" cannot get resource "configmaps"',
+  'unable to load configmap based request-header-client-ca-file: configmaps \\"extension-apiserver-authentication\\" is forbidden: User \\"system:kube-controller-manager\\" cannot get resource \\"configmaps\\"',
   'failed to listen on 0.0.0.0:6443: listen tcp 0.0.0.0:6443: bind: address already in use',
 ])('exiting with %s counts as a crash loop only if it outlasts an API server handover', async (line) => {
   const after = (restartCount: number) =>
