@@ -1,6 +1,6 @@
 /** Machines with real firmware, in QEMU: without KVM, bounded in time, and each ended by its own id. */
 import { spawn } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { closeSync, copyFileSync, mkdtempSync, openSync, readFileSync, rmSync, watch } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
@@ -74,6 +74,10 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
   const folder = mkdtempSync(join(tmpdir(), 'ichor-vm-'));
   const { tap, launcher } = lan.plug();
   const [program = '', ...before] = [...launcher, firmware === 'arm64' ? 'qemu-system-aarch64' : 'qemu-system-x86_64'];
+  // The console goes to a file. Node's pipes are sockets, which hold fewer than 300 of QEMU's one-byte writes,
+  // and UEFI consoles lose text whenever the reader falls further behind than that.
+  const consoleFile = join(folder, 'console.log');
+  const output = openSync(consoleFile, 'a');
   const child = spawn(
     program,
     [
@@ -97,19 +101,23 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
             ...'-device virtio-blk-pci,drive=d0,bootindex=1'.split(' '),
           ]),
     ],
-    { stdio: 'pipe' },
+    { stdio: ['pipe', output, output] },
   );
+  closeSync(output);
   let text = '';
-  const lookers = new Set<() => void>();
-  for (const stream of [child.stdout, child.stderr])
-    stream.on('data', (piece: Buffer) => {
-      text += piece.toString('latin1');
-      for (const look of lookers) look();
-    });
+  const waiters = new Set<() => void>();
+  const readConsole = (): void => {
+    text = readFileSync(consoleFile, 'latin1');
+    for (const check of waiters) check();
+  };
+  const watcher = watch(consoleFile, readConsole);
+  readConsole();
   const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
   const ended = new Promise<void>((resolve) => {
     child.once('close', () => {
       clearTimeout(timer);
+      watcher.close();
+      readConsole();
       rmSync(folder, { recursive: true, force: true });
       resolve();
     });
@@ -117,17 +125,17 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
   return {
     shows(wanted) {
       return new Promise((resolve, reject) => {
-        const look = (): void => {
+        const check = (): void => {
           if (!text.includes(wanted)) return;
-          lookers.delete(look);
+          waiters.delete(check);
           resolve();
         };
-        lookers.add(look);
-        look();
+        waiters.add(check);
+        check();
         void ended.then(() => reject(new Error(`the console never said "${wanted}"`)));
       });
     },
-    pressEnter: () => void child.stdin.write('\n'),
+    pressEnter: () => void child.stdin?.write('\n'),
     ended,
     async end() {
       child.kill('SIGKILL');
