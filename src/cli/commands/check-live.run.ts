@@ -13,7 +13,7 @@ import {
   type Observation,
   type PortProbeResult,
 } from '../../observe/facts/observation.ts';
-import { describePort, portHint } from '../../observe/facts/port-state.ts';
+import { describePort } from '../../observe/facts/port-state.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -134,8 +134,8 @@ async function kubernetesFindings(
     return [
       {
         ...byRule('kubernetes-port-closed'),
-        message: `${node}: Talos answers, and ${describePort(portResult)}`,
-        hint: portHint(portResult.state).replace('50000', String(KUBERNETES_API_PORT)),
+        message: `${node}: Talos answers, but ${describePort(portResult)}`,
+        hint: `Allow TCP port ${KUBERNETES_API_PORT} in the firewalls of this computer, the network and the node.`,
         node,
       } satisfies Finding,
     ];
