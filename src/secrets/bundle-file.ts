@@ -178,7 +178,7 @@ export async function loadRequiredBundle(options: LoadBundleOptions): Promise<Lo
   const loaded = await loadBundle(options);
   if (loaded !== undefined) return loaded;
   throw new IchorError('not-found', `there is no secrets bundle at ${options.path}`, {
-    hint: 'For a new cluster, create a bundle with `ichor secrets generate`. For a running cluster, get the bundle from a backup or from a control plane (`ichor secrets import`).',
+    hint: 'For a new cluster, create a bundle with `ichor secrets generate` (add --own-key if you have no .sops.yaml). For a running cluster, get the bundle from a backup or from a control plane (`ichor secrets import`).',
   });
 }
 
@@ -221,7 +221,7 @@ async function encryptionFor(
     'secret-unavailable',
     `${path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,
     {
-      hint: 'Pass a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` creates the key. --plaintext writes the file in the clear.',
+      hint: 'Pass a public key (from age-keygen) with --age age1…, or write a .sops.yaml. For a new cluster, `ichor secrets generate --own-key` creates the key. --plaintext writes the file in the clear, and needs a file name without .sops.',
     },
   );
 }
