@@ -69,6 +69,7 @@ describe('control commands', () => {
     ['{"machine":"cp-9","power":"on"}', 'no simulated machine is called cp-9'],
     ['{"machine":"cp-1","power":"sideways"}', 'expected one of: {"machine":"cp-1","fault":{"kind":"silent"}}'],
     ['{"rule":{"fault":{"kind":"gremlins"}}}', 'fault'],
+    ['{"machine":"cp-1","fault":{"kind":"died"}}', '"died" is not a machine fault; expected one of: dead, silent'],
     ['silent cp-1', 'not a command'],
   ])('an invalid command returns an error: %s', async (line, why) => {
     expect(await runControl(world(), line)).toMatchObject({ ok: false, error: expect.stringContaining(why) });

@@ -74,12 +74,21 @@ const EXAMPLES: readonly string[] = [
 /** Never throws: errors are returned in the answer. */
 export async function runControl(simulation: Simulation, line: string, signal?: AbortSignal): Promise<ControlAnswer> {
   try {
-    return await executeCommand(simulation, command.parse(JSON.parse(line)), signal);
+    return await executeCommand(simulation, parseCommand(line), signal);
   } catch (reason) {
     const isNone = reason instanceof z.ZodError || reason instanceof SyntaxError;
     const why = isNone ? `not a command; expected one of: ${EXAMPLES.join(' | ')}` : messageOf(reason);
     return { v: 1, ok: false, error: why };
   }
+}
+
+function parseCommand(line: string): z.infer<typeof command> {
+  const json: unknown = JSON.parse(line);
+  const kind = z.object({ fault: z.object({ kind: z.string() }) }).safeParse(json).data?.fault.kind;
+  const kinds: readonly string[] = machineFault.options.map(({ shape }) => shape.kind.value);
+  if (kind !== undefined && !kinds.includes(kind))
+    throw new IchorError('invalid-input', `"${kind}" is not a machine fault; expected one of: ${kinds.join(', ')}`);
+  return command.parse(json);
 }
 
 function readWorldState(simulation: Simulation): WorldState {
