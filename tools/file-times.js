@@ -18,9 +18,9 @@ export default class FileTimes {
   }
 }
 
+/** Keeps both ends of a long message, since a quoted log usually ends with the cause. */
 function noteFailure(place, [error]) {
-  appendFileSync(
-    process.env.ICHOR_FAILURES,
-    `${place}: ${String(error?.message).replaceAll(/\s+/g, ' ').slice(0, 400)}\n`,
-  );
+  const message = String(error?.message).replaceAll(/\s+/g, ' ');
+  const excerpt = message.length > 1200 ? `${message.slice(0, 800)} … ${message.slice(-400)}` : message;
+  appendFileSync(process.env.ICHOR_FAILURES, `${place}: ${excerpt}\n`);
 }
