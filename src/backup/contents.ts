@@ -1,6 +1,6 @@
 /**
  * Collects facts about the cluster from a streamed etcd database (etcd server/storage/schema; Kubernetes' keys under /registry).
- * We do not know which pages are in use until the end. So every page's entries are summarised as notes, and unused pages' notes are dropped.
+ * We do not know which pages are in use until the end. So every page's entries are summarised, and the summaries of unused pages are dropped.
  */
 import type { LeafEntry } from './bbolt-pages.ts';
 import { readKeyValue } from './etcd-entries.ts';
@@ -45,7 +45,7 @@ export interface EntrySummary {
 export interface BucketEntrySummary {
   /** The bucket's path: `/key`. */
   readonly bucket: string;
-  readonly note: EntrySummary;
+  readonly summary: EntrySummary;
 }
 
 const SECRETS = '/registry/secrets/';
@@ -53,38 +53,38 @@ const NODES = '/registry/minions/';
 const API_SERVERS = '/registry/pods/kube-system/kube-apiserver-';
 const ROOT_CA = '/registry/configmaps/kube-system/kube-root-ca.crt';
 const TOKENS = `${SECRETS}kube-system/bootstrap-token-`;
-const NOTED = [SECRETS, NODES, API_SERVERS, ROOT_CA];
+const SUMMARIZED_PREFIXES = [SECRETS, NODES, API_SERVERS, ROOT_CA];
 const ALARMS = [undefined, 'NOSPACE', 'CORRUPT'];
 
 export class ContentsReader {
-  readonly #counts: boolean;
+  readonly #countsObjects: boolean;
   /** One encrypted value per `provider:name`. A value from a freed page is fine, since it was encrypted with the same key. */
   readonly #samples = new Map<string, UsedKey['sample'] & { readonly revision: number }>();
 
   /** Counting takes memory for each key in the database. */
-  constructor(counts: boolean) {
-    this.#counts = counts;
+  constructor(countsObjects: boolean) {
+    this.#countsObjects = countsObjects;
   }
 
-  note(entry: LeafEntry): EntrySummary | undefined {
+  summarize(entry: LeafEntry): EntrySummary | undefined {
     const stored = readKeyValue(entry);
     if (stored === undefined) return summarizePlainEntry(entry);
     const { revision, isDeletion, value } = stored;
     const key = stored.key.toString('latin1');
-    if (!this.#counts && !NOTED.some((prefix) => key.startsWith(prefix))) return undefined;
+    if (!this.#countsObjects && !SUMMARIZED_PREFIXES.some((prefix) => key.startsWith(prefix))) return undefined;
     const detail = isDeletion ? undefined : detailOf(key, value);
     if (key.startsWith(SECRETS) && detail !== undefined && revision > (this.#samples.get(detail)?.revision ?? -1))
       this.#samples.set(detail, { key, value: Buffer.from(value), revision });
     return { key, revision, isDeletion, detail };
   }
 
-  /** `notes` must come only from pages in use. */
-  finish(notes: readonly BucketEntrySummary[]): SnapshotContents {
-    const of = (name: string): readonly EntrySummary[] =>
-      notes.flatMap(({ bucket, note }) => (bucket === name ? [note] : []));
+  /** `summaries` must come only from pages in use. */
+  finish(summaries: readonly BucketEntrySummary[]): SnapshotContents {
+    const inBucket = (name: string): readonly EntrySummary[] =>
+      summaries.flatMap(({ bucket, summary }) => (bucket === name ? [summary] : []));
     const latest = new Map<string, EntrySummary>();
-    for (const note of of('/key'))
-      if (note.revision >= (latest.get(note.key)?.revision ?? 0)) latest.set(note.key, note);
+    for (const summary of inBucket('/key'))
+      if (summary.revision >= (latest.get(summary.key)?.revision ?? 0)) latest.set(summary.key, summary);
     const current = [...latest.values()].filter(({ isDeletion }) => !isDeletion);
     const under = (prefix: string): readonly EntrySummary[] => current.filter(({ key }) => key.startsWith(prefix));
     const namesUnder = (prefix: string): string[] => under(prefix).map(({ key }) => key.slice(prefix.length));
@@ -92,7 +92,7 @@ export class ContentsReader {
       .flatMap(({ detail }) => detail ?? [])
       .toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }));
     return {
-      etcd: of('/cluster').find(({ key }) => key === 'clusterVersion')?.detail,
+      etcd: inBucket('/cluster').find(({ key }) => key === 'clusterVersion')?.detail,
       kubernetes: versions.at(-1),
       ...(versions[0] !== versions.at(-1) && { olderKubernetes: versions[0] }),
       kubernetesCa: under(ROOT_CA)[0]?.detail,
@@ -103,8 +103,8 @@ export class ContentsReader {
         return sample === undefined ? [] : [{ provider, name: name.join(':'), count, sample }];
       }),
       bootstrapTokens: namesUnder(TOKENS).toSorted(),
-      alarms: [...new Set(of('/alarm').flatMap(({ detail }) => detail ?? []))],
-      objects: this.#counts ? Object.fromEntries(tally(current.map(({ key }) => resourceOf(key)))) : undefined,
+      alarms: [...new Set(inBucket('/alarm').flatMap(({ detail }) => detail ?? []))],
+      objects: this.#countsObjects ? Object.fromEntries(tally(current.map(({ key }) => resourceOf(key)))) : undefined,
     };
   }
 }

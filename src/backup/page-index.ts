@@ -23,7 +23,7 @@ export interface Leaf {
   readonly last: number;
   readonly holdsRevisions: boolean;
   readonly buckets: readonly Bucket[];
-  readonly notes: readonly EntrySummary[];
+  readonly summaries: readonly EntrySummary[];
 }
 
 type SummarizeEntry = (entry: LeafEntry) => EntrySummary | undefined;
@@ -43,7 +43,7 @@ export type Page = { readonly span: number } & (
 interface OpenPage {
   readonly header: PageHeader;
   readonly id: number;
-  readonly parts: Buffer[];
+  readonly chunks: Buffer[];
 }
 
 /** Caps the memory used when random bytes look like a page header. By default, etcd's values are at most 1.5 MiB. */
@@ -60,7 +60,7 @@ interface LeafTable {
 
 export class PageIndex {
   readonly meta: Meta;
-  /** Nearly all pages are leaves without buckets and notes. They are stored compactly here. */
+  /** Nearly all pages are leaves without buckets and summaries. They are stored compactly here. */
   readonly #leaves: LeafTable;
   readonly #others = new Map<number, Page>();
   /** Multi-page spans that are not yet fully read. They can overlap: a freed page keeps its header while its overflow pages are reused. */
@@ -68,8 +68,8 @@ export class PageIndex {
 
   readonly #summarize: SummarizeEntry;
 
-  constructor(meta: Meta, note: SummarizeEntry) {
-    this.#summarize = note;
+  constructor(meta: Meta, summarize: SummarizeEntry) {
+    this.#summarize = summarize;
     this.meta = meta;
     this.#leaves = {
       span: new Uint32Array(meta.pageCount),
@@ -86,13 +86,13 @@ export class PageIndex {
   add(id: number, bytes: Buffer): void {
     const header = parseHeader(bytes, id);
     const fits = header !== undefined && header.span * bytes.length <= MAX_PAGE_BYTES;
-    if (fits && this.#open.length < MAX_OPEN_PAGES) this.#open.push({ header, id, parts: [] });
+    if (fits && this.#open.length < MAX_OPEN_PAGES) this.#open.push({ header, id, chunks: [] });
     for (const open of this.#open) {
-      open.parts.push(bytes);
+      open.chunks.push(bytes);
       const { span } = open.header;
-      if (open.parts.length === span) this.#keep(open, span === 1 ? bytes : Buffer.concat(open.parts));
+      if (open.chunks.length === span) this.#keep(open, span === 1 ? bytes : Buffer.concat(open.chunks));
     }
-    this.#open = this.#open.filter((open) => open.parts.length < open.header.span);
+    this.#open = this.#open.filter((open) => open.chunks.length < open.header.span);
   }
 
   /** Undefined when no well-formed page begins there. */
@@ -100,12 +100,20 @@ export class PageIndex {
     const leaves = this.#leaves;
     const [span = 0, first = 0, last = 0] = [leaves.span[id], leaves.first[id], leaves.last[id]];
     if (span === 0) return this.#others.get(id);
-    return { kind: 'leaf', span, first, last, holdsRevisions: leaves.holdsRevisions[id] === 1, buckets: [], notes: [] };
+    return {
+      kind: 'leaf',
+      span,
+      first,
+      last,
+      holdsRevisions: leaves.holdsRevisions[id] === 1,
+      buckets: [],
+      summaries: [],
+    };
   }
 
   #keep(open: OpenPage, bytes: Buffer): void {
     const page = decode(open.header, bytes, this.#summarize);
-    if (page?.kind === 'leaf' && page.buckets.length + page.notes.length === 0) {
+    if (page?.kind === 'leaf' && page.buckets.length + page.summaries.length === 0) {
       this.#leaves.span[open.id] = page.span;
       this.#leaves.first[open.id] = page.first;
       this.#leaves.last[open.id] = page.last;
@@ -114,14 +122,14 @@ export class PageIndex {
   }
 }
 
-function decode({ kind, span }: PageHeader, bytes: Buffer, note: SummarizeEntry): Page | undefined {
+function decode({ kind, span }: PageHeader, bytes: Buffer, summarize: SummarizeEntry): Page | undefined {
   if (kind === 'meta') return { kind, span };
   if (kind === 'free-list') {
     const ids = parseFreeList(bytes);
     return ids && { kind, span, ids };
   }
   if (kind === 'leaf') {
-    const leaf = leafOf(parseLeaf(bytes), note);
+    const leaf = summarizeLeaf(parseLeaf(bytes), summarize);
     return leaf && Object.assign(leaf, { span });
   }
   const branches = parseBranch(bytes);
@@ -130,41 +138,41 @@ function decode({ kind, span }: PageHeader, bytes: Buffer, note: SummarizeEntry)
     kind,
     span,
     children: Float64Array.from(branches, ({ child }) => child),
-    keys: Float64Array.from(branches, ({ key }) => rankOf(key)),
+    keys: Float64Array.from(branches, ({ key }) => keyPrefixAsNumber(key)),
   };
 }
 
-function leafOf(entries: readonly LeafEntry[] | undefined, note: SummarizeEntry): Leaf | undefined {
+function summarizeLeaf(entries: readonly LeafEntry[] | undefined, summarize: SummarizeEntry): Leaf | undefined {
   if (entries === undefined || !isSorted(entries)) return undefined;
   const buckets: Bucket[] = [];
   for (const { key, value } of entries.filter(({ isBucket }) => isBucket)) {
-    const root = rootOf(value, note);
+    const root = bucketRoot(value, summarize);
     if (root === undefined) return undefined;
     buckets.push({ name: key.toString(), root });
   }
   const [first, last] = [entries[0], entries.at(-1)];
   return {
     kind: 'leaf',
-    first: first === undefined ? Infinity : rankOf(first.key),
-    last: last === undefined ? -Infinity : rankOf(last.key),
+    first: first === undefined ? Infinity : keyPrefixAsNumber(first.key),
+    last: last === undefined ? -Infinity : keyPrefixAsNumber(last.key),
     holdsRevisions: entries.every(isRevisionEntry),
     buckets,
-    notes: entries.flatMap((entry) => note(entry) ?? []),
+    summaries: entries.flatMap((entry) => summarize(entry) ?? []),
   };
 }
 
-function rootOf(value: Buffer, note: SummarizeEntry): Bucket['root'] | undefined {
+function bucketRoot(value: Buffer, summarize: SummarizeEntry): Bucket['root'] | undefined {
   const bucket = parseBucket(value);
   if (typeof bucket === 'number') return bucket;
   // bbolt never inlines a bucket that has sub-buckets.
-  return bucket?.some(({ isBucket }) => isBucket) === true ? undefined : leafOf(bucket, note);
+  return bucket?.some(({ isBucket }) => isBucket) === true ? undefined : summarizeLeaf(bucket, summarize);
 }
 
 function isSorted(entries: readonly { readonly key: Buffer }[]): boolean {
   return entries.every(({ key }, index) => (entries[index - 1]?.key.compare(key) ?? -1) < 0);
 }
 
-function rankOf(key: Buffer): number {
+function keyPrefixAsNumber(key: Buffer): number {
   const head = key.length >= 8 ? key : Buffer.concat([key], 8);
   return head.readUInt32BE(0) * 2 ** 32 + head.readUInt32BE(4);
 }

@@ -7,7 +7,7 @@ import type { Leaf, Page, PageIndex } from './page-index.ts';
 
 export type TreeVerdict =
   /** `revision` is the newest key's revision, or 0 if there are no keys. */
-  | { readonly kind: 'whole'; readonly revision: number; readonly notes: readonly BucketEntrySummary[] }
+  | { readonly kind: 'whole'; readonly revision: number; readonly summaries: readonly BucketEntrySummary[] }
   | { readonly kind: 'damaged'; readonly why: string };
 
 interface Visit {
@@ -28,7 +28,7 @@ export function checkTree(index: PageIndex): TreeVerdict {
   const buckets = new Set<string>();
   const used = new Uint8Array(index.meta.pageCount).fill(1, 0, 2);
   const visits: Visit[] = [{ at: index.meta.root, bucket: '', ...ANY_KEY }];
-  const notes: BucketEntrySummary[] = [];
+  const summaries: BucketEntrySummary[] = [];
   let revision = 0;
   for (let visit = visits.pop(); visit !== undefined; visit = visits.pop()) {
     const { at, bucket, low, high } = visit;
@@ -46,13 +46,13 @@ export function checkTree(index: PageIndex): TreeVerdict {
       return damaged(`${locationOf(visit)} has an entry that etcd cannot decode`);
     if (bucket === REVISIONS) revision = Math.max(revision, last);
     buckets.add(bucket);
-    for (const note of page.notes) notes.push({ bucket, note });
+    for (const summary of page.summaries) summaries.push({ bucket, summary });
     for (const { name, root } of page.buckets) visits.push({ at: root, bucket: `${bucket}/${name}`, ...ANY_KEY });
   }
   const missing = ['key', 'meta'].find((name) => !buckets.has(`/${name}`));
   if (missing !== undefined) return damaged(`it has no bucket \`${missing}\``);
   const why = checkFreeList(index, used);
-  return why === undefined ? { kind: 'whole', revision, notes } : damaged(why);
+  return why === undefined ? { kind: 'whole', revision, summaries } : damaged(why);
 }
 
 function locationOf({ at }: Visit): string {

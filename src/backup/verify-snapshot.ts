@@ -122,7 +122,7 @@ class Verifier {
       revision: tree.revision,
       sizeBytes,
       hasChecksum,
-      contents: this.#contents.finish(tree.notes),
+      contents: this.#contents.finish(tree.summaries),
     };
   }
 
@@ -130,7 +130,7 @@ class Verifier {
     if (this.#head === undefined) {
       const meta = currentMeta(this.#rest);
       this.#head = {
-        index: meta && new PageIndex(meta, (entry) => this.#contents.note(entry)),
+        index: meta && new PageIndex(meta, (entry) => this.#contents.summarize(entry)),
         hasMagic: hasMagic(this.#rest),
       };
     }
