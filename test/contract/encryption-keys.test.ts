@@ -20,7 +20,7 @@ test('the only key of an encrypted volume goes only when the node has booted wit
   const kept = await activeText(first, 'w-1');
   const added = await (await withKeys(old, next)).apply();
 
-  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('keeps none of its keys') });
+  expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('replaces all of its encryption keys') });
   expect(kept).not.toContain('tpm');
   expect(added).toMatchObject({ exit: 0 });
 

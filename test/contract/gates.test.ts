@@ -219,7 +219,7 @@ describe('the commands of a gate', () => {
 
     expect(await run.apply()).toMatchObject({ exit: 0 });
 
-    expect(JSON.stringify(run.events)).toContain('the file has no `after` for the gate gone');
+    expect(JSON.stringify(run.events)).toContain('the file has no `after` command for the gate gone');
     expect([log, await records(run)]).toEqual([[], []]);
   });
 });

@@ -216,7 +216,7 @@ const REFUSALS: Readonly<Record<string, Refusal>> = {
   'with a control plane to keep': { operation: rebuildAll({ keep: ['cp-2'] }), says: /only workers can be kept/ },
   'without a subnet in which to find the machines': {
     text: METAL.replace('subnet: 10.0.4.0/24, ', '').replaceAll(/(address: [\d.]+)/g, '$1/24'),
-    says: /could not find it there.*skip:way-back/,
+    says: /would be unable to find it.*skip:way-back/,
   },
   'with a whole disk and nothing else to boot': { operation: rebuildAll({ wipeDisk: true }), says: /nothing to boot/ },
   'with an older Talos in the file': {

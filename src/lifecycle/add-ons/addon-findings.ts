@@ -21,13 +21,13 @@ export function unresolvedAddonFindings(wanted: WantedAddon, { installed, foreig
     ...(adopts ? [] : foreignSecrets).map((secret): Finding => ({
       severity: 'notice',
       rule: 'addon-not-in-effect',
-      message: `${secret} and differs from the file, whose value has no effect`,
+      message: `${secret} and differs from the cluster file, so the value in the file has no effect`,
       hint: `Change the Secret through its owner, or let Ichor manage all of ${title} with \`ichor apply --confirm adopt:addon/${addon}\`.`,
     })),
     ...staleUntilDeleted.map((workload): Finding => ({
       severity: 'warning',
       rule: 'addon-not-in-effect',
-      message: `the pods of ${workload} are older than their config, and its update strategy does not replace them`,
+      message: `the pods of ${workload} are older than their config, and the workload's update strategy does not replace them`,
       hint: 'Delete the pods one by one.',
     })),
     ...notCompared.map((message): Finding => ({

@@ -169,7 +169,7 @@ function installStep(
         ? `the add-ons of the cluster could not be read${isCni ? originText(observation) : ''}`
         : installText(recipe, state, observation),
     impact: isAlreadyApplied ? 'none' : 'live',
-    preconditions: ['no other network runs in the cluster', 'its objects have no other owner'],
+    preconditions: ['no other CNI runs in the cluster', 'its objects have no other owner'],
     waitsFor: planned(draft, [
       'kubernetes-api',
       ...earlierSteps(draft, recipe),

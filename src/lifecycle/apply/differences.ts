@@ -133,7 +133,7 @@ const WHY_FOUND =
   'the nodes already had these settings, which the file does not mention. They are kept, but a reinstalled node gets only the settings in the file and the Talos defaults. `ichor apply --prune` makes the nodes match the file';
 
 const WHY_SET_ON_NODE =
-  'it was set on the node, and the file never had it: it stays, unless `ichor apply --prune` removes it';
+  'it was set on the node and was never in the cluster file, so it stays unless you run `ichor apply --prune`';
 
 export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
 
@@ -163,7 +163,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     return 'the change is applied once the node runs the Talos version in the cluster file';
   const isSent = effect !== undefined && SENT.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
-    return 'it stays while the Kubernetes API does not answer: the record of whether it came from the file is stored there. `ichor apply --prune` removes it anyway';
+    return 'it stays while the Kubernetes API does not answer, because Kubernetes stores the record of which settings came from the file. `ichor apply --prune` removes it anyway';
   if (isSent && change === 'removed' && mayGo !== true) return WHY_SET_ON_NODE;
   if (effect?.kind === 'kubernetes' && !replacesCni(difference) && change === 'removed' && mayGo !== true)
     return WHY_SET_ON_NODE.replace('--prune', '--prune --confirm sync:manifests');
@@ -190,7 +190,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
         return 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` removes the manifest from the config';
       return 'it changes objects that Talos created: `ichor apply --confirm sync:manifests` updates them, except those owned by GitOps, Helm or a person';
     case 'installer':
-      return 'only an installer reads it: the node gets it when it is reinstalled';
+      return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
       return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
@@ -223,7 +223,7 @@ function whyInert(
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),
     ...(isManifest
-      ? ['its inline manifests have every object of the file, formatted differently or along with other objects']
+      ? ['its inline manifests already contain every object in the file; they differ only in formatting or by extra objects']
       : []),
   ].join('; ');
 }

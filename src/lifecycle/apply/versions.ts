@@ -138,7 +138,7 @@ function stuckFinding(why: string, runs: string | undefined): Finding {
   return {
     ...byRule('kubernetes-upgrade'),
     message: why,
-    hint: `Set a reachable version in the file${runs === undefined ? '' : `: ${runs} or later`}.`,
+    hint: `Set a version that the cluster can be upgraded to${runs === undefined ? '' : `: ${runs} or later`}.`,
   };
 }
 

@@ -39,7 +39,7 @@ function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
   return findingAboutNode(node, {
     severity: 'error',
     rule: 'boot-media-too-old',
-    message: `${node.name} has Talos ${talos} on its disk, and cannot start with that before its upgrade to ${node.talos}: ${why}`,
+    message: `${node.name} has Talos ${talos} on its disk, and cannot start on that version before its upgrade to ${node.talos}: ${why}`,
     hint: `If the node is still running, upgrade it first with \`ichor apply\`. Otherwise set \`talos: ${talos}\` for now, or wipe its disk and boot an image of ${node.talos}.`,
   });
 }

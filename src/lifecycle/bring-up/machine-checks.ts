@@ -254,7 +254,7 @@ function pressureFindings(node: NodeSpec, observed: NodeObservation): readonly F
   return [
     findingAboutNode(node, {
       ...byRule('node-disk-pressure'),
-      message: `${node.name} has DiskPressure: images that are pulled there are evicted before they are used`,
+      message: `${node.name} has DiskPressure: the kubelet evicts newly pulled images before they are used`,
       hint: '`ichor status --evidence` shows what fills the disk, and how to free space.',
     }),
   ];

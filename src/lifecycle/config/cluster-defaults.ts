@@ -53,7 +53,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
   return [
     {
       ...byRule('unlike-the-cluster'),
-      message: `${unlike.map(({ node }) => node).join(', ')} ${plural(unlike.length, 'has', 'have')} defaults of a new cluster that the other nodes lack: ${names.join(', ')}`,
+      message: `${unlike.map(({ node }) => node).join(', ')} ${plural(unlike.length, 'has', 'have')} Talos defaults for new clusters, which the other nodes lack: ${names.join(', ')}`,
       hint: 'To align the nodes with a patch, see docs/reference/behaviour/upgrades.md.',
     },
   ];

@@ -46,7 +46,7 @@ export function firecrackerFindings({ input: { cluster, rendered, images, observ
         return [];
       return findingAboutNode(node, {
         ...byRule('not-in-effect'),
-        message: `${node.name}: kata-fc is not in effect until it has an installer with Firecracker, which no official extension has`,
+        message: `${node.name}: kata-fc is not in effect until the node's installer includes Firecracker, and no official extension provides it`,
         hint: 'Set an installer that includes Firecracker with `image: {installer: …}`.',
       });
     });

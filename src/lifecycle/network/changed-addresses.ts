@@ -69,7 +69,7 @@ function moveBlocker(
       ...byRule('address-taken'),
       message: `${where}, which ${holder} currently has`,
       hint: isLeaving
-        ? `It moves when ${holder} has moved.`
+        ? `This node moves once ${holder} has released the address.`
         : `Set a free address in the cluster file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
     });
   }

@@ -87,7 +87,7 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
       return [
         {
           ...byRule('link-ambiguous'),
-          message: `${node.name}: ${link.addresses.join(', ')} needs one physical link, but there are ${physical.map(describe).join(', ')}`,
+          message: `${node.name}: ${link.addresses.join(', ')} needs one physical link, but the machine has several: ${physical.map(describe).join(', ')}`,
           hint: 'Select the link with `mac` or `link`.',
         },
       ];

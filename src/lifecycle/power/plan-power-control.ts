@@ -122,7 +122,7 @@ function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): r
     return [];
   const name = shellWord(node.name);
   const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
-  const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` ends a halt, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
+  const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` restarts a halted machine, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
   if (!isTarget(machine)) return [{ ...byRule('medium-halts'), message, hint, node: node.name }];
   requestConsent(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
   return [];

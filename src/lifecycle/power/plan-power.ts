@@ -93,7 +93,7 @@ export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node:
   const loss =
     action === 'stop' || hasPlane
       ? `the Kubernetes API does not answer: ${node} cannot be drained, and Ichor cannot see whether the cluster can tolerate losing it`
-      : `no control plane answers: after a boot, ${node} would not answer and start no pods until one does`;
+      : `no control plane answers: after a boot, ${node} would neither answer nor start pods until a control plane is back`;
   requestConsent(draft, {
     action,
     subject: node,

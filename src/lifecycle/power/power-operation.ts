@@ -48,7 +48,7 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
   if (rollBack.among(plan.steps).length === 0)
     return {
       exit: 2,
-      message: `an earlier rollback of ${node} was killed and is cleaned up; it runs ${runs ?? 'an unknown version'} now`,
+      message: `an earlier rollback of ${node} was killed, and this run only cleaned up after it; the node runs ${runs ?? 'an unknown version'} now`,
       hint: 'Run this again only if the node still runs the image that you want to roll back: each rollback switches between the two installed images.',
     };
   const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
@@ -85,7 +85,7 @@ export function shutdownAll(): Operation {
     note: ({ cluster }) => restartInstructions(cluster),
     end({ input: { cluster }, plan: { steps, findings } }) {
       if (steps.length === 0)
-        throw new IchorError('unreachable', 'no node answers with its config', {
+        throw new IchorError('unreachable', 'no configured node answers', {
           hint: 'An earlier run may have switched the nodes off. Otherwise check that they are reachable: `ichor status`.',
         });
       const on = findings.find(({ rule }) => rule === 'stays-on');

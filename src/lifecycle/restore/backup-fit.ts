@@ -54,7 +54,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
     'If your secrets bundle is older than the backup, pull the current one. If `ichor backup verify` passes, you can also reset the machines, and run `ichor restore` in an empty folder: it unpacks the bundle of the backup.';
   if (!hasCa && !fits.some(({ fit }) => fit === 'decrypts'))
     throw refusal(
-      `${path} is not a backup of this cluster: ${node} has neither its Kubernetes CA nor the key of its Secrets`,
+      `${path} is not a backup of this cluster: ${node} has neither the backup's Kubernetes CA nor the key that encrypts its Secrets`,
       `The backup is from another cluster, or both secrets were replaced since. ${ownBundle}`,
     );
   const lost = fits.find(({ fit }) => fit === 'missing' || fit === 'differs');

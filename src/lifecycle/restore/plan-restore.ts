@@ -221,7 +221,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
     if (earlier !== undefined)
       refreshKubelet.add(draft, {
         node: node.name,
-        because: 'its kubelet has cached the replaced data',
+        because: 'its kubelet has cached data from before the restore',
         impact: 'live',
         waitsFor: ['kubernetes-api'],
         waitingFor: `the kubelet of ${node.name} to restart`,
@@ -236,7 +236,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
 function addReboot(draft: Draft, node: NodeSpec, waitsFor: readonly string[]): void {
   rebootWatchers.add(draft, {
     node: node.name,
-    because: 'its kubelet and pods have cached the replaced data',
+    because: 'its kubelet and pods have cached data from before the restore',
     impact: 'reboot',
     waitsFor,
     waitingFor: `${node.name} to reboot`,
@@ -265,7 +265,7 @@ function leftOut({ node: { name, role }, seen }: ObservedNode): Finding {
     return {
       ...finding,
       message: `${name} is not rebooted, since it might not come back before the cluster is complete`,
-      hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods keep the replaced data.`,
+      hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods still cache data from before the restore.`,
     };
   const isNew = seen.reached.kind === 'maintenance' || role === 'controlplane';
   return {
@@ -273,6 +273,6 @@ function leftOut({ node: { name, role }, seen }: ObservedNode): Finding {
     message: `${name} ${seen.reached.kind === 'maintenance' ? 'has no config' : 'does not answer'}, and is left out of the restore`,
     hint: isNew
       ? '`ichor apply` adds it afterwards.'
-      : `If the node is still running, run ${reboot} afterwards: its kubelet and pods keep the replaced data.`,
+      : `If the node is still running, run ${reboot} afterwards: its kubelet and pods still cache data from before the restore.`,
   };
 }

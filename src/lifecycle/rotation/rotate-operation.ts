@@ -73,7 +73,7 @@ function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dr
   if (copy === undefined && dropped.length === 0)
     draft.findings.push({
       ...byRule('no-bundle-copy'),
-      message: `${file} will be the only copy of the new secrets: there is no age recipient to encrypt another one for`,
+      message: `${file} will be the only copy of the new secrets: a second, encrypted copy needs an age recipient, and none is set`,
       hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
     });
   if (isSimulated)

@@ -38,7 +38,7 @@ export function etcdRollbackFindings(
       message: `etcd moves to 3.7 when the ${isAlone ? '' : 'last '}control plane is upgraded to Talos ${NEWER}, and then does not start on Talos 1.13`,
       hint: isAlone
         ? `A rollback needs ${reopen} first.`
-        : `To keep a rollback possible, leave one control plane on 1.13; later it needs ${reopen} first.`,
+        : `To keep a rollback possible, leave one control plane on 1.13; otherwise a rollback needs ${reopen} first.`,
     },
   ];
 }

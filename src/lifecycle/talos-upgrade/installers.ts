@@ -34,7 +34,7 @@ export function planInstaller(
   const state = installerState(seen, installer);
   if (state === undefined || state.verdict === 'same') return { kind: 'same' };
   const drift = otherInstaller(state.from, installer);
-  const loss = `${node} counts as installed from ${installer}, and is not upgraded to it`;
+  const loss = `${node} is recorded as already installed from ${installer}, so it is not upgraded to that image`;
   if (requestConsent(draft, { action: 'adopt', subject: `${node}/installer`, node, loss, need: 'override' })) {
     adoptInstaller.add(draft, {
       node,

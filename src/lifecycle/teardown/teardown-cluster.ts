@@ -78,7 +78,7 @@ function planUnmarking(draft: Draft): void {
     because: 'an earlier rebuild has not finished',
     impact: 'live',
     waitsFor: draft.steps.map(({ id }) => id),
-    waitingFor: 'the marks to be removed',
+    waitingFor: 'the rebuild marks to be removed',
     estimateMs: ESTIMATES_MS.apply,
   });
 }

@@ -54,7 +54,7 @@ function notFound({ cluster, node, seen }: WipeContext): Obstacle {
     kernelArgsOf(seen).some((argument) => argument.startsWith(`ip=${ip}:`));
   if (holdsAddress) return undefined;
   const identity = valueOf(seen.facts.identity) ?? node.identity;
-  const lead = 'gets its address in maintenance from DHCP, and Ichor could not find it there';
+  const lead = 'gets a DHCP address in maintenance mode, and Ichor would be unable to find it';
   if (compareIdentity(node, identity).kind !== 'same')
     return {
       why: `${lead}: the file does not identify it`,

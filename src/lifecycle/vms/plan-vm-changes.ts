@@ -120,7 +120,7 @@ function planNetwork(draft: Draft, subject: Subject, differences: readonly Hardw
   const isServing = seen.reached.kind === 'secure';
   const held = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
   if (held !== undefined) return reportUnchanged(draft, node, differences, held);
-  const loss = `${node.name} tries another network: if that is wrong, the only control plane is unreachable for 2 minutes`;
+  const loss = `${node.name} tries another network: if the new settings are wrong, the only control plane is unreachable for 2 minutes`;
   if (isServing && isOnlyControlPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
     return reportUnchanged(
       draft,

@@ -105,7 +105,7 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
     case 'all-replaced':
       return error(
         'encryption-keys-replaced',
-        `${document} keeps none of its keys: nothing could unlock the volume after the next boot`,
+        `${document} replaces all of its encryption keys: nothing could unlock the volume after the next boot`,
         `Add the new key in another slot beside the old one, apply, and \`ichor reboot ${name}\`. Then remove the old key.`,
       );
     case 'not-booted':
@@ -151,7 +151,7 @@ export function formatFindings(node: NodeSpec, observed: NodeObservation): reado
     .map(({ document, path }) =>
       findingAboutNode(node, {
         ...byRule('encryption-format-stays'),
-        message: `${node.name}: ${document} changes ${path}; the volume keeps the old one until it is recreated`,
+        message: `${node.name}: ${document} changes ${path}; the volume keeps the old value until it is recreated`,
       }),
     );
 }

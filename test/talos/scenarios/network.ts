@@ -59,7 +59,7 @@ export const platformGateway: Scenario = {
     expect((await lab.ichor(apply, 3)).text).toContain(`the gateway ${NOWHERE} to answer`);
 
     lab.edit((file) => (file.network['gateway'] = ROUTER));
-    expect((await lab.ichor(apply, 2)).text).toContain('with a better metric');
+    expect((await lab.ichor(apply, 2)).text).toContain('with a lower route metric');
 
     platformRoute('delete');
     await expect

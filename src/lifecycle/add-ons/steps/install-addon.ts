@@ -157,7 +157,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const missing =
     recipe.name === 'cni' ? await missingLinks({ ...context, ...(held && { values: held.source.values }) }) : undefined;
   if (missing !== undefined)
-    throw new IchorError('refused', `${recipe.title} would find no link to use: in its values, ${missing}`, {
+    throw new IchorError('refused', `${recipe.title} would find no network interface to use: in its values, ${missing}`, {
       hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
     });
   const obstacle = await findUnmetPrerequisite(recipe.name, context);

@@ -78,7 +78,7 @@ function judgeLearner(step: NodeStep, etcd: EtcdOfKind<'member'>, observation: O
   return isAbandonedLearner(etcd, observation.at)
     ? {
         kind: 'replan',
-        why: 'its etcd stays a learner, since Talos promotes one only until the node restarts; it has to join again',
+        why: 'its etcd stays a learner, since Talos stops trying to promote a learner once the node restarts; the node has to rejoin etcd',
       }
     : pending(`etcd on ${step.node} to become a voter: its member ${etcd.self.id} is new and still a learner`);
 }

@@ -50,5 +50,5 @@ function judge(step: ResetEtcdStep, observation: Observation, before?: Observati
   if (etcd.value.kind === 'none') return done(`${step.node} has no etcd data`);
   if (!hasRebooted(node, before)) return due(`etcd on ${step.node} to be wiped`);
   const message = `${step.node} has rebooted and still has its etcd data`;
-  return failed(message, 'A step of the reset failed. The console says which.');
+  return failed(message, 'A step of the reset failed. The machine console shows which step.');
 }

@@ -51,7 +51,7 @@ function linkedTo(name: string) {
 }
 
 testJudge(waitConfigured, { installs: true, disk: '/dev/sdb', diskMatch: `"${LINK}" in disk.symlinks` }, [
-  ['installed on another disk', linkedTo('sdb'), 'failed', 'not on /dev/sdb'],
+  ['installed on another disk', linkedTo('sdb'), 'failed', 'selects /dev/sdb'],
   ['the disk has another name now', linkedTo('sda'), 'done', 'from /dev/sda'],
   ['its disks were not read', seen(secure('cp-1', RUNNING, DISK)), 'pending', 'to report its disks'],
 ]);

@@ -47,7 +47,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
       kind: 'failed',
       code: 'failed',
       message: `${step.node} fell back into maintenance after it accepted its config`,
-      hint: 'Most often no disk matches `install.disk`, or the disk cannot be written. Only its console says which. Running the same command again sends the config again.',
+      hint: 'Most often no disk matches `install.disk`, or the disk cannot be written. Only its console shows the cause. Running the same command again sends the config again.',
     };
   }
   if (node?.reached.kind !== 'secure')
@@ -112,7 +112,7 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
     return {
       kind: 'failed',
       code: 'failed',
-      message: `${step.node} is installed on ${disk.value.devPath}, not on ${wanted} as \`install.disk\` selects`,
+      message: `${step.node} is installed on ${disk.value.devPath}, but \`install.disk\` selects ${wanted}`,
       hint: 'Talos was already installed on this machine. Reset the machine, or set `install.disk` to the disk that Talos is on.',
     };
   }

@@ -259,7 +259,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0) return due(`${name} to take ${left.map(changeText).join(', ')}`);
-  if (notInEffect.kind === 'unread') return pending(`${name} to report what is in effect (${notInEffect.why})`);
+  if (notInEffect.kind === 'unread') return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
   const restarts = step.args.restarts;
   const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
   if (isFresh && (restarts.length > 0 || step.args.writesNode === true))
@@ -296,7 +296,7 @@ function checkNodeKeysWritten(step: ChangeStep, { node, facts }: NodeObservation
   return {
     kind: 'pending',
     waitingFor: `the Node ${node} to get ${unwritten.map(({ what, key }) => `${what} ${key}`).join(', ')}`,
-    hint: 'Kubernetes refuses the whole write when a kubelet may not set one of the keys. `ichor check` names such labels.',
+    hint: 'Kubernetes rejects the whole Node update if it includes a key that a kubelet is not allowed to set. `ichor check` names such labels.',
     patienceMs: 60_000,
     isFault: true,
   };

@@ -29,7 +29,7 @@ const SERVES = service('Running');
 
 testJudge(matchImage, ARGS, [
   ['it has all, and the service runs', seen(secure('cp-1', config({}), SERVES)), 'done', 'ext-tailscale runs'],
-  ['it lacks a document', seen(secure('cp-1', config({ lacks: LACKS }), SERVES)), 'pending', 'what its image needs'],
+  ['it lacks a document', seen(secure('cp-1', config({ lacks: LACKS }), SERVES)), 'pending', 'that its image needs'],
   ['stored for its next boot', seen(secure('cp-1', config({ lacks: LACKS, isStored: true }))), 'done', 'next boot'],
   ['a leftover', seen(secure('cp-1', config({ leftovers: LEFTOVERS }), SERVES)), 'pending', 'to drop the config for'],
   ['the service waits', seen(secure('cp-1', config({}), service('Waiting'))), 'pending', 'to run (Waiting)'],

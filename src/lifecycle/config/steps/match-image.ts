@@ -68,7 +68,7 @@ function judge(step: MatchStep, observation: Observation): Judgement {
   if (lacks.length > 0)
     return isStored
       ? done(`${step.args.needs.join(', ')} stored: it takes effect at the next boot of ${step.node}`)
-      : due(`the config of ${step.node} to have what its image needs`);
+      : due(`the config of ${step.node} to include the settings that its image needs`);
   return judgeServices(step, node);
 }
 

@@ -13,12 +13,12 @@ function stored(parts: Partial<ConfigObservation>) {
 testJudge(unstageConfig, {}, [
   ['it is away', seen(away('cp-1')), 'pending', 'to answer'],
   ['its config was not read', seen(secure('cp-1')), 'pending', 'the config of cp-1'],
-  ['the change is still stored', stored({ unwantedStored: ENV }), 'pending', 'to store the config that it runs'],
+  ['the change is still stored', stored({ unwantedStored: ENV }), 'pending', 'to discard its staged config'],
   ['nothing is stored', stored({}), 'done', 'no unwanted change is staged'],
 ]);
 
 testJudge(unstageConfig, { isWanted: true }, [
-  ['a wanted change is still in the way', stored({ wantedStored: ENV }), 'pending', 'to store the config'],
+  ['a wanted change is still in the way', stored({ wantedStored: ENV }), 'pending', 'to discard its staged config'],
   ['only what its image needs is stored', stored({ wantedStored: ENV, lacks: ENV }), 'done', 'its next boot'],
 ]);
 

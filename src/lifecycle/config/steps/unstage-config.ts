@@ -70,7 +70,7 @@ export function planUnstagingBefore(draft: Draft, first: Step): void {
   const places = traitsOf(first).sends ?? [];
   const isItsOwn = stored.length === places.length && stored.every(({ place = '' }) => places.includes(place));
   if (seen === undefined || stored.length === 0 || isItsOwn) return;
-  addStep(draft, seen, { changes: stored.map(changeText), isWanted: true }, 'other changes of its config come first');
+  addStep(draft, seen, { changes: stored.map(changeText), isWanted: true }, 'other config changes must be applied before the staged ones');
 }
 
 function addStep(draft: Draft, seen: NodeObservation, args: UnstageStep['args'], because: string): void {
@@ -80,7 +80,7 @@ function addStep(draft: Draft, seen: NodeObservation, args: UnstageStep['args'],
     because,
     impact: 'live',
     facts: factDigests(draft, seen, ['config']),
-    waitingFor: `${seen.node} to store the config that it runs`,
+    waitingFor: `${seen.node} to discard its staged config`,
     estimateMs: ESTIMATES_MS.apply,
   });
 }
@@ -109,7 +109,7 @@ function judge(step: UnstageStep, observation: Observation): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
   return unwantedStagedChanges(node).length > 0 || (step.args.isWanted === true && wantedStagedChanges(node).length > 0)
-    ? due(`${step.node} to store the config that it runs`)
+    ? due(`${step.node} to discard its staged config`)
     : done('no unwanted change is staged for its next boot');
 }
 

@@ -306,7 +306,7 @@ export class StepRun {
     this.#quorumFailingSince =
       permanent?.invariant.startsWith('quorum') === true ? (this.#quorumFailingSince ?? now) : undefined;
     if (permanent && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_RECHECK_MS)
-      return waitOf(`etcd to have a member to spare: ${permanent.message}`, permanent.hint);
+      return waitOf(`etcd to tolerate losing a member: ${permanent.message}`, permanent.hint);
     if (permanent) throw errorOf('refused', `${this.#report.title}: ${permanent.message}`, permanent.hint);
     const [limit] = violations;
     return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };

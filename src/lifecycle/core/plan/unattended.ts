@@ -46,7 +46,7 @@ const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['leavesCluster', 'it removes a node from the cluster'],
   ['leavesEtcd', 'it removes a member from etcd'],
   ['followsBoot', 'it is part of an install'],
-  ['isOnlyShown', 'Ichor only shows it'],
+  ['isOnlyShown', 'Ichor shows this step but cannot run it'],
 ];
 
 /** Returns undefined if the step may run unattended, ignoring its dependencies. */

@@ -88,6 +88,6 @@ function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
   const isPassed = (node: string): boolean => !selected.includes(node) && waveOf(cluster, node) < last;
   const passed = new Set([...changing(whole), ...unready].filter(isPassed));
   if (passed.size === 0) return plan;
-  const message = `with --node the selected nodes go before ${[...passed].join(', ')} of an earlier wave`;
+  const message = `with --node the selected nodes go before ${[...passed].join(', ')}, ignoring the order of the waves`;
   return { ...plan, findings: [...plan.findings, { ...byRule('wave-passed'), message }] };
 }

@@ -16,7 +16,7 @@ export const passGates = defineStep<NodeStep>({
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, cleansUp: true, endsEarlierRun: true }),
-  outcome: () => ({ does: ['run the gates that an interrupted run left open'] }),
+  outcome: () => ({ does: ['run the gates that an interrupted run left unfinished'] }),
   describe: (step) => `run the gates after the disruption of ${step.node}`,
   judge(step, observation) {
     if (observation.kubernetes.kind === 'unread') return pending(`the Kubernetes API (${observation.kubernetes.why})`);

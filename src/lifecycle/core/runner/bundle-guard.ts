@@ -86,6 +86,6 @@ function harmToRotation(plan: Plan, operation: Operation, prunes: boolean): stri
   const joining =
     plan.steps.find((step) => traitsOf(step).enrollsMachine)?.node ??
     (operation.goesOn?.(plan) ? 'a wiped node' : undefined);
-  if (joining !== undefined) return `${joining} would get secrets that the others are dropping`;
+  if (joining !== undefined) return `${joining} would get secrets that the other nodes are replacing`;
   return prunes && plan.steps.length > 0 ? '--prune would remove secrets that the nodes still need' : undefined;
 }

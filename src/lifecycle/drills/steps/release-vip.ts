@@ -73,7 +73,7 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
   const held = await readActiveAndStoredConfigs(node.session, node.options);
   if (held === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
   if (isInTryMode(held))
-    throw new IchorError('refused', `${owner} is trying another config`, {
+    throw new IchorError('refused', `${owner} is running another config in try mode`, {
       hint: 'Wait until the try-mode config is kept or reverted, or run `ichor apply`.',
     });
   if (held.persistent !== undefined && canonicalConfig(held.persistent.text) !== canonicalConfig(held.active.text))
@@ -198,7 +198,7 @@ async function awaitFailover(
   throw new IchorError('failed', `no control plane took over ${address} within ${LONGEST_MOVE_MS / 1_000} s`, {
     hint:
       again === undefined
-        ? `${owner} has its config back, and asks for the address again. \`ichor logs NODE machined\` shows what the other control planes are doing.`
+        ? `${owner} has its config back, and is a candidate for the VIP again. \`ichor logs NODE machined\` shows what the other control planes are doing.`
         : '`kubectl logs -n kube-system -l app.kubernetes.io/name=kube-vip-ds` shows what the other control planes are doing.',
   });
 }

@@ -109,7 +109,7 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
     impact: 'reboot',
     preconditions: [
       'every control plane is a healthy voter of etcd',
-      'nobody else has the new address',
+      'no other machine has the new address',
       'the node has no other staged config',
     ],
     facts: factDigests(draft, observed, ['config', 'addresses']),
@@ -155,7 +155,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
       ? pending(`${name} to have the address ${to}`)
       : { kind: 'replan', why: `${name} is back at its old address` };
   const holder = platformAddressSource(node, step.args.from);
-  if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it also has from ${holder}`);
+  if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it still gets from ${holder}`);
   if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
   return checkAddressRegistered(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes report that address`);
 }

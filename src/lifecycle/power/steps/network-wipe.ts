@@ -33,7 +33,7 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
   const { node, args } = step;
   const seen = nodeIn(observation, node);
   if (((seen && valueOf(seen.facts.power)?.wipes) ?? 0) > args.wipes)
-    return done('the boot server has served the boot that wipes the disk');
+    return done('the boot server has told the machine to wipe its disk');
   if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
   if (seen !== undefined && isAnswering(seen))
     return failed(

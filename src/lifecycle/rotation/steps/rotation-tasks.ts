@@ -38,7 +38,7 @@ export const tryOldSecrets = defineTask({
   does: 'check that the old credentials are refused',
   evidence: 'the old credentials were tried',
   outcome: NO_OUTCOME,
-  hint: 'Both secrets stay in the bundle. A CA that the file accepts through a patch stays valid: look for `acceptedCAs`.',
+  hint: 'The old and the new secret both stay in the bundle. A CA that the file accepts through a patch stays valid: look for `acceptedCAs`.',
   async run(secrets, context) {
     const results: string[] = [];
     for (const id of secrets) {

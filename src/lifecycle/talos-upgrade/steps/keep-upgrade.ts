@@ -57,7 +57,7 @@ function judge(step: KeepStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   const [talos, schematic] = [valueOf(node.facts.talos), valueOf(node.facts.schematic)];
-  if (talos === undefined) return pending(`${step.node} to report what it runs`);
+  if (talos === undefined) return pending(`${step.node} to report its Talos image`);
   const wanted = step.args.talos;
   const failure = valueOf(node.facts.bootFailure);
   if (talos !== wanted || (schematic !== undefined && schematic !== (step.args.schematic ?? schematic))) {

@@ -167,7 +167,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
   const image = driftOf(step, node);
   switch (image.kind) {
     case 'unknown':
-      return pending(`${step.node} to report what it runs (${image.why})`);
+      return pending(`${step.node} to report its Talos image (${image.why})`);
     case 'differs':
       return stage.stage === 'running' && hasRebooted(node, before)
         ? oldImageFailure(step, node, image.drift.text)
@@ -228,7 +228,7 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
     return {
       kind: 'wait',
       waitingFor:
-        image.kind === 'same' ? `${step.node} to be ready` : `${step.node} to report what it runs (${image.why})`,
+        image.kind === 'same' ? `${step.node} to be ready` : `${step.node} to report its Talos image (${image.why})`,
     };
   if (valueOf(node.facts.bootId) === undefined)
     return wait(`${step.node} to report its boot id, which shows that it has rebooted`);

@@ -47,7 +47,7 @@ export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
   outcome: () => NO_OUTCOME,
   // A completed call is proof enough, since the action reads each node's config back.
   judge: (step, _observation, _before, accepted = 0) =>
-    accepted > 0 ? done('no node has a mark') : due(step.waitingFor),
+    accepted > 0 ? done('no node has a rebuild mark') : due(step.waitingFor),
   action: { run: ({ args }, context) => removeMarks(context, args.nodes).then(() => ({ kind: 'accepted' })) },
 });
 
@@ -61,7 +61,7 @@ export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string; up
   outcome: (step) => ({
     does: [
       buildText(step),
-      ...(step.args.upgrades ? [`upgrade the Talos that stays on ${step.args.upgrades.join(', ')}`] : []),
+      ...(step.args.upgrades ? [`upgrade the existing Talos install on ${step.args.upgrades.join(', ')}`] : []),
     ],
     change: 'add',
   }),

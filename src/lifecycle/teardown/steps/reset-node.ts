@@ -100,7 +100,7 @@ async function run(step: ResetStep, context: StepContext, node: OpenNode): Promi
   )
     throw new IchorError(
       'refused',
-      `${node.name} has rebooted since the plan, so ${step.args.disks.join(', ')} may be another disk now`,
+      `${node.name} has rebooted since the plan, so ${step.args.disks.join(', ')} may now refer to a different disk`,
       {
         hint: 'Nothing was wiped. Run this again, and specify the disk by its link under /dev/disk/by-id.',
       },
