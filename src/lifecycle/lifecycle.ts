@@ -77,7 +77,7 @@ export interface LifecycleDeps extends StatusDeps {
   readonly gateCommands?: readonly GateCommands[];
   /** The `--confirm` values, as typed. */
   readonly confirmed?: Iterable<string>;
-  /** `--prune` */
+  /** Set by `--prune`: also removes node settings that were never in the cluster file. */
   readonly prunes?: boolean;
   readonly rebootMode?: StepTools['rebootMode'];
   /** Called once if the journal cannot be written. The run continues. */

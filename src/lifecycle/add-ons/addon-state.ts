@@ -37,7 +37,7 @@ export function addonState(name: string, { platform }: Observation): AddonState 
     gitOpsTools = [],
   } = (platform && valueOf(platform)) ?? {};
   const installed = addons.find((addon) => addon.name === name);
-  // Fall back to the running products: observation files from earlier releases record an add-on's other owner nowhere else.
+  // Fall back to the running products: in observation files from earlier Ichor releases, only they show that an add-on has another owner.
   const [product] = (installed === undefined && { cni: networkAgents, gitops: gitOpsTools }[name]) || [];
   const foreign = foreignAddons.find((addon) => addon.name === name);
   return {
@@ -55,7 +55,7 @@ export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonSt
   return installed.digest !== wanted.digest || (installed.size > 0 && installed.changes !== undefined);
 }
 
-/** Lists the writes needed apart from an update: credentials, deleted objects, and edits that may be undone. */
+/** Lists the writes that the add-on needs besides an update: setting credentials, restoring deleted objects, and undoing edits if allowed. */
 export function repairsOf(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
   const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
   return [

@@ -12,7 +12,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { featuresOf } from '../../spec/node-features.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
-/** The condition that is not met yet, with its node; undefined when all are. */
+/** Describes a prerequisite of the feature that a node does not meet yet; undefined if all are met. */
 export async function findUnmetPrerequisite(
   feature: string,
   { cluster, reach, signal, kubernetes }: Pick<StepContext, 'cluster' | 'reach' | 'signal' | 'kubernetes'>,

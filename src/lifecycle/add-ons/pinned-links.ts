@@ -1,4 +1,4 @@
-/** Checks that nodes have the links that a CNI's values name. An agent that does not find its link breaks its node's network. */
+/** Checks that nodes have the network interfaces named in the CNI's values. A CNI agent that cannot find its interface breaks the network. */
 import { createNodeReader } from '../../observe/probes/node-reader.ts';
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import type { CniWants } from '../../spec/model.ts';

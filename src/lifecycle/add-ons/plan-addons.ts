@@ -105,7 +105,7 @@ interface Update {
   readonly findings: readonly Finding[];
 }
 
-/** The details of a change to an add-on that runs already. */
+/** Returns the step arguments and findings for updating an add-on that is already running. */
 function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: AddonState): Update {
   const { installed, foreign } = state;
   const running =
@@ -223,7 +223,7 @@ function installText({ name, title }: Recipe, { installed, foreign }: AddonState
   return `the cluster has no ${title}${name === 'cni' ? originText(seen) : ''}`;
 }
 
-/** The steps that an add-on waits for. A feature waits for GitOps, which may install it, and for the changes to its nodes. */
+/** The steps that an add-on waits for. A feature's add-on waits for its nodes' changes, and for GitOps, which may install it first. */
 function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork }: Recipe): readonly string[] {
   // The add-on must not announce an address until the control planes have released it.
   if (needsNoNetwork === true) return draft.steps.flatMap(({ id, kind }) => (CHANGE_CONFIGS.has(kind) ? [id] : []));

@@ -1,4 +1,4 @@
-/** `ichor apply`: brings the cluster to the file, round by round, and then checks its health. */
+/** `ichor apply`: plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
 import { ERROR_CODES } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import type { Condition } from '../../health/condition.ts';
@@ -74,7 +74,7 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
     },
     perform: (run) =>
       work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
-    // Keep the rebuild marks: only a user finishes a rebuild.
+    // Keep the marks of an unfinished rebuild on the nodes: an unattended run must not finish a rebuild.
     end: (run) =>
       work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing is left over from an earlier run' },
   };
@@ -171,7 +171,7 @@ const SETTLE_MS = 90_000;
 /** Checks that keep failing for a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
-/** Advisory rules never block a run. A run waits for its nodes' pods to start even if the health wait is disabled. */
+/** Decides how long a run waits for health at its end. It ignores advisory rules, and waits for starting pods even if `checksMs` is 0. */
 function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);

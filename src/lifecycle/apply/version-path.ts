@@ -23,7 +23,7 @@ export interface NodeVersions {
 
 export interface ClusterVersions {
   readonly talos: readonly NodeVersions[];
-  /** Absent while Kubernetes does not answer. */
+  /** The running and desired Kubernetes versions. Absent while the Kubernetes API does not answer. */
   readonly kubernetes?: {
     /** The version that the control planes run. */
     readonly runs: string;
@@ -84,7 +84,7 @@ function stuckAt(stages: readonly VersionStage[], part: VersionStage['part'], wh
   return { stages, stuck: { part, why } };
 }
 
-/** Nodes that are behind come first, so that the cluster never has more than two minors at once. */
+/** Picks the next Talos stage. The oldest nodes go first, so that the cluster never runs more than two minor versions at once. */
 function nextTalos(nodes: readonly NodeVersions[]): Pick<VersionStage, 'version' | 'nodes'> | undefined {
   const hops = nodes.flatMap(({ node, runs: from, wants }) => {
     const [version] = upgradePath(from, wants);
@@ -98,7 +98,7 @@ function nextTalos(nodes: readonly NodeVersions[]): Pick<VersionStage, 'version'
   };
 }
 
-/** `Talos v1.12.11, Kubernetes v1.35.4, Talos v1.13.9` */
+/** Formats the stages of the path: `Talos v1.12.11, Kubernetes v1.35.4, Talos v1.13.9` */
 export function pathText({ stages }: VersionPath): string {
   return stages.map(({ part, version }) => `${part === 'talos' ? 'Talos' : 'Kubernetes'} ${version}`).join(', ');
 }

@@ -39,7 +39,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
       images: stage === undefined ? images : imagesAtCurrentVersion(input, images),
       findings: [stuckFinding(path.stuck.why, lowestControlPlane(input))],
     };
-  // Kubelets may be behind although the control planes are not.
+  // Return the Kubernetes version even if no stage is left, since kubelets may still be older than the control planes.
   if (stage === undefined) return { images, kubernetes, findings: [] };
   const several = path.stages.length < 2 ? {} : { path: path.stages.map(({ part, version }) => ({ part, version })) };
   const lastTalos = new Map(path.stages.flatMap(({ nodes, version }) => nodes.map((name) => [name, version] as const)));
@@ -127,7 +127,7 @@ function imagesAt(
   );
 }
 
-/** The image for an intermediate version. A custom installer exists only in its final version, so the plan then reports skipped versions. */
+/** The image for an intermediate Talos version. A custom installer has none, so its final image is used and the plan reports the skip. */
 function intermediateImage({ cluster }: PlanInput, node: NodeSpec, last: WantedImage, version: string): WantedImage {
   if (compareVersions(version, last.talos) === 0) return last;
   const image = wantedImage(imageOf(cluster, { ...node, talos: version }));
@@ -142,7 +142,7 @@ function stuckFinding(why: string, runs: string | undefined): Finding {
   };
 }
 
-/** `barred`: nodes of the first stage that get no step. */
+/** Reports the upgrade path. `barred` lists the first stage's nodes that get no step because of an error. */
 function pathFinding(path: string, barred: readonly string[]): Finding {
   return {
     severity: barred.length === 0 ? 'notice' : 'warning',

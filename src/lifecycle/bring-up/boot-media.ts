@@ -67,7 +67,7 @@ function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Find
   });
 }
 
-/** Talos' documents have their kind at the beginning of a line. */
+/** Lists the document kinds in a config. No YAML parser is needed, since each document has `kind:` at the start of a line. */
 function kindsIn(config: string): readonly string[] {
   return [...config.matchAll(/^kind: (\w+)$/gm)].flatMap(([, kind]) => kind ?? []);
 }
@@ -76,7 +76,7 @@ export function unknownKinds(written: readonly string[], talos: string): readonl
   if (isNewerThanCatalogue(talos)) return [];
   // For a Talos older than the catalogue, use the oldest table: a kind missing there is missing in older versions too.
   const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? releaseWithTables(talos) : OLDEST).minor);
-  // A later patch release may add a kind, but not one that came with a later minor.
+  // A newer Talos patch release may know kinds that the table lacks, but not kinds that a later minor version introduced.
   const mayBeNew = (kind: string): boolean => isBeyondTables(talos) && !documentTable(NEWEST.minor).kinds.has(kind);
   return [...new Set(written)].filter((kind) => !kinds.has(kind) && !mayBeNew(kind));
 }

@@ -55,7 +55,7 @@ function areAllMembersSeen(planes: readonly Plane[], silent: readonly Plane[]): 
   return members.every(({ healthy, members: listed }) => healthy && listed.every(({ id }) => ids.has(id)));
 }
 
-/** A running etcd does not count: it may have joined since the member list was read. */
+/** True if the node's etcd service has failed or is waiting. A running etcd may have joined since the member list was read. */
 function hasStopped({ facts }: NodeObservation): boolean {
   return ['Failed', 'Waiting'].includes(valueOf(facts.etcd)?.service ?? '');
 }

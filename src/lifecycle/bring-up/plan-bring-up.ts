@@ -104,7 +104,7 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
   });
 }
 
-/** No consent is needed for a machine in maintenance mode: its etcd state can be read once it is configured. */
+/** True if the user declared this control plane lost. A machine in maintenance mode needs no consent: its etcd is read later. */
 function isGoneForGood(draft: Draft, node: string): boolean {
   const seen = nodeIn(draft.input.observation, node);
   if (seen?.facts.etcd.kind === 'read' || (seen?.reached.kind === 'maintenance' && !draft.barred.has(node)))

@@ -9,7 +9,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 
-/** The defaults that a node's first config leaves out. */
+/** Talos' defaults for new clusters that a joining node's first config omits, because the other nodes lack them. */
 export function defaultsLeftOut({ observation, rendered }: PlanInput, node: string): readonly string[] {
   const lacked = lackedByOthers(observation)(node);
   const wanted = rendered.get(node);

@@ -5,7 +5,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { isImageRelated } from './steps/match-image.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
 
-/** `machine.sysctls.vm.max_map_count = 262144` */
+/** Describes one config change, such as `machine.sysctls.vm.max_map_count = 262144` */
 export function changeText({ document, path, change, from, to }: ConfigDifference): string {
   const name = [document === 'v1alpha1' ? '' : document, path].filter((part) => part !== '').join(' ');
   // Show the value of a removed list entry, since its index alone is meaningless.
@@ -25,7 +25,7 @@ export function isSendable(difference: ConfigDifference, config: ConfigObservati
     isImageRelated(config, difference)
   )
     return false;
-  // Settings that were made on the node itself, or before the file existed, stay.
+  // Keep settings that were made directly on the node or that predate the cluster file.
   return difference.change !== 'removed' || difference.mayGo === true;
 }
 

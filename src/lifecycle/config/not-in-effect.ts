@@ -33,7 +33,7 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
   });
 }
 
-/** Warns at planning time, before the reboot for Kata, because switching installers later would need a second reboot. */
+/** Warns if a node's installer lacks Firecracker. Warning before the reboot that installs Kata saves a second reboot to switch installers. */
 export function firecrackerFindings({ input: { cluster, rendered, images, observation } }: Draft): readonly Finding[] {
   const names = cluster.features.find(({ name }) => name === 'kata-firecracker')?.nodes ?? [];
   return cluster.nodes
@@ -70,7 +70,7 @@ export function notInEffectOn(seen: NodeObservation): readonly NodeDifference[] 
   }));
 }
 
-/** Describes an entry of a difference that `isNotInEffect`. */
+/** Describes a setting that the node has stored but that is not in effect, with its desired and running values. */
 export function notInEffectText({ path, from, to }: ConfigDifference): string {
   return describeIneffective({ setting: path, ...optional('wanted', to), ...optional('running', from) });
 }

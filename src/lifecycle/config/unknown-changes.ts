@@ -1,4 +1,4 @@
-/** Requires consent for settings that are newer than Ichor's tables, since their effect is unknown. */
+/** Requires consent for Talos settings that this version of Ichor does not know, since it cannot predict their effect. */
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Consent } from '../core/consent/consent.ts';
@@ -13,7 +13,7 @@ export function unknownChangeConsent({ document, path }: ConfigDifference): Cons
   return { action: 'send', subject, loss, need: 'optional' };
 }
 
-/** Also asks for consent to changes that await an upgrade, so that the same run can send them afterwards. */
+/** Returns the unknown changes that the user allowed. Also asks about changes that await an upgrade, so that this run can send them later. */
 export function consentedUnknownChanges(
   draft: Draft,
   observed: NodeObservation,

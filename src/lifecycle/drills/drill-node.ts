@@ -94,7 +94,7 @@ async function isSilent({ openApi, cluster }: NodeDrillDeps, signal: AbortSignal
   }
 }
 
-/** Undefined while no API server answers. */
+/** Lists the node if it is not Ready; undefined while no API server answers. */
 async function unreadyNode(
   { kubernetes }: NodeDrillDeps,
   node: string,
@@ -106,7 +106,7 @@ async function unreadyNode(
   return nodes?.flatMap(({ name, conditions }) => (name === node && !isTrue(conditions, 'Ready') ? name : []));
 }
 
-/** Undefined while no API server answers. */
+/** Lists Pending pods; undefined while no API server answers. */
 async function pendingPods({ kubernetes }: NodeDrillDeps, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const query = { apiVersion: 'v1', plural: 'pods', fieldSelector: 'status.phase=Pending' };
   const pods = await kubernetes?.()

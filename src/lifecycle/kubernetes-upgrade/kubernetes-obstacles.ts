@@ -97,7 +97,7 @@ function lostObjects({ removedObjects: found }: Observation, version: string): r
     );
 }
 
-/** These findings do not block the upgrade, since `managedFields` may name a writer that no longer exists. */
+/** Reports objects written with a removed API version. They do not block the upgrade, since the writer in `managedFields` may be long gone. */
 export function outdatedManifests({ removedObjects }: Observation): readonly Finding[] {
   return ((removedObjects && valueOf(removedObjects)) ?? [])
     .filter(({ successor }) => successor !== undefined)

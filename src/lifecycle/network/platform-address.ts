@@ -12,7 +12,7 @@ import { specOf, type OpenNode } from '../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
 import { restartWithChanges } from '../vms/index.ts';
 
-/** `to` is empty for an address from DHCP. */
+/** Removes the old address `from` at its platform source. `to` is the new address, or empty if that comes from DHCP. */
 export async function dropPlatformAddress(
   { from, to }: { readonly from: string; readonly to: string },
   seen: NodeObservation,

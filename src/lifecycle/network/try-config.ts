@@ -22,7 +22,7 @@ import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
 
-/** `nodeName` is the name of the Kubernetes Node. If it is undefined, the kubelet check is skipped. */
+/** Keeps the try-mode config if the node works with it. `nodeName` is the Kubernetes Node name; without it, the kubelet check is skipped. */
 export async function keepTriedConfig(
   name: string,
   context: StepContext,

@@ -8,7 +8,7 @@ import { ipOf } from '../../talos/effective/links.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
-/** Ignores static addresses from the file, which `ichor check` covers. */
+/** Reports a node that uses an unexpected address. Skips static addresses from the cluster file, since `ichor check` reports those. */
 export function usedAddressFindings(cluster: Cluster, node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
   const own = wantedIp(node);
   const present = (valueOf(facts.addresses) ?? []).map(ipOf);

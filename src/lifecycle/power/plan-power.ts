@@ -23,7 +23,7 @@ export function planBoot(draft: Draft, name: string, args: { readonly drain?: fa
   return addBoot(draft, restartNode, draft.inventory.target(name), args);
 }
 
-/** `command` is the name under which a rollback records its cordon. */
+/** Plans a reboot into the previous image. `command` is recorded with the cordon, which lets a later run detect an interrupted rollback. */
 export function planRollback(draft: Draft, name: string, command: string): readonly Finding[] {
   // An interrupted rollback may have succeeded, and a second one would undo it.
   if (isHolderOf(command, draft.inventory.binding(name).registered?.cordonedBy)) return [];

@@ -27,7 +27,7 @@ import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
 
 const WIPED = 'it is wiped';
 
-/** `only`: the one node that is rebuilt. */
+/** Plans the `apply` that will follow the wipes. `only` names the node if just one is rebuilt. */
 export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: string | undefined): Plan {
   const plan = planCluster({ ...input, observation: afterWipes(input, wipes, only) });
   return only === undefined ? plan : subplanForNodes(plan, new Set([only]));

@@ -143,7 +143,7 @@ async function wasBegun({ notes }: RunDeps, { observation }: PlanInput, node: st
   return isMarked || wasEnding(notes, node);
 }
 
-/** Excludes unreachable machines that the user chose to forget. Undefined means all nodes. */
+/** The nodes to install after the wipes, without unreachable machines that the user has declared lost. Undefined means all nodes. */
 function nodesToBuild(
   { cluster, observation, confirmed }: PlanInput,
   node: string | undefined,

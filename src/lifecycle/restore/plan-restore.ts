@@ -26,9 +26,9 @@ import {
 
 export interface RestoreSource {
   readonly path: string;
-  /** Undefined if the file does not exist yet. */
+  /** The etcd revision of the backup. Undefined if the backup file does not exist yet. */
   readonly revision: number | undefined;
-  /** `from 2026-03-04 05:06 UTC` */
+  /** Describes the data's origin in messages, such as `from 2026-03-04 05:06 UTC` */
   readonly from: string;
   readonly hasAlarm: boolean;
   /** The ids of bootstrap tokens in the backup that have since been rotated out. */
@@ -44,7 +44,7 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   const all = input.cluster.nodes.map((node) => ({ node, seen: draft.inventory.binding(node.name).seen }));
   const planes = controlPlanesOf(draft);
   refuseOtherEtcd(draft, planes);
-  // A recovery asks for `forget:NODE` instead.
+  // `ichor recover` skips this refusal, and asks for the `forget:NODE` consent instead.
   if (!backup.isRecovery) refuseHiddenEtcd(draft);
   const isEtcdRunning = draft.inventory.etcd.lives !== undefined;
   // Install no blank machine while the old etcd is alive, since the machine would join it.

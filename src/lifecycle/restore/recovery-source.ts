@@ -9,6 +9,7 @@ import { etcdOf } from '../../observe/inventory/etcd.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 
 interface RecoverySource {
+  /** The result of verifying the etcd database that will be restored. */
   readonly look: WholeDatabase;
   readonly isUnsaved?: boolean;
 }

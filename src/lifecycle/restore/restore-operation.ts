@@ -25,6 +25,7 @@ import { planRestore, type RestoreSource } from './plan-restore.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 
 export interface RestoreFacts {
+  /** The result of verifying the etcd database that will be restored. */
   readonly look: WholeDatabase;
   /** The data is still on the surviving control planes, and this run saves it. */
   readonly isUnsaved?: boolean;
@@ -110,7 +111,7 @@ function planWith(
 /** How long to wait for pods. A restored Node has the backup's Ready status before its kubelet has started any. */
 const PODS_TIMEOUT_MS = 2 * 60_000;
 
-/** Replanned steps are left to `apply`, since another round would restart the restore. */
+/** Builds the restore's result. Steps that need a new plan are left to `ichor apply`, since another round would restart the restore. */
 async function end({ parts: deps, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
   const message = `${deps.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));

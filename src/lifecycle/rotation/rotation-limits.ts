@@ -76,7 +76,7 @@ export interface Obstacle {
   readonly hint: string;
 }
 
-/** Undefined when the secret can be rotated. */
+/** Explains why the secret cannot be rotated in this cluster; undefined if it can. */
 export function obstacleOf(
   change: SecretChange,
   nodes: readonly Binding[],

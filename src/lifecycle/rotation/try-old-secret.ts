@@ -36,7 +36,7 @@ export interface Trials {
 /** From Talos 1.14 on, etcd serves HTTP on a port of its own. */
 const ETCD_HTTP_PORTS = [2383, 2379];
 
-/** The cluster secret has no entry: it encrypts what nodes tell each other, and no server accepts it as a credential. */
+/** How to test each kind of secret. The cluster secret has no test: it encrypts data between nodes, and no server takes it as a credential. */
 export const TRIALS: Readonly<Partial<Record<SecretName, Trials>>> = {
   'talos-ca': { isOfWorkers: true, run: tryTalos },
   'trustd-token': { mayBeImpossible: true, run: tryTrustd },

@@ -7,7 +7,7 @@ import { nodeImageDrift } from '../config/index.ts';
 import type { Run } from '../core/runner/operation.ts';
 import { recordInstaller } from './record-installer.ts';
 
-/** Errors are ignored: without the record, a new installer just needs consent. */
+/** Records each node's installer on its Node. Ignores errors: without the record, a later change of installer just needs consent. */
 export async function recordInstallers({ parts, input: { cluster, observation, images }, signal }: Run): Promise<void> {
   for (const { name } of cluster.nodes.filter((node) => !isContainer(node))) {
     const [wanted, seen] = [images?.get(name), nodeIn(observation, name)];

@@ -89,7 +89,7 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
     (node.role === 'worker' || !kubernetes.taintsControlPlane) && !host.sysctls.includes('kernel.yama.ptrace_scope'),
   'dhcp-search-domains': ({ node, config: { host, links, defaultDhcp } }) =>
     !isContainer(node) && !host.hasSearchDomains && (links.length === 0 ? defaultDhcp : links.some(({ dhcp }) => dhcp)),
-  // Talos' own defaults are IPv4 servers; IPv6 ones come by DHCPv6.
+  // Talos' default name servers are IPv4. IPv6 name servers come from DHCPv6.
   'nameservers-of-one-family': ({ config: { nameservers, host } }) =>
     nameservers.length > 0 &&
     (nameservers.every((ip) => ip.includes(':')) || (host.hasDhcpV6 && !nameservers.some((ip) => ip.includes(':')))),

@@ -1,4 +1,4 @@
-/** Removes the rebuild marks from the nodes. Without marks, the next `ichor rebuild` starts over and wipes them. */
+/** Removes the marks in the nodes' configs that show an unfinished rebuild. After that, the next `ichor rebuild` wipes the nodes again. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
 import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
@@ -19,7 +19,7 @@ const PAUSE_MS = 500;
 /** A note stored while the marks are being removed, so that a run killed just after removing the last one can still be resumed. */
 const ENDING_NOTE = 'rebuild-ending';
 
-/** `node` is the rebuilt node, or undefined for the whole cluster. */
+/** The text of the `rebuild-ending` note. `node` is the rebuilt node, or undefined for the whole cluster. */
 function endingNote(node: string | undefined): string {
   return JSON.stringify({ v: 1, node });
 }
@@ -29,7 +29,7 @@ export async function wasEnding(notes: Notes | undefined, node: string | undefin
   return (await notes?.read(ENDING_NOTE).catch(noteFailure(BEFORE_WIPE))) === endingNote(node);
 }
 
-/** Proves before the first wipe that the note can be written. */
+/** Writes an empty `rebuild-ending` note to the state store, so that an unwritable store stops the rebuild before the first wipe. */
 export async function noteBeginning(notes: Notes | undefined): Promise<void> {
   await notes?.write(ENDING_NOTE, '').catch(noteFailure(BEFORE_WIPE));
 }

@@ -130,7 +130,7 @@ function volumeLoss(node: string, id: string): string {
   return id === 'ETCD' ? `the etcd data of ${node} (ETCD)` : `the data on ${id}`;
 }
 
-/** A system volume is confirmed by the node's name, and any other volume by its own name. */
+/** The `--confirm` subject for erasing a volume. The node's name covers system volumes; any other volume must be named. */
 function consentSubject(node: string, id: string): string {
   return /^[A-Z]+$/.test(id) ? node : `${node}/${id}`;
 }

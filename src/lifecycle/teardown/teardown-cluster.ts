@@ -35,7 +35,7 @@ export interface ClusterTeardown extends Teardown {
   readonly keep: readonly string[];
 }
 
-/** Adds no step if all machines are empty. */
+/** Plans the wipes of the cluster's machines. Adds no step if none has cluster data left. */
 export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   const { cluster } = draft.input;
   refuseKept(draft, work.keep);

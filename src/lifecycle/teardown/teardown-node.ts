@@ -30,7 +30,7 @@ export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): 
     if (traitsOf(step).destroys) draft.steps[index] = { ...step, args: { ...step.args, needsBackup: true } };
 }
 
-/** Adds no step if the machine is empty. */
+/** Plans the wipe of a node that is being rebuilt. Adds no step if the machine has no cluster data left. */
 function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   const state = stateOf(draft, node, work);
   if (state === 'empty') return;

@@ -24,7 +24,7 @@ export interface WipeContext {
 
 type Obstacle = { readonly why: string; readonly hint: string } | undefined;
 
-/** Returns errors for certain failures, and warnings for conditions that Ichor cannot verify. */
+/** Returns errors if the machine is sure not to come back, and warnings for conditions that Ichor cannot verify. */
 export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Finding[] {
   const { node } = wiping;
   const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];

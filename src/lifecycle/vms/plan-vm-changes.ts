@@ -28,7 +28,7 @@ interface Subject {
   readonly machine: FoundMachine;
 }
 
-/** Includes nodes barred by an error, since a missing disk or device may be the cause. */
+/** Plans VM changes even for nodes that an error excludes from the plan, since a missing disk or device may be causing that error. */
 export function planVmChanges(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return [];

@@ -56,7 +56,7 @@ export function planVmStop(draft: Draft, node: string, work: VmWork = {}): strin
   return `stop-vm/${node}`;
 }
 
-/** Needs `erase:NODE`, and `erase:NODE/scsi1` for each data disk. */
+/** Plans the VM's deletion. It needs the consent `erase:NODE`, plus one such as `erase:NODE/scsi1` for each data disk. */
 export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): string | undefined {
   const machine = vmOf(draft, node, 'vm');
   if (machine === undefined) return undefined;
@@ -78,7 +78,7 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
   return `delete-vm/${node}`;
 }
 
-/** Needs `erase:NODE`. The step ends when the VM runs again; Talos then comes up in maintenance. */
+/** Plans a new system disk, with the consent `erase:NODE`. The step ends when the VM runs again; Talos then comes up in maintenance. */
 export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWork = {}): string | undefined {
   const machine = vmOf(draft, node, 'disk');
   if (machine === undefined) return undefined;

@@ -18,7 +18,7 @@ interface Claim {
   readonly node: NodeSpec;
   readonly host: string;
   readonly load: HostLoad;
-  /** Negative if the VM shrinks. */
+  /** The additional memory that the VM needs; negative if it shrinks. */
   readonly moreBytes: number;
 }
 

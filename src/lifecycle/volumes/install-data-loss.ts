@@ -1,10 +1,10 @@
-/** The data that an install would overwrite, and the names that confirm its loss. */
+/** Finds the data that an install would overwrite, and the `--confirm` subjects with which the user accepts that loss. */
 import type { NodeSpec } from '../../spec/model.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 
 export interface InstallLosses {
-  /** `EPHEMERAL on /dev/sda` */
+  /** Descriptions of the data that is lost, such as `EPHEMERAL on /dev/sda`. */
   readonly losses: readonly string[];
   /** The consent subjects: the disk's name for another system's data, and the node's name for data from an earlier Talos. */
   readonly names: readonly string[];
@@ -37,7 +37,7 @@ export function willInstall(node: NodeSpec, observed: NodeObservation): boolean 
   return installsToDisk(node) && valueOf(observed.facts.systemDisk) == null;
 }
 
-/** In a container there is no disk to install on. */
+/** False for a node in a container, which has no disk to install Talos on. */
 export function installsToDisk(node: NodeSpec): boolean {
   return node.platform !== 'container';
 }

@@ -19,7 +19,7 @@ import { identify } from '../../observe/inventory/inventory.ts';
 export interface WipeTarget {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
-  /** `u-data`, `EPHEMERAL` */
+  /** The Talos volume id, such as `u-data` or `EPHEMERAL`. */
   readonly id: string;
   /** Absent if the spec no longer declares the volume. */
   readonly declared?: DeclaredVolume;

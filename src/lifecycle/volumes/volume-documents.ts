@@ -12,7 +12,7 @@ import { readTalosVersion } from '../../observe/facts/machine.ts';
 export interface VolumeDocuments {
   /** The documents to replace with the file's version, or to remove if the file has none. All others are unchanged. */
   readonly documents: readonly string[];
-  /** Defaults of new clusters that stay off on this node. */
+  /** Talos' defaults for new clusters that are omitted from this node's config, to match the other nodes. */
   readonly without?: readonly string[] | undefined;
 }
 

@@ -54,7 +54,7 @@ export function undeclaredVolumes(
   return (valueOf(observed.facts.volumes) ?? []).filter(({ id }) => /^[urs]-/.test(id) && !ids.has(id));
 }
 
-/** `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */
+/** Describes a volume: `u-data on /dev/nvme0n1 with 500.0 GB (465.7 GiB)` */
 export function volumeText({ id, disk, sizeBytes }: ObservedVolume): string {
   return `${id}${disk === undefined ? '' : ` on ${disk}`}${sizeBytes === undefined ? '' : ` with ${decimalAndBinarySize(BigInt(sizeBytes))}`}`;
 }

@@ -111,7 +111,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
     return pending(`the agent of ${title} to be created`);
   if (waits.length > 0 && step.args.needsNoNetwork !== true) return pending(`the network of ${waits.join(', ')}`);
   const { length } = kubernetes.value.nodes;
-  // Without a node every DaemonSet is ready.
+  // Wait for a node to register, because in a cluster without nodes every DaemonSet appears ready.
   if (length === 0) return pending('a node to register');
   const owner = foreign === undefined ? '' : `, and belongs to ${foreign.owner}`;
   if (!isNetwork(step) && foreign !== undefined) return done(`${title} is installed${owner}`);

@@ -15,7 +15,7 @@ export const joinEtcd = defineStep<NodeStep>({
   // Observe all control planes, because etcd admits only one learner at a time.
   scope: 'control-planes',
   reads: ['etcd'],
-  // Talos gives joining 30 minutes and promoting a learner ten.
+  // Talos tries for 30 minutes to join etcd, and for 10 minutes to promote a learner.
   deadlineMs: 30 * 60_000,
   traits: () => ({ needsComponents: ['etcd'] }),
   describe: (step) => `wait until etcd on ${step.node} is a voter`,

@@ -55,7 +55,7 @@ function admit(step: RebootStep, observation: Observation): Admission {
     return wait(`${step.node} to report its boot id, which shows that it has rebooted`);
   const { kubernetes } = observation;
   if (kubernetes.kind === 'unread') return wait(`the Kubernetes API of the new cluster (${kubernetes.why})`);
-  // Kubelets that can register by themselves have done so when the first Node is there.
+  // Wait for the new cluster's first Node. By then, every kubelet that can register without a reboot has done so.
   if (!kubernetes.value.nodes.some(({ ready, waitsForCni }) => ready || waitsForCni))
     return wait('the first Node of the new cluster');
   if (previousClusterJoinTime(node) === undefined) return wait(`${step.node} to register by itself`);

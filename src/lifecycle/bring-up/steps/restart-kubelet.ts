@@ -28,7 +28,7 @@ export const restartKubelet = defineStep<RestartStep>({
   },
 });
 
-/** Excludes a kubelet of an earlier cluster. That node is rebooted instead, which also stops the old pods. */
+/** True if the kubelet's Node is gone. False for a kubelet of an earlier cluster, whose node is rebooted instead to stop the old pods too. */
 export function hasLostNode(node: NodeObservation): boolean {
   const isMissing = valueOf(node.facts.kubernetesNode) === null;
   return isMissing && valueOf(node.facts.kubelet)?.hasLostNode === true && previousClusterJoinTime(node) === undefined;
@@ -44,7 +44,7 @@ function planRestart(draft: Draft, observed: NodeObservation): void {
     node: observed.node,
     args: { startedAt: valueOf(observed.facts.kubelet)?.startedAt ?? 0 },
     because: `Kubernetes has no Node ${observed.node} any more, and a kubelet registers only when it starts`,
-    // The impact `restart` would wait for other nodes, which is needless for an unregistered node.
+    // Use `live`, because a `restart` step would wait for other nodes, and an unregistered node has no need to.
     impact: 'live',
     waitingFor: `${observed.node} to register with Kubernetes`,
     estimateMs: ESTIMATES_MS.restart,

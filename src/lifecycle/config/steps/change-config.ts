@@ -397,7 +397,7 @@ export function withPlannedChanges(
   const whole = fullVariant(wanted);
   const named = (form: WantedConfig): number =>
     settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
-  // Held-back settings appear only in the complete config.
+  // Use the complete config if it has more of the step's settings, since `wanted` omits those that a feature holds back.
   const form = whole !== undefined && named(whole) > named(wanted) ? whole : wanted;
   const target = wantedForm(running, form, links);
   const changed = withSettings(running, target, {

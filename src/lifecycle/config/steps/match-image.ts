@@ -72,7 +72,7 @@ function judge(step: MatchStep, observation: Observation): Judgement {
   return judgeServices(step, node);
 }
 
-/** An ExtensionServiceConfig has the name of the service that waits for it. */
+/** Checks the extension services that needed config. Each service is found by the name of its ExtensionServiceConfig document. */
 function judgeServices(step: MatchStep, node: NodeObservation): Judgement {
   const { services } = node.facts;
   if (services.kind === 'unread') return pending(`the services of ${step.node} (${services.why})`);
@@ -115,7 +115,7 @@ async function run(step: MatchStep, context: StepContext, node: OpenNode): Promi
   if (config !== running) await applyOrStageConfig(node, config);
 }
 
-/** Each step goes after the upgrade of its node. */
+/** Plans a `match-image` step for each node that needs one, after that node's upgrade. */
 export function planImageMatches(draft: Draft): readonly Finding[] {
   const { cluster, observation, images } = draft.input;
   return cluster.nodes.flatMap((node) => {

@@ -203,7 +203,7 @@ export async function storeForBoot(step: Step, context: StepContext, node: OpenN
   const talos = await readTalosVersion(node.session, node.options);
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
-  // An earlier run may have stopped after this point.
+  // An interrupted run may have staged this config already.
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
   if (canonicalConfig(stored) === canonicalConfig(config)) return;
   await refuseIfStaged(node, { running, wanted, talos });

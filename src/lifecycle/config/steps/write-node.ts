@@ -53,7 +53,7 @@ export function planNodeWrites(draft: Draft): void {
   }
 }
 
-/** Keeps the taints from the kubelet's registration, unless every taint to be removed originally came from the file. */
+/** The Node differences that Ichor must write. Taints set at kubelet registration are removed only if all such removals came from the file. */
 function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
   const differences = valueOf(facts.config)?.differences ?? [];
   const mayGo = differences.every(

@@ -26,7 +26,7 @@ export const CONSENT_ACTIONS = [
 
 export type ConsentAction = (typeof CONSENT_ACTIONS)[number];
 
-/** `erase:w-1/nvme0n1` */
+/** A consent as it is passed to `--confirm`, such as `erase:w-1/nvme0n1`. */
 export type ConsentToken = `${ConsentAction}:${string}`;
 
 /** The given consents, as `ACTION:SUBJECT` strings. */
@@ -82,7 +82,7 @@ export function skippedGates(confirmed: Confirmed): (gate: string) => boolean {
   return (gate) => confirmed.has(SKIP_GATES) || confirmed.has(`skip:gate/${gate}`);
 }
 
-/** The one consent that gives up the quorum of etcd. */
+/** The consent to destroy the cluster. It is the only one that lets a teardown give up etcd's quorum. */
 export function destroyConsent(cluster: string): Consent {
   const loss = `the cluster ${cluster} is destroyed: etcd loses its quorum and its data, and all pods stop without a drain`;
   return { action: 'destroy', subject: cluster, loss, need: 'required' };

@@ -31,7 +31,7 @@ export interface Engine {
   readonly kindOf?: (step: Step) => StepDefinition;
   /** True if the step still fits its maintenance window. Absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
-  /** Absent if no other program can change the cluster. */
+  /** The Lease that locks out other runs. Absent if no other program can change the cluster. */
   readonly lease?: RunLease | undefined;
   /** The hint after a timeout, for a command that must not simply be repeated. A step's own hint takes precedence. */
   readonly deadlineHint?: string;
@@ -45,7 +45,7 @@ export type Emit = (body: EventBody, about?: { readonly node?: string; readonly 
 export type StepOutcome =
   | { readonly kind: 'done' | 'skipped'; readonly step: Step }
   | { readonly kind: 'failed'; readonly step: Step; readonly error: IchorError }
-  /** Left to the next plan. */
+  /** The step was deferred to the next plan. */
   | { readonly kind: 'replanned'; readonly step: Step }
   | { readonly kind: 'blocked'; readonly step: Step; readonly by: string }
   | { readonly kind: 'interrupted'; readonly step: Step };

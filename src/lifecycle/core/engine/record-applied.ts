@@ -31,7 +31,7 @@ export interface RecordDeps {
   readonly notes?: Notes;
 }
 
-/** Errors are ignored: without the record, settings deleted from the file are reported instead of removed. */
+/** Records which settings came from the file. Ignores errors: without the record, deleted settings are just reported instead of removed. */
 export async function recordApplied(deps: RecordDeps, observation: Observation, signal: AbortSignal): Promise<void> {
   if (deps.notes !== undefined)
     await noteSentSettings(deps.notes, desiredSettingMarks(deps, observation), deps.stage === 'done');
@@ -83,7 +83,7 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
   }
 }
 
-/** The marks of the file's settings for all nodes. An unconfigured node uses the config that it will get. */
+/** The marks (short digests of config paths) of the file's settings on all nodes. For an unconfigured node, uses its future config. */
 function desiredSettingMarks({ rendered, digest }: RecordDeps, { nodes }: Observation): readonly string[] {
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
@@ -96,7 +96,7 @@ function desiredSettingMarks({ rendered, digest }: RecordDeps, { nodes }: Observ
   });
 }
 
-/** The marks of the file's current settings, in the config format that the node uses. */
+/** The marks (short digests of config paths) of the file's current settings, in the config format that the node uses. */
 function marksOf(config: ConfigObservation, wanted: WantedConfig, digest: Digest): readonly string[] | undefined {
   const isCompared = (form: string): boolean => digest(canonicalConfig(form)) === config.wantedDigest;
   const form =

@@ -41,7 +41,7 @@ export interface Verified {
 }
 
 const PAUSE_MS = 1_000;
-/** Node components get only a short wait: after the boot they are ready or need an operator, except for overlay network links. */
+/** A short timeout for node components. Overlay network links may come up late; anything else that is unready after boot needs a manual fix. */
 const COMPONENTS_TIMEOUT_MS = 60_000;
 const COMPONENTS_PAUSE_MS = 5_000;
 

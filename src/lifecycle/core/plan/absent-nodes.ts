@@ -16,7 +16,7 @@ import type { Fleet } from '../../../observe/facts/machine-spec.ts';
 
 export interface AbsentNode {
   readonly name: string;
-  /** `cp-2 is upgrading` */
+  /** Why the node is unavailable, such as `cp-2 is upgrading`. */
   readonly why: string;
   readonly hint?: string;
 }

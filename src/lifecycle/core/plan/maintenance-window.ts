@@ -87,7 +87,7 @@ function formatOf(timezone: string): Intl.DateTimeFormat {
 
 const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 
-/** `Sat 2026-12-26 22:00 Europe/Berlin` */
+/** Formats a timestamp in the given time zone: `Sat 2026-12-26 22:00 Europe/Berlin` */
 export function momentText(moment: number, timezone: string): string {
   const wall = new Date(wallClock(moment, timezone));
   return `${DAYS[wall.getUTCDay()] ?? ''} ${wall.toISOString().slice(0, 16).replace('T', ' ')} ${timezone}`;

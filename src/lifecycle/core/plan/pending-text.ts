@@ -12,7 +12,7 @@ import type { LeftStep } from './plan.ts';
 
 const MAX_NAMES = 3;
 
-/** `cp-1, w-1`, or `5 nodes`. */
+/** Names the nodes (`cp-1, w-1`), or counts them if there are many (`5 nodes`). */
 export function nodesText(nodes: readonly string[]): string {
   const names = [...new Set(nodes)];
   return names.length > MAX_NAMES ? `${names.length} nodes` : names.join(', ');
@@ -23,7 +23,7 @@ export function nodesWithVerb(nodes: readonly string[], verb: string): string {
   return `${nodesText(nodes)} ${verb}${plural(new Set(nodes).size, 's', '')}`;
 }
 
-/** `Kubernetes v1.35.3 -> v1.36.3, machine.registries`. Several settings of one section are named by the section. */
+/** Summarises differences: `Kubernetes v1.35.3 -> v1.36.3, machine.registries`. Several settings in one section are shown as that section. */
 export function settingsText(differences: readonly ConfigDifference[]): string {
   const settings = differences.filter((one) => versionsText(one) === undefined);
   const sections = [...groupBy(settings, sectionOf)].map(([section, alike]) =>

@@ -9,7 +9,7 @@ import type { Draft } from '../step/draft.ts';
 import { planUncordons } from './uncordon.ts';
 import { traitsOf } from '../step/step-kind.ts';
 
-/** `except`: nodes whose cordon stays. */
+/** Plans the cleanup steps. The nodes in `except` stay cordoned. */
 export function planLeftovers(draft: Draft, except: readonly string[] = []): void {
   // Skip the cleanup during an etcd alarm. Its writes would be rejected, and would hold up the steps that clear the alarm.
   if (etcdAlarms(draft.input.observation).length > 0) return;

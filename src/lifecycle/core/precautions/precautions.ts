@@ -45,7 +45,7 @@ function mayNeedPrecaution(step: Step): boolean {
   return Boolean(destroys ?? emptiesEtcd ?? needsBackup ?? restores);
 }
 
-/** Precautions run one after another, so that no needless backup is taken if a gate fails. */
+/** The common fields of a precaution step. Each waits for the previous one, so that no needless backup is taken if a gate fails. */
 function next({ steps }: Draft, because: string, waitingFor: string) {
   return { because, waitingFor, waitsFor: steps.slice(-1).map(({ id }) => id), estimateMs: ESTIMATES_MS.apply };
 }
@@ -128,7 +128,7 @@ function addGates(draft: Draft, steps: readonly Step[]): void {
   checkGates.add(draft, { ...next(draft, 'the cluster is wiped', 'the gates to pass'), args: { first } });
 }
 
-/** Skips restores, which bring their own Secrets, and installs, which have no cluster to read from. */
+/** Adds the step that saves the `keep` Secrets before a wipe. Not for a restore, which brings its own, or an install, which has none. */
 function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): void {
   const { cluster, observation } = draft.input;
   const isWiped = loss.steps.map(traitsOf).some(({ wipes, leavesCluster }) => wipes !== undefined || leavesCluster);

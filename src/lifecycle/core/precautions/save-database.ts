@@ -7,7 +7,7 @@ import { openNode, type OpenNode } from '../step/change-node.ts';
 
 export interface DatabaseSaving extends Pick<StepTools, 'reach'> {
   readonly nodes: readonly string[];
-  /** Resolves with the path. */
+  /** Stores the streamed database, and resolves with the path of the backup. */
   readonly save: (chunks: AsyncIterable<Uint8Array>) => Promise<string>;
   readonly signal: AbortSignal;
 }
@@ -100,7 +100,7 @@ async function requireIntact(chunks: AsyncIterable<Uint8Array>, origin: Snapshot
   throw new IchorError('failed', `the data that it sent ${verdict.why}`);
 }
 
-/** Tries the origins in turn: a snapshot from etcd, a copy of its file. */
+/** Reads a node's etcd database from the first of `origins` that works: a snapshot from etcd, or a copy of the database file. */
 async function withDatabase<T>(
   saving: DatabaseReading,
   name: string,

@@ -10,7 +10,7 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Operation, RunDeps } from './operation.ts';
 
 export interface BundleGuard {
-  /** Runs before all other checks, which would blame the nodes. Throws if the operation relies on an outdated secret. */
+  /** Throws if the operation relies on an outdated secret. Runs first, since other checks would misreport that as a fault of the nodes. */
   admit(observation: Observation): void;
   /** Returns the plan with the findings about the bundle first. Throws if a step relies on a secret that is outdated or in rotation. */
   review(plan: Plan, observation: Observation): Plan;

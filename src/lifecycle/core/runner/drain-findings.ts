@@ -109,7 +109,7 @@ function opened(node: OpenNode): OpenNode {
   return { ...node, isOpen: true, isCordoned: false, taints: node.taints.filter(({ key }) => key !== CORDON.key) };
 }
 
-/** Read errors are ignored, since storage is checked again before each node. */
+/** Reports storage that cannot tolerate losing a node now. Ignores read errors, since the check is repeated before each node goes down. */
 async function storageFindings(
   objects: ObjectServer,
   confirmed: Confirmed,

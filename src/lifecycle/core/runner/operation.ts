@@ -83,16 +83,16 @@ export interface RunDeps extends Pick<
   readonly hasNewSecrets?: boolean | undefined;
   /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
-  /** `--prune` */
+  /** Set by `--prune`: also removes node settings that were never in the cluster file. */
   readonly prunes?: boolean | undefined;
-  /** `--at NODE=IP` */
+  /** The node addresses given with `--at NODE=IP`, by node name. */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
   /** Records the file's settings. Called before they are applied, and again afterwards. */
   readonly recordApplied?: (stage: ApplyStage, observation: Observation, signal: AbortSignal) => Promise<void>;
-  /** Checks the health conditions until they are met or the time is over; emits them itself. */
+  /** Checks the health conditions until they are met or time runs out, and emits them as events. */
   readonly verify: (patienceMs: number, signal: AbortSignal) => Promise<readonly Condition[]>;
   /** As `verify`, and then runs the cheap health rules. */
   readonly assess: (
@@ -133,6 +133,7 @@ export interface Reading<Facts = unknown> {
 
 /** One round of an operation. */
 export interface Run<Facts = unknown> extends Reading<Facts> {
+  /** The run's dependencies, such as the cluster, the observer and the step tools. */
   readonly parts: RunDeps;
   readonly request: RunRequest;
   readonly engine: Engine;
@@ -142,7 +143,7 @@ export interface Run<Facts = unknown> extends Reading<Facts> {
   readonly signal: AbortSignal;
 }
 
-/** The results that a run has so far. */
+/** The results that a run has collected so far. */
 export interface Progress {
   /** The last plan. */
   plan?: Plan;

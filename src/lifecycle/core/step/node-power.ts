@@ -12,7 +12,7 @@ import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
 
 export type PowerRequest =
-  /** Without `isPowerCycle` the node's reboot mode decides. */
+  /** `isPowerCycle` forces a reboot through the firmware. Otherwise the node's configured reboot mode applies. */
   | { readonly kind: 'reboot'; readonly isPowerCycle?: boolean }
   | { readonly kind: 'shutdown' }
   | { readonly kind: 'reset'; readonly reset: ResetRequest };

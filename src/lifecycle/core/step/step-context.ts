@@ -21,7 +21,7 @@ export type AskGates = (
   signal: AbortSignal,
 ) => Promise<string | undefined>;
 
-/** Resolves with the reason when the command fails. */
+/** Runs a gate's `before` or `after` command for a node. Resolves with the reason if the command fails. */
 type GateCommand = (node: string, signal: AbortSignal) => Promise<string | undefined>;
 
 export interface GateCommands {
@@ -42,7 +42,7 @@ export interface StepTools {
   readonly confirmed: Confirmed;
   /** `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;
-  /** Set for a new cluster. Resolves when `rendered` has all secrets. */
+  /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. Absent for an existing cluster. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
   readonly powerOf?: PowerLookup | undefined;
@@ -64,7 +64,7 @@ export interface StepTools {
   readonly gateCommands?: readonly GateCommands[];
   /** Stores backups, and reads them back. */
   readonly snapshots: SnapshotStore;
-  /** Saves the Secrets of `keep`, and resolves with the file. */
+  /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;

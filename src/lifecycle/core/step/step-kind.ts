@@ -55,7 +55,7 @@ export type Admission =
   | { readonly kind: 'go' }
   | { readonly kind: 'wait'; readonly waitingFor: string; readonly hint?: string };
 
-/** `S` is the step with the types of its arguments. */
+/** The behaviour of one step kind. `S` is the type of its steps, including their arguments. */
 export interface StepDefinition<S extends Step = Step> {
   readonly kind: string;
   readonly scope: Scope;
@@ -206,7 +206,7 @@ export function due(waitingFor: string, hint?: string): Judgement {
   return { kind: 'pending', waitingFor, ...(hint === undefined ? {} : { hint }), isDue: true };
 }
 
-/** As `pending`, for a fault that the node shows. */
+/** Like `pending`, but the node reports a fault, so a timeout counts as a failure. */
 export function faulty(waitingFor: string, hint: string): Judgement {
   return { kind: 'pending', waitingFor, hint, isFault: true };
 }

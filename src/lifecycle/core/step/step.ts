@@ -55,7 +55,7 @@ export interface StepReason {
 }
 
 export interface FactDigest {
-  /** `nodes/cp-1/stage` */
+  /** The fact's path in the observation, such as `nodes/cp-1/stage`. */
   readonly path: string;
   readonly digest: string;
 }

@@ -108,7 +108,7 @@ export interface VersionDowngrade {
   readonly to: string;
 }
 
-/** Undefined unless both are versions, and `to` is the older one. */
+/** Returns the downgrade if `from` and `to` are both valid versions and `to` is older; otherwise undefined. */
 export function detectDowngrade(
   product: VersionDowngrade['product'],
   from: string,

@@ -96,7 +96,7 @@ function trialLoss({ name }: NodeSpec): string {
 interface PendingNetworkChange {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
-  /** Empty if the node is already in try mode. */
+  /** The changes to send. Empty if the node is already running a config in try mode. */
   readonly differences: readonly ConfigDifference[];
   readonly after: string | undefined;
 }

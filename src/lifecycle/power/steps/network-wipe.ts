@@ -56,7 +56,7 @@ export const bootWiped = defineStep<NodeStep<PowerArguments & { from: 'pxe' | 'h
   judge(step, observation, _, accepted = 0) {
     const seen = nodeIn(observation, step.node);
     if (seen?.reached.kind === 'maintenance') return done(`answers in maintenance at ${seen.reached.address}`);
-    // An armed boot server gives the machine its config immediately.
+    // The machine may skip maintenance mode: if the node is armed, the boot server gives it its config without asking.
     if (seen?.reached.kind === 'secure') return done('answers with a config');
     return accepted === 0 ? due(`${step.node} to wipe its disk`) : pendingTalosAnswer(step, seen);
   },

@@ -15,7 +15,7 @@ export type PowerArguments = {
   console?: string;
 };
 
-/** A backstop only: each wait's `patienceMs` expires much earlier. */
+/** The overall deadline of a power step. It is only a backstop, since each wait has a much shorter timeout (`patienceMs`). */
 export const POWER_DEADLINE_MS = 6 * 3_600_000;
 
 export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
@@ -44,11 +44,11 @@ function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: O
   const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
   if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
   if (accepted === 0) return due(`${step.node} to be powered on`);
-  // Six calls give each power method two attempts.
+  // Retry while the machine is still off, up to six calls, which gives each power method two attempts.
   return { ...pendingTalosAnswer(step, seen), ...(state === 'off' && accepted < 6 && { isDue: true }) };
 }
 
-/** The wait reason must stay constant, since `patienceMs` restarts when it changes. */
+/** Waits for Talos to answer after power-on. The wait reason must stay constant, since a change restarts the `patienceMs` timeout. */
 export function pendingTalosAnswer(
   { node, args }: NodeStep<PowerArguments>,
   seen: NodeObservation | undefined,

@@ -21,7 +21,7 @@ export const rebootForToken = defineStep<NodeStep<RecoveryArguments>>({
   reads: ['stage', 'rotation', 'bootId', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   deadlineMs: REBOOT_MS,
-  // Needed because this node's later steps wait for all other nodes' reboots.
+  // Count the node as back when this step ends, because its later steps wait for all other nodes' reboots.
   traits: () => ({ endsOutage: true }),
   describe: ({ node }) => `reboot ${node} with the new trustd token`,
   outcome: () => ({ does: ['drain', 'reboot with the new trustd token'] }),

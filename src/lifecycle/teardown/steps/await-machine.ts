@@ -51,7 +51,7 @@ export const removeRebuildMarks = defineStep<ClusterStep<{ nodes: Texts }>>({
   action: { run: ({ args }, context) => removeMarks(context, args.nodes).then(() => ({ kind: 'accepted' })) },
 });
 
-/** Only announces the work, so that it is approved with the wipes: the next round plans it as `apply` does. */
+/** A placeholder for the reinstall, so that the user approves it together with the wipes. The next round plans the real steps like `apply`. */
 export const buildAnew = defineStep<Step<{ talos: string; kubernetes: string; upgrades?: readonly string[] }>>({
   kind: 'build-anew',
   scope: 'node',

@@ -106,7 +106,7 @@ export const resizeVm = defineStep<DisruptiveStep>({
       if (remainingDifferences(step, machine).length === 0) return judgeBack(step, observation);
       const seen = nodeIn(observation, step.node);
       const isUp = seen?.reached.kind === 'secure' && valueOf(seen.facts.stage)?.stage === 'running';
-      // The answer to a shutdown may have been lost.
+      // If the node is not running, wait: it may be shutting down after a call whose response was lost.
       return isUp || !step.args.isServing ? dueOnce(step, accepted) : pending(`${step.node} to run, or its VM to stop`);
     }),
   action: { admit, run: ({ node, args }, context) => restartWithChanges(node, args, context) },

@@ -37,7 +37,7 @@ import type { Outcome } from '../../core/step/outcome.ts';
 export type RemakeStep = NodeStep<
   VolumeArguments &
     Erasure & {
-      /** Defaults of new clusters that stay off. */
+      /** Talos' defaults for new clusters that are omitted from this node's config, to match the other nodes. */
       without?: Texts;
       role: NodeSpec['role'];
       /** The commands for recreating the volume manually. */

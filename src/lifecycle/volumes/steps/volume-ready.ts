@@ -33,7 +33,7 @@ function judge(step: VolumeStep, observation: Observation): Judgement {
   return judgeVolume(step, volume, volumes.value);
 }
 
-/** Also used by the steps that recreate a volume. */
+/** Judges from a volume's phase whether it is ready. The steps that recreate a volume use this too. */
 export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: readonly ObservedVolume[]): Judgement {
   switch (volume.phase) {
     case 'ready':
