@@ -173,7 +173,7 @@ function documentAt(documents: readonly Document[], path: string): PathInDocumen
   if (!tail.startsWith('/')) {
     const [only] = names;
     if (names.length > 1)
-      throw new IchorError('invalid-input', `the config has several ${kind}`, {
+      throw new IchorError('invalid-input', `the config has several ${kind} documents`, {
         hint: `Name one: ${names.map((name) => `${kind}/${name}`).join(', ')}.`,
       });
     return { document: { kind, ...(only === undefined ? {} : { name: only }) }, rest: tail.replace(/^\./, '') };

@@ -27,7 +27,7 @@ test.each(['v1.11.6', 'v1.13.9'])(
     await expect(
       render(talos, 'name: eno1, routes: [{ network: 10.9.0.0/16, gatway: 10.0.4.1 }]'),
     ).rejects.toMatchObject({
-      message: `\`gatway\` of \`w-1\`: Talos ${talos} has no such key there`,
+      message: `\`gatway\` of \`w-1\`: Talos ${talos} has no such key in this section`,
       hint: 'Did you mean gateway?',
       where: { line },
     });

@@ -74,7 +74,7 @@ function bond(link: DesiredLink): Fragment {
   if (names.length > 0 && selectors.length > 0)
     throw new IchorError(
       'invalid-input',
-      `bond ${link.name} has links by name and by MAC or selector: Talos before 1.12 cannot mix the two`,
+      `bond ${link.name} selects some links by name and others by MAC or selector: Talos before 1.12 cannot mix the two`,
       {
         hint: 'Select all of the bond’s links by MAC.',
       },

@@ -216,7 +216,7 @@ describe('ports of bonds and bridges', () => {
   it('cannot mix names and MACs in the legacy format', () => {
     const mixed: Link = { ...bond, bond: { interfaces: ['enp1s0', '00:23:24:aa:bb:02'], mode: '802.3ad' } };
 
-    expect(() => interfacesOf(node({ links: [mixed], link: 'bond0' }))).toThrow('by name and by MAC');
+    expect(() => interfacesOf(node({ links: [mixed], link: 'bond0' }))).toThrow('by name and others by MAC');
     expect(documentsOf(node({ links: [mixed], link: 'bond0' })).at(-1)).toMatchObject({
       links: ['enp1s0', 'bond0-port1'],
     });

@@ -28,7 +28,7 @@ describe('the install disk before 1.14', () => {
   });
 
   it('is rejected if it has both a name and a selector, so that no condition is silently dropped', () => {
-    expect(() => installOf({ name: '/dev/sda', serial: 'S1' })).toThrow('a name and serial');
+    expect(() => installOf({ name: '/dev/sda', serial: 'S1' })).toThrow('both `name` and `serial`');
   });
 });
 

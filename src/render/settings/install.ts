@@ -88,7 +88,7 @@ function byName(node: string, { name, ...others }: DiskSelector): Fragment {
   if (other === undefined) return { disk: name };
   throw new IchorError(
     'invalid-input',
-    `the install disk of ${node} has a name and ${other}: Talos before 1.14 accepts only one of the two`,
+    `the install disk of ${node} has both \`name\` and \`${other}\`: Talos before 1.14 accepts only one of the two`,
     {
       hint: `Leave out \`name\` or \`${other}\`.`,
     },
