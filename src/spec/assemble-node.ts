@@ -230,7 +230,7 @@ function installOf(assembly: NodeAssembly): Install {
   if (written.device !== undefined) {
     report(assembly, ['install'], {
       rule: 'install-disk-twice',
-      message: `node \`${assembly.name}\` names its install disk twice: \`disk\` and \`device\``,
+      message: `node \`${assembly.name}\` sets its install disk twice: \`disk\` and \`device\``,
       hint: 'Keep `disk`.',
     });
   }
@@ -345,7 +345,7 @@ function taintsOf(assembly: NodeAssembly): Readonly<Record<string, Taint>> {
     const colon = written.lastIndexOf(':');
     const effect = TAINT_EFFECTS.find((known) => known === written.slice(colon + 1));
     if (effect === undefined) {
-      const message = `\`nodes.${assembly.name}.taints.${key}\`: expected an effect of ${TAINT_EFFECTS.join(', ')}, found ${JSON.stringify(written)}`;
+      const message = `\`nodes.${assembly.name}.taints.${key}\`: expected one of the effects ${TAINT_EFFECTS.join(', ')}, found ${JSON.stringify(written)}`;
       report(assembly, ['taints', key], { rule: 'invalid-value', message });
       continue;
     }

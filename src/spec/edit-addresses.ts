@@ -57,7 +57,7 @@ function inserting(map: YAMLMap, text: string, { node, ip }: AddressChange): Edi
 }
 
 function cannotEdit(node: string): IchorError {
-  return new IchorError('invalid-input', `the address of ${node} is not in a place where Ichor can write it`, {
+  return new IchorError('invalid-input', `Ichor cannot edit the address of ${node} in this file`, {
     hint: `Set nodes.${node}.address by hand.`,
   });
 }

@@ -200,7 +200,7 @@ describe('a second address that sorts lower', () => {
     expect((await world.plan()).plan.findings).toMatchObject([
       {
         rule: 'other-node-address',
-        message: expect.stringContaining('its Node gets 10.0.1.5 and etcd announces 10.0.1.5'),
+        message: expect.stringContaining('its Kubernetes Node gets 10.0.1.5 and etcd announces 10.0.1.5'),
       },
     ]);
   });

@@ -25,14 +25,14 @@ function check(place: string, what: string, reason: string): ImportNote {
 function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[] {
   const holders = [...nodes, ...classes.filter(({ values }) => 'extends' in values)];
   const files = new Set(holders.flatMap(({ patches }) => patches.flatMap(({ sharedFile }) => sharedFile ?? [])));
-  const reason = 'they are repeated under each node that uses them. A new node needs its own copy';
+  const reason = 'these settings are repeated under each node that uses them. A new node needs its own copy';
   return [...files].map((file) => check(file, 'node-specific settings', reason));
 }
 
 function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
   return nodes
     .filter(({ values }) => 'links' in values)
-    .map(({ name }) => check(name, '`links`', 'no class defines these links, so a new node needs its own'));
+    .map(({ name }) => check(name, '`links`', 'no class defines these links, so they must be repeated for each new node'));
 }
 
 /** Also checks for the kernel module, which reveals a GPU even if only the schematic id is known. */

@@ -116,7 +116,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, was }) => path === 'machine.install.extraKernelArgs' && was === undefined,
     reason:
-      'a machine that boots with GRUB gets the arguments of its image at the next upgrade; one that boots the image itself has them already',
+      'a machine that boots with GRUB gets the arguments of its image at the next upgrade; a machine that boots the image directly already has them',
     isSameMeaning: false,
   },
   {
@@ -133,7 +133,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, was, is }) =>
       /^(machine\.install|installer)\.image$/.test(path) && was !== undefined && is !== undefined,
-    reason: 'the installer is now derived from `talos` and `image`; only a new install reads it',
+    reason: 'the installer is now derived from `talos` and `image`; this affects only new installs',
     isSameMeaning: false,
   },
   {
@@ -233,7 +233,7 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ path }) => /^(machine\.install\.disk(Selector)?|provisioning\.diskSelector\.match)$/.test(path),
-    reason: 'the cluster file specifies the disk that Talos is installed on; only a new install reads it',
+    reason: 'the cluster file specifies the disk that Talos is installed on; this affects only new installs',
     isSameMeaning: false,
   },
   {

@@ -43,9 +43,9 @@ export function kernelArgumentNotes(node: string, config: MachineConfig, carried
   );
   const why =
     config.facts?.booted === undefined
-      ? 'only a node that boots with GRUB has them, and it keeps them'
-      : 'the running kernel does not have them';
-  const reason = `${why}. To give them to every install, add them to \`image.kernelArgs\`: that upgrades each node that lacks them`;
+      ? 'these arguments apply only to nodes that boot with GRUB, and those nodes keep them'
+      : 'the running kernel does not have these arguments';
+  const reason = `${why}. To apply them to every install, add them to \`image.kernelArgs\`: that upgrades each node that lacks them`;
   return droppedArguments.length === 0
     ? []
     : [{ kind: 'lost', place: node, what: `extraKernelArgs ${droppedArguments.join(' ')}`, reason }];

@@ -59,7 +59,7 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
       return machineOf({ file, id: node, group: value, profile: profiles.get(name)?.value, profileName: name }, notes);
     });
   for (const [id, { file }] of profiles)
-    if (!used.has(id)) notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group uses it' });
+    if (!used.has(id)) notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group uses this profile' });
   for (const { file, id, value } of read) {
     const written = asText(value['id']);
     if (written === undefined || written === id) continue;
@@ -148,7 +148,7 @@ export function draftMachines({ machines, notes }: Pick<MatchboxRead, 'machines'
   const guessed: ImportNote = {
     kind: 'check',
     place: 'endpoint, versions, roles, install disks',
-    what: 'settings that groups and profiles lack',
+    what: 'settings missing from the matchbox groups and profiles',
     reason: 'roles are guessed by name, and the rest are typical defaults; review each before `ichor apply`',
   };
   const header = ['Imported from the groups and profiles of a matchbox server.'];
@@ -202,7 +202,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       'lost',
       `${file}: selector.mac`,
       JSON.stringify(selector['mac']),
-      'it is not a MAC: matchbox uses the default group for this machine',
+      'the value is not a MAC address: matchbox uses the default group for this machine',
     );
   const [uuid, serial] = [asText(selector['uuid'])?.toLowerCase(), asText(selector['serial'])];
   if (mac === undefined && uuid === undefined && serial === undefined) {
@@ -250,7 +250,7 @@ function bootOf(
   const path = URL.canParse(kernel) ? new URL(kernel).pathname : kernel;
   const version = /v?(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/.exec(path)?.[1];
   const talos = version !== undefined && tryParseVersion(version) !== undefined ? tagOf(version) : undefined;
-  if (talos === undefined) note('check', `${place}: boot.kernel`, kernel, 'its path has no Talos version in it');
+  if (talos === undefined) note('check', `${place}: boot.kernel`, kernel, 'the kernel path contains no Talos version');
   if (!/[0-9a-f]{64}/.test(kernel))
     note(
       'check',
@@ -275,7 +275,7 @@ function bootOf(
       'lost',
       `${place}: boot.args`,
       keyOf(argument),
-      'it contains a secret, and matchbox serves it to every machine that asks',
+      'the argument contains a secret, and matchbox serves it to every machine that asks',
     );
   return {
     ...(talos !== undefined && { talos }),

@@ -106,7 +106,7 @@ export function importNodes(text: string, name: string): NodesImport {
   note(
     'endpoint, versions, install disks',
     'check',
-    'settings that a list of machines lacks',
+    'settings missing from the machine list',
     'typical defaults were filled in; review each before `ichor apply`',
   );
   const values = {
@@ -202,7 +202,7 @@ function withName(note: Note): (row: Row, index: number) => { readonly row: Row;
         `${row.place}.name`,
         'changed',
         originalName,
-        `the node is \`${name}\`, because a node name must be a unique host name`,
+        `the node is renamed to \`${name}\`, because a node name must be a unique host name`,
       );
     return { row, name };
   };
@@ -222,7 +222,7 @@ function draftOf({ entry, role, place }: Row, name: string, note: Note): DraftNo
       `${place}`,
       'check',
       `${name} has no install disk`,
-      'the list does not specify one; `ichor discover` lists the disks of a machine',
+      'the list does not specify a disk; `ichor discover` lists the disks of a machine',
     );
   return {
     name,

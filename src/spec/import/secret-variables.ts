@@ -81,7 +81,7 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
             kind: 'check',
             place: `variables.${name}`,
             what: 'a secret',
-            reason: `it is not written into the cluster file: set ${name} in the environment, or refer to an encrypted file`,
+            reason: `the value is not written into the cluster file: set ${name} in the environment, or refer to an encrypted file`,
           },
         ]
       : [],
@@ -99,7 +99,7 @@ export function revealedNotes(text: string, encrypted: readonly SecretVariable[]
       kind: 'secret',
       place: file,
       what: `\`${key}\``,
-      reason: 'it was encrypted, but is plain text in the cluster file because its key does not accept a reference',
+      reason: 'the value was encrypted, but is plain text in the cluster file because its key does not accept a reference',
     }));
 }
 

@@ -77,7 +77,7 @@ export function unusedImageNotes(images: readonly StateImage[], installers: read
       place: resource,
       what: `schematic ${schematic.slice(0, 12)}${talos === undefined ? '' : ` at ${talos}`}`,
       reason:
-        'the state does not show that a node runs it. If one does, write its `talos`, `platform` and `image`, or use `ichor import cluster`',
+        'the Terraform state shows no node that runs this schematic. If a node does, set its `talos`, `platform` and `image`, or use `ichor import cluster`',
     }));
 }
 

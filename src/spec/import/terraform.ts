@@ -78,7 +78,7 @@ export function readTerraform(text: string, name: string): TerraformState {
           place: resource.address,
           what: `the node ${nodeOf(resource) ?? ''}`.trim(),
           reason:
-            'the state does not have its config, which is write-only or not managed. `ichor import cluster` reads it from the node',
+            'the Terraform state does not have the node’s config, which is write-only or not managed. `ichor import cluster` reads it from the node',
         })),
       ...applied.flatMap(rebootNotes),
     ],

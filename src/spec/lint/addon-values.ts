@@ -14,7 +14,7 @@ import { featureProblems } from './feature-values.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
-export const addonValuesRule: ConfigRule = { name: 'the values of add-ons can work', check };
+export const addonValuesRule: ConfigRule = { name: 'add-on values are compatible with the cluster', check };
 
 interface Addon {
   readonly title: string;

@@ -69,7 +69,7 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
       key: 'primary',
       ...byRule('boot-through-media'),
       message: `\`${name}\` boots by ${primary}, and its image lacks ${HALT_ARGUMENT}: while the ${what} is first in the boot order, every reboot uses it, and ${skew}`,
-      hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the firmware, take the ${what} out once Talos is installed, or leave the argument in.`,
+      hint: `${primary === 'usb' ? `${USB_BEHIND_DISK}. ` : ''}Put the disk before the ${what} in the boot order, remove the ${what} once Talos is installed, or keep that kernel argument.`,
     },
   ];
 }
@@ -99,7 +99,7 @@ function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
     {
       key: 'persistent',
       ...byRule('boot-persistent-medium'),
-      message: `\`${name}\` is set to boot from the network at every start (\`persistent\`), but ${primary === undefined ? '`boot.primary` is not set' : `its first boot is by ${primary}`}`,
+      message: `\`${name}\` is set to boot from the network at every start (\`persistent\`), but ${primary === undefined ? '`boot.primary` is not set' : `its primary boot method is ${primary}`}`,
       hint: 'Write `boot: { primary: pxe, persistent: true }` (or http), or leave `persistent` out: an installed machine then boots its disk.',
     },
   ];

@@ -8,7 +8,7 @@ import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
 import { firstSourcePosition } from './rule.ts';
 
 export const certNameRule: ConfigRule = {
-  name: 'names in certificates are hosts',
+  name: 'certificate SANs are host names or addresses',
   check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
 };
 

@@ -49,6 +49,6 @@ function calicoPorts(network: ConfigRecord): readonly CniPort[] {
   return [
     ...(hasVxlan ? [tunnel(4789)] : []),
     ...(network['bgp'] === 'Enabled' ? [bgp] : []),
-    { protocol: 'tcp', port: 5473, effectIfClosed: 'calico-node does not reach a Typha that runs there' },
+    { protocol: 'tcp', port: 5473, effectIfClosed: 'calico-node cannot reach a Typha pod on that node' },
   ];
 }

@@ -14,7 +14,7 @@ import {
 } from './rule.ts';
 
 export const controlPlaneRules: readonly ConfigRule[] = [
-  { name: 'etcd starts with its arguments', check: onEach(checkEtcd) },
+  { name: 'etcd’s arguments are valid', check: onEach(checkEtcd) },
   { name: 'the API server can authenticate and authorize', check: onEach(checkAccess) },
 ];
 

@@ -33,7 +33,7 @@ export function neverMatches({ expression }: DiskChoice): { readonly why: string
   const device = devicePathIn(expression);
   if (device?.startsWith('/dev/disk/') === true)
     return {
-      why: `\`disk.dev_path\` is never a link such as ${device}`,
+      why: `\`disk.dev_path\` is never a symlink such as ${device}`,
       hint: `Write \`'${device}' in disk.symlinks\`.`,
     };
   if (/disk\.transport\s*==\s*["']scsi["']/.test(expression))

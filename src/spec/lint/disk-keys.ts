@@ -7,7 +7,7 @@ import type { NodeSpec } from '../model.ts';
 import { documentPosition, findingIn, type ConfigRule, type Problem } from './rule.ts';
 
 export const diskKeyRule: ConfigRule = {
-  name: 'the machine has what its disk keys need',
+  name: 'the machine meets the requirements of its disk encryption keys',
   check: (cluster) =>
     cluster.nodes.flatMap((node) => {
       const config = cluster.configOf(node);
@@ -56,7 +56,7 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
   if (name === 'STATE' && keys.every((key) => key === 'kms') && hasNoLease)
     problems.push({
       severity: 'warning',
-      message: `${subject} opens only with its KMS, and the node's static network is stored on that volume: at boot the KMS must be reachable before that network is configured`,
+      message: `${subject} can be unlocked only by its KMS, and the node's static network config is stored on that volume: at boot the KMS must be reachable before that network is configured`,
       hint: 'Keep a DHCP server on that network, or set the address with the kernel argument `ip=`.',
     });
   return problems;

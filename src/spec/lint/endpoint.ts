@@ -18,7 +18,7 @@ export const endpointConfigRules: readonly ConfigRule[] = [
   { name: 'the endpoint is a VIP, a control plane, or declared as outside', check: checkHost },
   { name: 'the API servers listen on the port of the endpoint', check: checkPort },
   {
-    name: 'machines use the endpoint of the file',
+    name: 'machines use the endpoint from the cluster file',
     check: (cluster) => cluster.nodes.flatMap((node) => checkEndpointMatches(cluster, node)),
   },
   {
@@ -141,7 +141,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
     const problem = {
       ...byRule('vip-without-layer-2'),
       message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2: no client would ever find it`,
-      hint: 'Put the VIP on a link of the LAN. For clients in a tailnet, advertise an address as a route of every control plane: docs/reference/behaviour/endpoint.md shows how.',
+      hint: 'Put the VIP on a link of the LAN. For clients in a tailnet, have every control plane advertise a route to the same address: docs/reference/behaviour/endpoint.md shows how.',
       node: node.name,
     } as const;
     const config = [['link'], ['machine', 'network', 'interfaces']];

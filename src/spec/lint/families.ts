@@ -14,7 +14,7 @@ import type { ConfigRule, ConfiguredCluster, Problem } from './rule.ts';
 import { findingIn } from './rule.ts';
 
 export const familyRules: readonly ConfigRule[] = [
-  { name: 'nodes have an address of the family of the services', check: checkFamilies },
+  { name: 'nodes have an address in the IP family of the service range', check: checkFamilies },
 ];
 
 type Family = 'ipv4' | 'ipv6';

@@ -18,7 +18,7 @@ export const featureRules: readonly LintRule[] = [
   { name: 'features wait only for features that exist, and never in a cycle', check: checkOrder },
   { name: 'each feature fits its nodes', check: checkNodes },
   { name: 'install options apply to the add-on', check: checkInstalled },
-  { name: 'containerd’s configuration has one writer', check: checkContainerd },
+  { name: 'no patch writes the same containerd file as a feature', check: checkContainerd },
   { name: 'containerd config fragments match its version', check: checkObsoleteCriTables },
 ];
 
@@ -131,7 +131,7 @@ function checkInstalled(cluster: LintedCluster): readonly Finding[] {
     return [
       featureFinding(cluster, feature, {
         ...byRule('feature-install'),
-        message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, but ${hasChart ? 'nothing with a version' : 'no chart'} is installed`,
+        message: `\`features.${name}.install\` has ${unused.map((key) => `\`${key}\``).join(' and ')}, but ${hasChart ? 'no versioned add-on' : 'no chart'} is installed`,
         hint: hasChart ? 'Remove `version`.' : 'Remove the unused keys, or name a chart: `chart: …`.',
         option: 'install',
       }),

@@ -13,7 +13,7 @@ export const gitOpsRules: readonly LintRule[] = [
   { name: 'Flux has a version that fits Kubernetes', check: checkFluxVersion },
   { name: 'Flux can fetch the repository', check: checkFluxRepository },
   { name: 'Argo CD knows the key of its SSH host', check: checkArgoCdHost },
-  { name: 'values are for the chart of Argo CD', check: checkArgoCdValues },
+  { name: 'Argo CD chart settings are not combined with custom manifests', check: checkArgoCdValues },
 ];
 
 function checkTools(cluster: Cluster): readonly Finding[] {
@@ -30,7 +30,7 @@ function checkSeededCni(cluster: Cluster): readonly Finding[] {
   const wants = cni.kind === 'none' ? cni.install : undefined;
   if (gitOpsOf(cluster).flux?.repo === undefined || wants?.product !== 'manifests') return [];
   const message =
-    'a HelmRelease of this CNI in Git would install over its manifests, and Flux removes the CNI when that fails and `install.remediation.retries` is set';
+    'a HelmRelease of this CNI in Git would install over the existing manifests. If that install fails and `install.remediation.retries` is set, Flux removes the CNI';
   const hint =
     'If Git has a HelmRelease for the CNI, add `install: {strategy: {name: RetryOnFailure}}` to it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
   return [findingAt(cluster, { ...byRule('flux-removes-cni'), message, hint }, ['network', 'cni'])];

@@ -25,7 +25,7 @@ export const imageRules: readonly LintRule[] = [
     name: 'pinned extensions can be verified',
     check: (cluster) => cluster.nodes.flatMap((node) => checkPins(cluster, node)),
   },
-  { name: 'documents for extension services have their extension', check: checkServiceDocuments },
+  { name: 'every ExtensionServiceConfig has a matching extension', check: checkServiceDocuments },
   {
     name: 'the guest agent and its device in the virtual machine go together',
     check: (cluster) => cluster.nodes.flatMap((node) => checkGuestAgent(cluster, node)),
@@ -143,7 +143,7 @@ function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
           return [
             {
               ...byRule('service-config-without-extension'),
-              message: `ExtensionServiceConfig ${name}: no extension of ${isOwn ? `\`${node.name}\`` : 'any node'} has that service, so it does nothing`,
+              message: `ExtensionServiceConfig ${name}: no extension of ${isOwn ? `\`${node.name}\`` : 'any node'} has that service, so the document has no effect`,
               hint: `Add the extension to \`image: {extensions: […]}\`${findFeature(name).kind === 'exact' ? `, or write it as a feature: \`features: {${name}: …}\`` : ''}.`,
               ...(isOwn ? { node: node.name } : {}),
               ...(where && { where }),

@@ -116,7 +116,7 @@ function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGe
         ...common,
         // A missing IPv6 address is only a notice, because many routers advertise an IPv6 prefix.
         severity: own.has(true) ? 'warning' : 'notice',
-        message: `the cluster is dual-stack, but \`${node.name}\` has no ${own.has(true) ? 'IPv4 address' : 'IPv6 address unless a router announces a prefix'}: pods need both to reach other nodes`,
+        message: `the cluster is dual-stack, but \`${node.name}\` has no ${own.has(true) ? 'IPv4 address' : 'IPv6 address unless a router announces a prefix'}: pods need both IP families to reach other nodes`,
         hint: 'Add the address and a default route under `links`.',
       },
   ];

@@ -60,7 +60,7 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
       ? [
           problem(
             `kube-vip cannot announce ${vip} on ${link}, a tunnel without layer 2: no client would ever find it`,
-            'Leave `link` out: the VIP stays on the LAN. Clients in a tailnet reach it through a subnet router, or by a route of every control plane: docs/reference/behaviour/endpoint.md shows how.',
+            'Leave `link` out: the VIP stays on the LAN. Clients in a tailnet reach it through a subnet router, or through a route that every control plane advertises: docs/reference/behaviour/endpoint.md shows how.',
             'link',
           ),
         ]

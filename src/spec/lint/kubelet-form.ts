@@ -9,7 +9,7 @@ const SECCOMP = 'defaultRuntimeSeccompProfileEnabled';
 const MANIFESTS = ['machine', 'kubelet', 'disableManifestsDirectory'];
 
 export const kubeletFormRule: LintRule = {
-  name: 'no setting of the kubelet is lost with or without KubeletConfig',
+  name: 'using or deleting KubeletConfig loses no kubelet setting',
   check: (cluster) =>
     cluster.nodes.flatMap((node) => {
       if (!isAtLeastMinor(node.talos, '1.14')) return [];

@@ -11,7 +11,7 @@ import type { ConfigRule, ConfiguredCluster } from './rule.ts';
 import { findingIn } from './rule.ts';
 
 export const kubernetesComponentRules: readonly ConfigRule[] = [
-  { name: 'Kubernetes starts with its arguments', check: checkComponents },
+  { name: 'the arguments of Kubernetes components are valid', check: checkComponents },
 ];
 
 const COMPONENT_INFO: Readonly<

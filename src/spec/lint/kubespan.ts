@@ -7,7 +7,7 @@ import { valueAt } from '../patch-facts.ts';
 import { primaryLink } from './node-network.ts';
 import { documentPosition, findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
-export const kubeSpanRule: ConfigRule = { name: 'KubeSpan connects all nodes, and its packets fit', check };
+export const kubeSpanRule: ConfigRule = { name: 'KubeSpan connects all nodes, and its packets fit the MTU', check };
 
 type Warning = Omit<Problem, 'severity'> | false;
 
@@ -43,7 +43,7 @@ function peerWarnings(
     discovery &&
       !mesh.usesDiscoveryService && {
         rule: 'kubespan-without-discovery',
-        message: `\`${name}\` has KubeSpan without the discovery service: the Kubernetes registry finds no peer that is reached only through KubeSpan`,
+        message: `\`${name}\` has KubeSpan without the discovery service: the Kubernetes registry cannot find peers that are reachable only through KubeSpan`,
         hint: 'Remove `cluster.discovery.registries.service.disabled`.',
       },
     filters.length > 0 &&

@@ -57,7 +57,7 @@ function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): rea
     const place = other === undefined ? 'another patch' : `${other.file}:${other.line}`;
     const effect =
       path === CONTAINERD_PART
-        ? 'Talos refuses the second, and the node does not come up'
+        ? 'Talos refuses the second entry, and the node does not come up'
         : 'the last entry overwrites the others';
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
     const hint = 'Combine the two entries into one. File lists are concatenated, not merged by path.';

@@ -103,9 +103,9 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     const possibleAlias = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
     const unless =
       possibleAlias !== undefined
-        ? `, unless it is the card ${describeSelector(possibleAlias.selector)}, which has one`
+        ? `, unless it is the card ${describeSelector(possibleAlias.selector)}, which has an address`
         : hasPlatformNetwork(node)
-          ? `, unless the platform (${node.platform}) gives it one`
+          ? `, unless the platform (${node.platform}) gives it an address`
           : undefined;
     const isBare = !link.dhcp && link.addresses.length === 0 && !link.isVirtual;
     const what = [link.vips.length > 0 ? 'a VIP' : '', link.mtu === undefined ? '' : 'an MTU']
@@ -119,7 +119,7 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
         (link.names.includes(parent) || (parent === '' && link.names.length === 0)),
     );
     if (!isBare || what === '' || isUnderVlan) return [];
-    const effect = `the entry switches default DHCP off${isReached ? ' there' : ', and the node leaves the network'}`;
+    const effect = `the entry switches default DHCP off${isReached ? ' on that link' : ', and the node loses its network connection'}`;
     const message = `link ${describeSelector(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
     return [
       atLink(cluster, node, link, {
@@ -354,7 +354,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
   }
   if (kubernetes.kubePrism) return [];
   const message =
-    'without kube-proxy the CNI needs an address of the API that exists before any service: KubePrism is off, and the VIP has no owner until etcd runs';
+    'without kube-proxy the CNI needs an API address that does not depend on a Service, but KubePrism is off, and the VIP has no owner until etcd runs';
   const hint = `Leave \`kubePrism\` on and give the CNI localhost:${cluster.network.kubePrism.port}.`;
   return [
     findingIn(

@@ -48,14 +48,14 @@ function noEffectFindings(
 function ineffectiveKeys({ network, originOf }: Cluster, node: NodeSpec): readonly IneffectiveKeys[] {
   const ineffective: IneffectiveKeys[] = [];
   if (node.address.kind !== 'static' && node.gateway !== network.gateway)
-    ineffective.push({ paths: [['gateway']], why: 'only a static `address` gets a route from it' });
+    ineffective.push({ paths: [['gateway']], why: 'a gateway applies only to a static `address`' });
   if (node.hasUnmanagedLinks === true) {
     const carriesVip = node.role === 'controlplane' && network.vip !== undefined;
     const paths = [...(node.links.length > 0 ? [['links']] : []), ...(carriesVip ? [] : [['link']])];
     ineffective.push({ paths, why: 'with an `unmanaged` address Ichor configures no link' });
   }
   if (node.install.disk === undefined && originOf(['nodes', node.name, 'install', 'disk']) !== undefined)
-    ineffective.push({ paths: [['install', 'device']], why: '`install.disk` names the disk' });
+    ineffective.push({ paths: [['install', 'device']], why: '`install.disk` already selects the disk' });
   for (const { name, kind, disk } of node.volumes) {
     if (kind !== 'existing') continue;
     const selects = Object.keys(disk).some((key) => key !== 'match');
@@ -71,7 +71,7 @@ function withoutRepository(cluster: Cluster): readonly IneffectiveKeys[] {
     .filter(([, { repo, checkout }]) => repo === undefined && checkout === undefined)
     .map(([tool]) => ({
       paths: ['path', 'revision', 'credentials'].map((key) => ['gitops', tool, key]),
-      why: 'without `repo` the tool follows no repository',
+      why: 'without `repo` the GitOps tool has no repository to sync',
     }));
 }
 

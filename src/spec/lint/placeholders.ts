@@ -16,7 +16,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
       cluster,
       {
         ...byRule('placeholder-left'),
-        message: `${what} of \`${node.name}\` is still the template's placeholder: no machine has it`,
+        message: `${what} of \`${node.name}\` is still the template's placeholder: it matches no real machine`,
         hint: '`ichor discover` lists MACs and disks of the machines that wait in maintenance mode.',
         node: node.name,
       },

@@ -113,7 +113,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
         const message = isWhole
           ? `the ${what} ${cidr} lies in ${name}: Talos never uses such an address as a node IP, so no kubelet starts`
-          : `the ${what} ${cidr} and ${name} overlap: the nodes cannot reach machines of your network with an address in both, because the packets stay in the cluster`;
+          : `the ${what} ${cidr} and ${name} overlap: the nodes cannot reach machines on your network whose address is in both ranges, because the packets stay in the cluster`;
         const hint = isWhole ? undefined : overlapHint(cluster, cidr, range.cidr);
         const problem = {
           severity: isWhole ? 'error' : 'warning',
@@ -211,7 +211,7 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
   }
   if (pods.length !== services.length) {
     const isRefused = isAtLeastMinor(plane.talos, '1.14');
-    const message = `the cluster has ${counted(pods.length, 'pod range')} and ${counted(services.length, 'service range')}${isRefused ? `, but Talos ${plane.talos} requires the same number of each` : ': only pods or only services have both families. Talos 1.14 refuses that'}`;
+    const message = `the cluster has ${counted(pods.length, 'pod range')} and ${counted(services.length, 'service range')}${isRefused ? `, but Talos ${plane.talos} requires the same number of each` : ', so only one of the two is dual-stack. Talos 1.14 refuses that'}`;
     const problem = { severity: isRefused ? 'error' : 'warning', rule: 'ranges-unequal', message } as const;
     found.push(findingIn(cluster, problem, rangeOrigin(plane, pods.length > services.length ? 'pods' : 'services')));
   }

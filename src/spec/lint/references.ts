@@ -19,7 +19,7 @@ export const referenceRules: readonly LintRule[] = [
     check: (cluster) => cluster.nodes.flatMap((node) => checkHardware(cluster, node)),
   },
   {
-    name: 'a container has no keys that only a machine acts on',
+    name: 'container nodes have no hardware, disk or installer keys',
     check: (cluster) => cluster.nodes.filter(isContainer).flatMap((node) => checkContainer(cluster, node)),
   },
   { name: 'features name nodes that exist', check: checkFeatures },
@@ -172,7 +172,7 @@ function checkRole(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
       return [
         {
           ...byRule('control-plane-setting-on-worker'),
-          message: `\`cluster.${key}\` is set on the worker \`${node.name}\`, which does not run it`,
+          message: `\`cluster.${key}\` is set on the worker \`${node.name}\`, which does not run that component`,
           hint: 'Move the patch to a class of control planes.',
           node: node.name,
           ...(where && { where }),

@@ -8,7 +8,7 @@ import type { Finding } from '../finding.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const registryRules: readonly ConfigRule[] = [
-  { name: 'settings of registries are found by their names', check: checkRegistries },
+  { name: 'registry settings use the names that Talos looks up', check: checkRegistries },
 ];
 
 /** The host that serves Docker Hub images (containerd's `DefaultHost`), and names often mistaken for it. */

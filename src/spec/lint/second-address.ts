@@ -49,7 +49,7 @@ export function otherAddressProblem(
   const uses = [
     ...(kubelet === undefined
       ? []
-      : [{ what: `its Node gets ${kubelet}`, key: 'machine.kubelet.nodeIP.validSubnets' }]),
+      : [{ what: `its Kubernetes Node gets ${kubelet}`, key: 'machine.kubelet.nodeIP.validSubnets' }]),
     ...(etcd === undefined ? [] : [{ what: `etcd announces ${etcd}`, key: 'cluster.etcd.advertisedSubnets' }]),
   ];
   return {

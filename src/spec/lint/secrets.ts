@@ -15,8 +15,8 @@ import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 export const secretRules: readonly LintRule[] = [
   { name: 'secrets are references', check: checkSpec },
   { name: 'patches hold no secrets', check: checkPatches },
-  { name: 'values of charts hold no secrets', check: checkValues },
-  { name: 'addresses hold no login', check: checkAddresses },
+  { name: 'chart values contain no secrets', check: checkValues },
+  { name: 'URLs contain no credentials', check: checkAddresses },
 ];
 
 function checkSpec(cluster: LintedCluster): readonly Finding[] {

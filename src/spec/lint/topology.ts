@@ -7,7 +7,7 @@ import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
 
 export const topologyRules: readonly LintRule[] = [
   { name: 'there is an odd number of control planes', check: checkCount },
-  { name: 'the canary is a node of the file', check: checkCanary },
+  { name: 'the canary node exists', check: checkCanary },
   { name: 'waves list nodes that exist', check: checkWaves },
   {
     name: 'every machine has an identity',

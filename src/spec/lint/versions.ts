@@ -13,7 +13,7 @@ import { controlPlanes, type NodeSpec } from '../model.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster, type LintedCluster, type LintRule } from './rule.ts';
 
 export const versionRules: readonly LintRule[] = [
-  { name: 'this Talos runs the Kubernetes version', check: checkKubernetes },
+  { name: 'the Talos version supports the Kubernetes version', check: checkKubernetes },
   { name: 'Ichor supports the Talos version, and it has no known problem', check: checkTalos },
   { name: 'no node is ahead of the control planes', check: checkSkew },
 ];
@@ -119,7 +119,7 @@ function checkSkew(cluster: LintedCluster): readonly Finding[] {
       ];
     const behind = parseVersion(newest).minor - parseVersion(node.kubernetes).minor;
     if (behind <= MAX_KUBELET_SKEW) return [];
-    const why = `${behind} minors behind the control plane's ${newest}: Kubernetes supports kubelets that are up to ${MAX_KUBELET_SKEW} older`;
+    const why = `${behind} minors behind the control plane's ${newest}: Kubernetes supports kubelets that are up to ${MAX_KUBELET_SKEW} minors older`;
     return [at('warning', 'kubelet-behind', why)];
   });
 }

@@ -189,7 +189,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
       key: 'balloon',
       severity: 'error',
       rule: 'vm-balloon',
-      message: `\`${name}\` has a \`balloon\` above its \`memory\`: the balloon is its minimum, and it never gets more than \`memory\``,
+      message: `\`${name}\` has a \`balloon\` above its \`memory\`: \`balloon\` is the VM's minimum, and \`memory\` is its maximum`,
       hint: 'Swap the values of `balloon` and `memory`, or leave `balloon` out.',
     });
   else if (balloon > 0n)

@@ -76,7 +76,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
   if (isRecord(values['imageSchematic'])) {
     const isKept = importedBoot(source)?.['media'] !== undefined;
     const reason = isKept
-      ? '`boot.media` keeps its id for USB sticks and ISOs; the factory must already know that schematic'
+      ? '`boot.media` keeps the schematic id for USB sticks and ISOs; the factory must already know that schematic'
       : 'a network or disk boot uses the node’s own image';
     add('imageSchematic', isKept ? 'changed' : 'lost', 'a schematic for boot media', reason);
   }

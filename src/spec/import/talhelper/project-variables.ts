@@ -130,7 +130,7 @@ export class ProjectVariables {
       place,
       what,
       reason:
-        'it comes from an encrypted file and cannot be referenced, so it would be written to the cluster file in the clear',
+        'the value comes from an encrypted file and cannot be referenced, so it would be written to the cluster file in the clear',
     };
     if (!this.#notes.some((other) => other.place === place && other.what === what)) this.#notes.push(note);
   }

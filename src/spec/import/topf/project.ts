@@ -92,7 +92,7 @@ export function projectNotes(read: TopfProject, file: string): readonly ImportNo
       ? []
       : [note('lost', 'nodesProvider', 'Ichor does not run the provider, so its nodes are not in the cluster file')]),
     ...(read.talosVersion === undefined
-      ? [note('check', 'talosVersion', 'it is not set: set `talos` to the version that the nodes run')]
+      ? [note('check', 'talosVersion', 'the version is missing: set `talos` to the version that the nodes run')]
       : []),
   ];
 }
