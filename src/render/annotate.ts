@@ -2,7 +2,7 @@
 import { isCollection, isMap, isPair, isScalar, LineCounter, parseAllDocuments } from 'yaml';
 import { findSourceLayer, type ConfigLayer, type DocumentName, type Replay } from './provenance.ts';
 
-/** Adds only comments, so the config's meaning is unchanged. */
+/** Returns the config with a source comment on each non-default value. The values themselves are unchanged. */
 export function annotate(config: string, replayed: Replay): string {
   const setters = settersByLine(config, replayed);
   return config

@@ -28,7 +28,7 @@ export function configFindings(cluster: Cluster): readonly Finding[] {
   return lintConfigs(cluster, configs);
 }
 
-/** Returns undefined if the config cannot be rendered. `verifyNode` reports the cause and its position. */
+/** Returns the node's effective config, or undefined if it cannot be rendered. `verifyNode` reports the cause and its position. */
 export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | undefined {
   const { renderer, configs } = renderCacheFor(cluster);
   if (!configs.has(node.name)) configs.set(node.name, tryRender(renderer, node));

@@ -34,7 +34,7 @@ export function diskExpression(selector: DiskSelector): string {
     if (pattern !== undefined) terms.push(diskFieldExpression(field, pattern));
   }
   if (selector.name !== undefined) terms.push(diskPathExpression(selector.name));
-  // A disk without a transport might be a device mapper target.
+  // Exclude disks that report no transport (SATA, NVMe …), because they might be device mapper targets.
   terms.push('disk.transport != ""');
   if (selector.type !== undefined) terms.push(TYPE_EXPRESSIONS[selector.type]);
   if (selector.busPath !== undefined) terms.push(diskFieldExpression('bus_path', selector.busPath));

@@ -10,7 +10,7 @@ import type { Fragment } from './setting.ts';
 import { featureSettings } from './settings/features.ts';
 import { hardwareSettings } from './settings/hardware.ts';
 
-/** Returns fragments in the config format of `talos`. They contain secrets. */
+/** Returns the config fragments that the image needs, in the format of the Talos version `talos`. The fragments contain secrets. */
 export function imageNeeds(input: RenderInput, talos: string): readonly Fragment[] {
   const { cluster, image, features } = input;
   const node = { ...input.node, talos };
@@ -22,7 +22,7 @@ export function imageNeeds(input: RenderInput, talos: string): readonly Fragment
   ].flatMap(({ fragments }) => fragments);
 }
 
-/** Checks every node, because a RuntimeClass is part of the control plane configs even if only workers have the runtime. */
+/** True if the feature adds an extension to any node. Control plane configs hold a RuntimeClass even if only workers have the runtime. */
 function bringsExtension({ cluster }: RenderInput, { name, nodes }: Feature): boolean {
   return cluster.nodes.some(
     (node) =>

@@ -11,7 +11,7 @@ export type Reader = (typeof READERS)[number];
 
 export interface InstructionsRequest {
   readonly cluster: Cluster;
-  /** Globs from the root of the repository. */
+  /** The files that the instructions apply to, as globs relative to the repository root. */
   readonly paths: readonly string[];
   /** The folder to run commands in, relative to the repository root. Defaults to the root. */
   readonly folder?: string;

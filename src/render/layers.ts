@@ -70,7 +70,7 @@ export function generateInput(cluster: Cluster, node: NodeSpec, bundle: SecretsB
   };
 }
 
-/** The spec's remaining settings, in the order they are applied. Empty settings are omitted. */
+/** The cluster file settings that are merged into the generated config, in order. Empty settings are omitted. */
 export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Setting[] {
   const { cluster, node, image, legacyFields = [] } = input;
   const formOf = (field: LegacyField): TalosMinor => (legacyFields.includes(field) ? '1.11' : minor);

@@ -16,7 +16,7 @@ import { adaptLegacyFields } from './fitted-patch.ts';
 
 /** A patch field, and the document kinds that can replace it. */
 export interface MovedField {
-  /** `machine.env` */
+  /** The field's dotted path, such as `machine.env`. */
   readonly path: string;
   readonly kinds: readonly string[];
 }
@@ -117,9 +117,9 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
   }
 }
 
-/** A migration notice for these fields means that a setting would be dropped. A rejected patch is better than a lost setting. */
+/** Fields that lose a setting if their migration gives a notice. They are then not migrated: a rejected patch is better than a lost setting. */
 const PARTLY_MOVED = ['machine.install', 'cluster.discovery'];
-/** Never migrated: `false` would delete the document that holds the node's hostname. */
+/** This field is never migrated, because the value `false` would delete the document that holds the node's hostname. */
 const STABLE_HOSTNAME = 'machine.features.stableHostname';
 const SINCE = '1.14';
 const OLDEST = 'v1.11';

@@ -10,7 +10,7 @@ import { parseDocuments } from '../talos/yaml/parse.ts';
 type Path = readonly (string | number)[];
 
 export interface PatchedDocument {
-  /** `v1alpha1` for the document without kind. */
+  /** The document's kind, or `v1alpha1` for the legacy document, which has no `kind` field. */
   readonly kind: string;
   readonly name?: string;
 }

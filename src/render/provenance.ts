@@ -38,7 +38,7 @@ export interface PathExplanation {
 }
 
 export interface DocumentName {
-  /** `v1alpha1` for the document without kind. */
+  /** The document's kind, or `v1alpha1` for the legacy document, which has no `kind` field. */
   readonly kind: string;
   readonly name?: string;
 }
@@ -62,7 +62,7 @@ export function explainPath(input: RenderInput, path: string): PathExplanation {
   return explainIn(replay(input), path);
 }
 
-/** Keys may also be written as findings print them: `machine.sysctls["vm.max_map_count"]`. */
+/** Traces a path through the replayed layers. Also accepts the bracket syntax that findings use: `machine.sysctls["vm.max_map_count"]`. */
 function explainIn({ snapshots }: Replay, written: string): PathExplanation {
   const path = written.replaceAll(/\["([^"]*)"\]/g, '.$1');
   const all = snapshots.flatMap(({ documents }) => documents);
@@ -109,7 +109,7 @@ export function replay(input: RenderInput): Replay {
   return { snapshots };
 }
 
-/** The layer that gave the leaf its value. */
+/** Finds the config layer that set the final value at a path. */
 export function findSourceLayer(
   { snapshots }: Replay,
   document: DocumentName,

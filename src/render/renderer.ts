@@ -36,7 +36,7 @@ export interface RenderedNode {
   readonly config: string;
   /** The config including the settings that features hold back during bring-up. Absent if nothing is held back. */
   readonly released?: string;
-  /** The conditions that a node must meet before it may run `released`. */
+  /** The conditions that a node must meet before it may get the `released` config. */
   readonly gates?: readonly FeatureGate[];
   readonly documents: readonly Document[];
   /** The YAML trees from which `config` is written. */
@@ -103,7 +103,7 @@ class TalosRenderer {
   constructor(input: RendererInput, talos: string) {
     this.#input = input;
     this.#variables = variablesIn(input.features);
-    // `keepSelectors` stops a layer from dropping a selector that it does not repeat.
+    // With `keepSelectors`, a disk selector from an earlier layer survives a later patch that omits it.
     this.#patcher = createPatcher(talos, { keepSelectors: true, shared: this.#shared });
     this.#olderPatches = new OlderPatches(talos, this.#patcher.context);
   }

@@ -10,7 +10,7 @@ type Path = readonly (string | number)[];
 /** The sections of a `links` entry that hold raw Talos keys, which only Talos' tables can validate. */
 const RAW_LINK_SECTIONS = [[], ['bond'], ['bridge'], ['wireguard']];
 
-/** Maps keys used by other network tools to their equivalents here. */
+/** Maps keys used by other network tools to their cluster file equivalents. */
 const KEY_SUGGESTIONS: Readonly<Record<string, string>> = {
   id: 'vlanId',
   vlan: 'vlanId',

@@ -104,7 +104,7 @@ class SourceLocator {
 
   of({ document, path, clash }: ConfigFinding): { readonly where?: SourcePosition } {
     if (document === undefined) return {};
-    // Ichor writes documents, so a conflicting legacy field must come from the user.
+    // If a document conflicts with a v1alpha1 field, point at the field: Ichor writes documents, so the field must come from the user.
     const older = clash === undefined ? undefined : this.where({ kind: 'v1alpha1' }, clash);
     if (older !== undefined) return { where: older };
     const where = this.where({ kind: document.kind, ...(document.name === '' ? {} : { name: document.name }) }, path);

@@ -48,7 +48,7 @@ function addressing(holder: Addressing): Fragment {
     addresses: addresses.length > 0 ? addresses : undefined,
     routes: routes.length > 0 ? routes.map(legacyRoute) : undefined,
     mtu,
-    // Always set, or DHCP would stay on alongside the static address.
+    // Always write `dhcp` explicitly, or DHCP would stay on alongside the static address.
     dhcp: dhcp ?? false,
     dhcpOptions: Object.keys(dhcpOptions).length > 0 ? dhcpOptions : undefined,
     vip: vip === undefined ? undefined : { ip: vip.ip, ...vip.rest },

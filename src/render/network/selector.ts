@@ -55,7 +55,7 @@ function selectorTerm(key: string, value: unknown): string {
   }
 }
 
-/** Talos prints addresses in lower case. */
+/** Quotes a MAC address for CEL, in lower case because Talos prints it that way. */
 function lower(value: unknown): string {
   return JSON.stringify(String(value).toLowerCase());
 }

@@ -15,7 +15,7 @@ function cniSetting(cluster: Cluster, minor: TalosMinor): Setting {
   const from = ['network', 'cni'];
   if (cni.kind === 'flannel') return { from, fragments: [] };
   if (isAtLeastMinor(minor, '1.14')) {
-    // Since 1.14, deleting this document turns off the built-in CNI.
+    // Since Talos 1.14, deleting this document turns off the built-in CNI.
     const remove: Fragment = talosDocument('KubeFlannelCNIConfig', { $patch: 'delete' });
     const urls = cni.kind === 'custom' ? cni.urls : [];
     return {

@@ -16,7 +16,7 @@ export interface FeatureInput {
   readonly node: NodeSpec;
   /** The cluster's features, with their secrets resolved. */
   readonly features: readonly ResolvedFeature[];
-  /** Whether to include the settings that gates hold back during bring-up. Set for a node that has passed its gates. */
+  /** Whether to include the feature settings that are deferred during bring-up. Set once the node meets their preconditions (gates). */
   readonly hasHeldBack?: boolean;
 }
 

@@ -11,7 +11,7 @@ import type { NodeImage } from './hardware.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
 
 /**
- * Up to 1.11, a GRUB machine takes its kernel arguments from the config, not the image (`cmd/installer/pkg/install/install.go`). Later
+ * Up to Talos 1.11, a GRUB machine takes its kernel arguments from the config, not the image (`cmd/installer/pkg/install/install.go`). Later
  * versions reject them in the config.
  */
 export function installSetting(
