@@ -29,7 +29,7 @@ export function readAddonFiles(
       ...(where && { where }),
     });
   }
-  // The `keep` file does not exist until it is first saved.
+  // The file of saved Kubernetes Secrets (`keep`) may be missing, because the first save creates it.
   const kept = cluster.keep === undefined ? undefined : readFile(cluster.keep.file);
   if (cluster.keep !== undefined && kept !== undefined) digests[cluster.keep.file] = digestOf(kept);
   for (const chart of localChartsOf(cluster))

@@ -18,7 +18,7 @@ import type { MapTree } from './tree.ts';
 import { readValuesFiles } from './values-files.ts';
 
 const DEFAULT_SECRETS = 'secrets.sops.yaml';
-/** Talos' own default. */
+/** Talos' default port for KubePrism, its node-local API server load balancer. */
 const DEFAULT_KUBEPRISM_PORT = 7445;
 
 export function assembleCluster(input: AssembleInput): {

@@ -8,7 +8,7 @@ import { keyWhereAt, treeAt } from './tree.ts';
 export interface AssembleInput {
   readonly file: string;
   readonly document: DocumentInput;
-  /** The resolved tree, for origins. */
+  /** The merged YAML tree, used to look up where each value was set. */
   readonly tree: MapTree;
   readonly classes: ReadonlyMap<string, readonly string[]>;
   readonly loadBalancerNodes: ReadonlySet<string>;
@@ -17,7 +17,7 @@ export interface AssembleInput {
   readonly readThirdPartyFile: ReadFile;
 }
 
-/** The origin of the value at a path of the resolved tree. A map is located at its key. */
+/** The origin of the value at a path of the resolved tree. For a map, this is the position of its key. */
 export function originAt(tree: MapTree, path: Path): Origin | undefined {
   const found = treeAt(tree, path);
   if (found === undefined) return undefined;

@@ -1,9 +1,9 @@
-/** The keys `chart` and `repository`, which name another source for a chart that Ichor knows. */
+/** The keys `chart` and `repository`, which make Ichor fetch an add-on's Helm chart from a mirror. */
 import { optional } from '../base/record.ts';
 import { beside } from './secret-reference.ts';
 
 export interface ChartMirror {
-  /** A name in the repository, a URL, or a path. */
+  /** The chart's name in the Helm repository, its URL, or a local path. */
   readonly chart?: string;
   readonly repository?: string;
 }

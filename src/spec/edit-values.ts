@@ -7,7 +7,7 @@ export interface ValueChange {
   readonly where: SourcePosition;
   /** The keys to add under that position. They replace a short form such as `true` or `cilium`. */
   readonly keys: readonly string[];
-  /** Must be a valid plain YAML scalar. */
+  /** The new value. It must be valid YAML without quotes. */
   readonly value: string;
 }
 

@@ -4,7 +4,7 @@ import type { RuleId } from '../reference/rules/rules.ts';
 
 export interface Finding {
   readonly severity: 'error' | 'warning' | 'notice';
-  /** Stable, kebab-case: `address-outside-subnet`. */
+  /** The rule's stable, kebab-case id, such as `address-outside-subnet`. */
   readonly rule: RuleId;
   /** Describes the problem, its subject and its cause. */
   readonly message: string;

@@ -29,7 +29,7 @@ export function metaAddresses(network: PlatformNetwork | undefined): readonly st
 export function staticAddressText(node: NodeSpec, network: ClusterNetwork): string | { readonly why: string } {
   const { address, identity, links } = node;
   if (address.kind !== 'static') return { why: 'has no static `address`' };
-  // META has no selectors. udev gives each card an alternative name by its MAC address, which Talos resolves.
+  // A META network config cannot select a link by MAC. Use udev's alternative link name, `enx` plus the MAC, which Talos resolves.
   const name = node.link ?? (identity.macs[0] && `enx${identity.macs[0].replaceAll(':', '')}`);
   if (name === undefined) return { why: 'has neither `mac` nor `link`' };
   const [, parent, vlan] = /^(.+)\.(\d+)$/.exec(name) ?? [];

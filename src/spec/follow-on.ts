@@ -57,7 +57,7 @@ export interface UnreadableInput {
   readonly classless: ReadonlySet<string>;
 }
 
-/** The keys whose absence each rule reports. Unlisted rules check only values that are present. */
+/** Maps each rule to the keys that it reports as missing. Unlisted rules check only values that are present. */
 const MISSING_KEYS_BY_RULE: Readonly<Record<string, readonly string[]>> = {
   'missing-role': ['role'],
   'no-control-plane': ['role'],

@@ -6,7 +6,7 @@ import { resolveLocations } from './assemble-cni.ts';
 import { isRecord } from './patch-facts.ts';
 import { beside, parseSecretReference } from './secret-reference.ts';
 
-/** Flux 2.8 and later refuse an older Kubernetes. */
+/** The oldest Kubernetes version that Flux 2.8 and later accept. */
 export const FLUX_OLDEST_KUBERNETES = '1.33';
 
 /** The last release of each older Flux minor, newest first, with the oldest Kubernetes it supports. */
@@ -41,7 +41,7 @@ export interface ArgoCdWants extends RepositoryWants {
   readonly values?: Readonly<Record<string, unknown>>;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Plain manifests are also read from the folders below `path`. */
+  /** If true, Argo CD also reads plain manifests from the subfolders of `path`. */
   readonly recurse?: boolean;
   readonly pullSecrets?: readonly PullSecret[];
 }

@@ -94,7 +94,7 @@ function recording(readFile: ReadFile, sources: Map<string, string>): ReadFile {
 }
 
 interface Checked {
-  /** Absent when there are issues. */
+  /** The validated document. Absent if schema validation found issues. */
   readonly document?: DocumentInput;
   readonly issues: readonly PlacedFinding[];
 }
@@ -198,7 +198,7 @@ function framed(
     });
 }
 
-/** The value at such a finding must be hidden, even in the code frames of nearby findings. */
+/** True for rules that report a secret. The secret must be masked, even in the code frames of nearby findings. */
 function isSecretRule(rule: RuleId): boolean {
   return ['secret-as-text', 'secret-in-patch', 'secret-in-values'].includes(rule);
 }

@@ -24,7 +24,7 @@ export type Layer =
 
 export interface Origin {
   readonly layer: Layer;
-  /** Absent for defaults. */
+  /** The position at which the value was set. Absent for a default value. */
   readonly where?: SourcePosition;
 }
 
@@ -44,7 +44,7 @@ export interface Endpoint {
   readonly url: string;
   readonly host: string;
   readonly port: number;
-  /** Describes the service at the host, if the host is not a node or VIP of this cluster. */
+  /** The user's description of an external endpoint, such as a load balancer. Set if the host is not a node or VIP of this cluster. */
   readonly outside?: string;
 }
 
@@ -68,7 +68,7 @@ export interface CniWants {
 }
 
 export interface ChartWants {
-  /** Name in the repository, `oci://…`, or a path. */
+  /** The chart's name in the Helm repository, an `oci://…` URL, or a local path. */
   readonly name: string;
   readonly repository?: string;
   readonly release: string;
@@ -168,7 +168,7 @@ export interface Link {
 
 export interface Volume {
   readonly name: string;
-  /** Bytes. `size` means minimum = maximum. */
+  /** The cluster file's `size` key sets both this minimum and `maxSizeBytes`. */
   readonly minSizeBytes?: bigint;
   readonly maxSizeBytes?: bigint;
   /** In place of `maxSizeBytes`, a maximum that depends on the disk: `60%`, `-100GiB`. */
@@ -224,7 +224,7 @@ export interface MachineNotes {
 export interface NodeSpec {
   readonly name: string;
   readonly role: Role;
-  /** The class chain, base first. */
+  /** The node's class and the classes that it extends, starting with the base class. */
   readonly classes: readonly string[];
   readonly platform: Platform;
   readonly talos: string;
@@ -289,7 +289,7 @@ export interface MaintenanceWindow {
   /** Minutes after midnight. If `to` is not after `from`, the window ends on the next day. */
   readonly from: number;
   readonly to: number;
-  /** IANA name: `Europe/Berlin`. */
+  /** An IANA time zone name, such as `Europe/Berlin`. */
   readonly timezone: string;
 }
 
@@ -309,7 +309,7 @@ interface GateCommands {
   readonly after?: readonly string[] | undefined;
 }
 
-/** A warning that the file accepts. */
+/** An entry under `accept`: a warning that the user has acknowledged, with the reason. */
 export interface Acceptance {
   readonly rule: string;
   /** If absent, the entry covers every node and the cluster as a whole. */
@@ -344,9 +344,9 @@ export interface Cluster {
   readonly addonFiles?: Readonly<Record<string, string>>;
   /** Secrets that patches name as `${NAME}`. */
   readonly variables?: Readonly<Record<string, unknown>>;
-  /** Texts such as `${HOME}` that are meant literally. */
+  /** Strings such as `${HOME}` that look like placeholders, but are meant to reach the node unchanged. */
   readonly literal?: readonly string[];
-  /** In spec order: the first control plane of this list is the one that is bootstrapped. */
+  /** The nodes in cluster file order. The first control plane is the one that is bootstrapped. */
   readonly nodes: readonly NodeSpec[];
   /** The origin of the value at a cluster file path, such as `['nodes','cp-1','address']`. */
   originOf(path: readonly (string | number)[]): Origin | undefined;

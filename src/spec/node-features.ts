@@ -204,7 +204,7 @@ export interface FeatureContribution<Value> {
 }
 
 export interface FeatureImageNeeds {
-  /** Short names. */
+  /** The required system extensions, by short name, such as `iscsi-tools`. */
   readonly extensions: readonly FeatureContribution<string>[];
   readonly kernelArgs: readonly FeatureContribution<string>[];
   readonly modules: readonly FeatureContribution<KernelModule>[];
@@ -230,9 +230,9 @@ export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImageNeed
 
 export interface FeatureSecret {
   readonly feature: string;
-  /** Set if the reference is in a node's own options. */
+  /** The node's name, if the secret reference is in that node's own feature options. */
   readonly node?: string;
-  /** Keys below the feature: `['authKey']`, `['environment', 'TS_CLIENT_SECRET']`. */
+  /** The reference's path in the feature's options, such as `['authKey']`, `['environment', 'TS_CLIENT_SECRET']`. */
   readonly path: readonly string[];
   readonly reference: SecretReference;
 }

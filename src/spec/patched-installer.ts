@@ -2,7 +2,7 @@
 import { mapAt, valueAt, type PatchFacts } from './patch-facts.ts';
 import type { NodeSpec } from './model.ts';
 
-/** Undefined when no patch sets one. `read` is a patch reader, which parses shared patches once. */
+/** Returns undefined if no patch sets an installer image. `read` is a patch reader, which parses shared patches once. */
 export function patchedInstaller(node: NodeSpec, read: (node: NodeSpec) => PatchFacts): string | undefined {
   // Most patches set no installer, and parsing them all would dominate the time to plan images.
   if (!node.patches.some(({ text }) => text.includes('image') && /install/i.test(text))) return undefined;

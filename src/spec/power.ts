@@ -29,19 +29,19 @@ export const DEVICE_KINDS = ['redfish', 'ipmi', 'amt', 'pikvm', 'shelly', 'tasmo
 export type DeviceKind = (typeof DEVICE_KINDS)[number];
 
 export interface Device {
-  /** Empty if `address` is invalid, which lint reports. */
+  /** The device's host name or IP address. Empty if `address` is invalid, which lint reports. */
   readonly host: string;
   readonly port: number;
   readonly isTls: boolean;
-  /** Without `username` the secret is USER:PASSWORD. */
+  /** The device's credentials. If `username` is absent, the secret has the form USER:PASSWORD. */
   readonly login?: { readonly username?: string; readonly secret: SecretReference };
-  /** SHA-256, lower-case hexadecimal without colons. */
+  /** The SHA-256 fingerprint of the device's TLS certificate, in lower-case hexadecimal without colons. */
   readonly fingerprint?: string;
   /** The CA file's path, resolved against the cluster file's folder. */
   readonly ca?: string;
   readonly isInsecure?: boolean;
   readonly system?: string;
-  /** IPMI only. */
+  /** The IPMI cipher suite id. Other device kinds do not use it. */
   readonly cipherSuite?: number;
 }
 

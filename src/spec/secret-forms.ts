@@ -4,7 +4,7 @@ export interface DetectedSecret {
   readonly text: string;
   /** A suggested variable name, such as `PRIVATE_KEY`. */
   readonly name: string;
-  /** For messages: `a private key`. */
+  /** Describes the secret in messages, such as `a private key`. */
   readonly what: string;
 }
 

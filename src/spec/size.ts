@@ -14,7 +14,7 @@ export function parseSize(text: string): bigint | undefined {
   return (BigInt(whole + fraction) * factor) / scale;
 }
 
-/** `60%`, `-25%` or `-100GiB`. */
+/** True for a size that is relative to the disk's free space, such as `60%`, `-25%` or `-100GiB`. */
 export function isRelativeSize(text: string): boolean {
   const share = SHARE.exec(text)?.[1];
   if (share !== undefined) return Number(share) > 0 && Number(share) <= 100;

@@ -21,9 +21,9 @@ export interface TemplateOptions {
   readonly workers: number | readonly TemplateMachine[];
   readonly subnet?: string;
   readonly gateway?: string;
-  /** Default: an address of the subnet when there are several control planes. */
+  /** The control plane VIP. Defaults to an address in the subnet if there are several control planes. */
   readonly vip?: string;
-  /** Default: the newest release that the catalogue knows. */
+  /** The Talos version. Defaults to the newest release that the catalogue knows. */
   readonly talos?: string;
   readonly kubernetes?: string;
 }

@@ -6,7 +6,7 @@ import { createPatchReader } from './patch-facts.ts';
 import type { Path } from './tree.ts';
 
 export const TEXT_SAMPLE = 'sample-of-a-rehearsal';
-/** 32 bytes in base64, because a variable may be a WireGuard key, whose length Talos checks. */
+/** A sample key. It has 32 bytes in base64, because a variable may be a WireGuard key, whose length Talos checks. */
 export const KEY_SAMPLE = 'c2FtcGxlLW9mLWEtcmVoZWFyc2FsLS0tLS0tLS0tLS0=';
 const IP_SAMPLE = '192.0.2.213';
 const HOST_SAMPLE = `${TEXT_SAMPLE}.invalid`;

@@ -3,10 +3,10 @@ import type { SecretReference } from './model.ts';
 
 export interface CardSettings {
   readonly bridge?: string;
-  /** 0 means untagged. */
+  /** The card's VLAN tag. 0 means untagged. */
   readonly vlan?: number;
   readonly firewall?: boolean;
-  /** 1 means the bridge's MTU. */
+  /** The card's MTU. The special value 1 makes the card inherit the bridge's MTU. */
   readonly mtu?: number;
 }
 
@@ -26,7 +26,7 @@ export interface VirtualMachine extends CardSettings {
   readonly vmid?: number;
   readonly cores?: number;
   readonly sockets?: number;
-  /** `host`, `x86-64-v2-AES` … */
+  /** The CPU type, such as `host` or `x86-64-v2-AES`. */
   readonly cpu?: string;
   readonly numa?: boolean;
   readonly memoryBytes?: bigint;
@@ -40,7 +40,7 @@ export interface VirtualMachine extends CardSettings {
   /** Names of USB mappings. If absent, the VM's USB devices are left unchanged. */
   readonly usb?: readonly string[];
   readonly tpm?: boolean;
-  /** `order=2,up=30` */
+  /** The startup order and delays in Proxmox syntax, such as `order=2,up=30`. */
   readonly startup?: string;
   /** Entries of `disks` and `hostpci` that Ichor cannot apply, each with the reason. */
   readonly ignored?: readonly { readonly key: 'disks' | 'hostpci'; readonly why: string }[];
@@ -54,7 +54,7 @@ export interface VirtualMachine extends CardSettings {
   readonly machine?: 'q35' | 'i440fx';
   readonly bios?: 'seabios' | 'ovmf';
   readonly scsihw?: string;
-  /** Defaults to whether the image has qemu-guest-agent. */
+  /** Whether the VM has the guest agent device. Defaults to true if the image has qemu-guest-agent. */
   readonly agent?: boolean;
   readonly onboot?: boolean;
   readonly protection?: boolean;
@@ -63,7 +63,7 @@ export interface VirtualMachine extends CardSettings {
 }
 
 export interface VmDataDisk {
-  /** Also the disk's serial number in Proxmox. See `data-disk.ts` for how Talos finds the disk. */
+  /** The disk's name, which is also its serial number in Proxmox. See `data-disk.ts` for how Talos finds the disk. */
   readonly name: string;
   readonly sizeBytes: bigint;
   readonly storage?: string;

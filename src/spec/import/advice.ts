@@ -35,7 +35,7 @@ function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
     .map(({ name }) => check(name, '`links`', 'no class defines these links, so they must be repeated for each new node'));
 }
 
-/** Also checks for the kernel module, which reveals a GPU even if only the schematic id is known. */
+/** Suggests `features.nvidia` for GPU nodes. The kernel module reveals a GPU even if the image is known only by its schematic id. */
 function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] {
   const reason =
     'add `features: { nvidia: {} }` with your `branch` and `driver`, so that `ichor status` checks the GPU. It replaces the NVIDIA extensions and modules';

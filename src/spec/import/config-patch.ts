@@ -10,7 +10,7 @@ import type { PlainMap } from './plain-yaml.ts';
 
 /** One config value to set or delete. */
 export interface Change {
-  /** `v1alpha1` or `kind/name`. */
+  /** The document that contains the value: `v1alpha1` or `kind/name`. */
   readonly document: string;
   readonly header: PlainMap;
   readonly path: readonly string[];

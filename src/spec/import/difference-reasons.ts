@@ -15,7 +15,7 @@ export interface RawDifference {
   readonly steps: readonly string[];
   readonly was: unknown;
   readonly is: unknown;
-  /** Both configs as a whole, by document. */
+  /** The complete old (`was`) and new (`is`) configs, each keyed by document. */
   readonly configs: { readonly was: Documents; readonly is: Documents };
 }
 
@@ -338,7 +338,7 @@ function hasOnlyFlag(document: Readonly<Record<string, unknown>>, flag?: string)
   return isKnown && (flag === undefined || document[flag] === true);
 }
 
-/** Names in a certificate have no order. */
+/** True if the path is a list of certificate SANs, whose order does not matter. */
 export function isNameList(path: string): boolean {
   return /(^|\.)(certSANs|certExtraSANs)$/.test(path);
 }
@@ -404,7 +404,7 @@ function taintsOf(documents: Documents): readonly string[] {
   return [...own, ...others];
 }
 
-/** True if `is` equals `was` with its variables substituted. */
+/** True if the new text (`is`) is the old text (`was`) with its variables substituted. */
 function isFilled(was: string, is: string): boolean {
   const parts = was.split(/\$\{[^}]*\}|\$[A-Za-z_]\w*/);
   if (parts.length < 2) return false;

@@ -10,11 +10,11 @@ import type { PlainMap } from './plain-yaml.ts';
 
 export interface ConfigDifference {
   readonly node: string;
-  /** `v1alpha1`, `LinkConfig/eth0`. */
+  /** The document that differs, such as `v1alpha1` or `LinkConfig/eth0`. */
   readonly document: string;
   /** A path such as `machine.certSANs`. Empty if the difference is about the whole document. */
   readonly path: string;
-  /** As JSON; absent when that side does not have the value. */
+  /** The old value (`was`) and the new value (`is`), as JSON. Each is absent if its config does not set the value. */
   readonly was?: string;
   readonly is?: string;
   readonly reason: string;

@@ -9,7 +9,10 @@ export interface DraftPatch {
   readonly reference?: string;
   /** The original file, if it contains variables. It can be referenced once those variables are declared as references. */
   readonly asWritten?: { readonly reference: string; readonly text: string };
-  /** True: the text already uses `${NAME}`, so known values are not replaced. False: all are replaced. Unset: all except `isOwn` variables. */
+  /**
+   * Controls which known secret values in the text are replaced with `${NAME}`. If true, none are, because the text already has its variables.
+   * If false, all are. If unset, all are except the values of `isOwn` variables.
+   */
   readonly hasOwnVariables?: boolean;
   /**
    * How widely the patch may be shared. `any-role`: all nodes, even of a role that the cluster lacks so far. `these`: only the nodes that have
@@ -18,7 +21,7 @@ export interface DraftPatch {
   readonly reach?: 'any-role' | 'these';
   /** The file in the old project that applied this patch to every node of a role, including future nodes. */
   readonly sharedFile?: string;
-  /** One line, written above the patch. */
+  /** A one-line comment to write above the patch. */
   readonly comment?: string;
   /** Comments on this patch in the old files. */
   readonly remarks?: readonly Remark[];
@@ -36,7 +39,7 @@ export interface DraftNode {
 }
 
 export interface SpecDraft {
-  /** Lines of comment at the top. */
+  /** The comment lines at the top of the cluster file. */
   readonly header: readonly string[];
   readonly values: PlainMap;
   readonly nodes: readonly DraftNode[];

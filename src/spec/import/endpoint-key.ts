@@ -1,4 +1,4 @@
-/** `endpoint` of an imported cluster file. */
+/** Builds the `endpoint` key of an imported cluster file. */
 import { IchorError } from '../../base/errors.ts';
 import type { Document } from '../../talos/documents-text.ts';
 import { ipOf } from '../../talos/effective/links.ts';

@@ -3,7 +3,7 @@ import { NEWEST } from '../../catalog/versions.ts';
 import { documentTable, type DocumentTable, type TypeRef } from '../../talos/documents/tables.ts';
 
 export interface Field {
-  /** `v1alpha1`, `LinkConfig/eth0` */
+  /** The document that contains the field, such as `v1alpha1` or `LinkConfig/eth0`. */
   readonly document: string;
   /** The field's path, as keys and list indices. */
   readonly steps: readonly string[];
@@ -11,7 +11,7 @@ export interface Field {
 
 /** Returns `any` if Talos passes the value through verbatim or does not know the field. */
 export function fieldKind({ document, steps }: Field): 'string' | 'duration' | 'any' | 'other' {
-  // The newest minor still has the fields of the older ones.
+  // Use the schema of the newest Talos minor, which still has the fields of older minors.
   const table = documentTable(NEWEST.minor);
   const root = table.kinds.get(document.split('/')[0] ?? '')?.root;
   const type = root === undefined ? undefined : typeAt(table, { kind: 'named', name: root }, steps);

@@ -44,9 +44,9 @@ export interface ConfigsDraft {
 export interface DraftOptions {
   /** The path of the secrets bundle, as written in the cluster file. */
   readonly secrets: string;
-  /** Ends the sentence "Imported from …". */
+  /** Describes where the configs came from, for the header comment "Imported from …". */
   readonly source: string;
-  /** `platform`, `image` and `boot` of a machine. */
+  /** Returns a machine's `platform`, `image` and `boot` keys. */
   readonly imageOf?: (config: MachineConfig) => PlainMap;
   /** Returns true if a key would render differently from the node's config, so patches must carry its settings. `vip` means `network.vip`. */
   readonly needsPatch?: (node: string, key: Key | 'vip') => boolean;

@@ -61,7 +61,7 @@ export interface ImportedLinkKeys {
   readonly values: PlainMap;
   /** The VIP on the link that has the node's address, which is the link that `network.vip` uses. */
   readonly vip: string | undefined;
-  /** The card that the file names if the config selects "any physical link". */
+  /** The network card that the cluster file selects, if the original config selects "any physical link". */
   readonly card?: string;
 }
 
@@ -116,9 +116,9 @@ function defaultDhcpKeys(config: MachineConfig, ip: string | undefined): Importe
 
 interface Primary {
   readonly entry: PlainMap;
-  /** The entry, or a VLAN of it. */
+  /** The link that has the node's address: `entry` itself, or one of its VLANs. */
   readonly holder: PlainMap;
-  /** Undefined for DHCP. */
+  /** The node's static address with its prefix. Undefined if the link uses DHCP. */
   readonly cidr: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** `literal:` of an imported file. */
+/** Builds the `literal` key of an imported cluster file, which lists the `${NAME}` strings that are not variables. */
 import { unfilledIn } from '../unfilled.ts';
 import type { SpecDraft } from './draft.ts';
 

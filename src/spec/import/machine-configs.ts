@@ -11,7 +11,7 @@ import { asText, plainDocuments } from './plain-yaml.ts';
 import type { PlainMap } from './plain-yaml.ts';
 
 export interface ConfigFile {
-  /** Name without folder. */
+  /** The file name, without its folder. */
   readonly file: string;
   readonly text: string;
 }
@@ -42,14 +42,14 @@ export interface MachineFacts {
   readonly secureboot?: boolean;
   /** The MAC of the card with the machine's address comes first. */
   readonly macs?: readonly string[];
-  /** More than one card has a cable. */
+  /** True if more than one network card is connected. */
   readonly hasSeveralCards?: boolean;
   readonly uuid?: string;
   readonly serial?: string;
   /** The prefix length of the machine's address. */
   readonly prefix?: number;
   readonly gateway?: string;
-  /** In the format of the cluster file's `install.disk`. */
+  /** The install disk, in the format of the cluster file's `install.disk`. */
   readonly installDisk?: string | PlainMap;
   /** The image that the machine booted. */
   readonly booted?: BootedFacts;
@@ -60,7 +60,7 @@ export interface MachineFacts {
 }
 
 export interface BootedFacts {
-  /** Absent if the image was not built by an Image Factory. */
+  /** The image's schematic. Absent if the image was not built by an Image Factory. */
   readonly schematic?: string;
   readonly extensions: readonly string[];
   readonly commandLine: readonly string[];

@@ -6,7 +6,7 @@ export interface ImportNote {
    * but needs review.
    */
   readonly kind: 'lost' | 'changed' | 'secret' | 'check';
-  /** `talconfig.yaml: nodes[0].ignoreHostname` */
+  /** The location that the note is about, such as `talconfig.yaml: nodes[0].ignoreHostname`. */
   readonly place: string;
   readonly what: string;
   readonly reason: string;

@@ -30,7 +30,7 @@ export function isEquivalentToUnset(path: string, value: unknown): boolean {
   return Object.entries(value).every(([key, inner]) => isEquivalentToUnset(`${path}.${key}`, inner));
 }
 
-/** The original with `false` for each switch that it lacks and the rendered config has. */
+/** Returns the original config, with `false` added for each switch that only the rendered config has. */
 export function withSwitchesOff(original: readonly Document[], rendered: readonly Document[]): readonly Document[] {
   const generated = rendered.find(({ kind }) => kind === undefined)?.value;
   return original.map((document) => {

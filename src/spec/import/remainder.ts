@@ -17,7 +17,7 @@ export interface Compared {
   /** The config rendered from the imported keys alone. */
   readonly rendered: readonly Document[];
   readonly original: readonly Document[];
-  /** The card that the file names where the original says "any physical link". */
+  /** The network card that the cluster file selects, if the original config selects "any physical link". */
   readonly card: string | undefined;
   /** False if `rendered` used a different secrets bundle. Differences in secrets are then ignored. */
   readonly hasBundle: boolean;
@@ -129,7 +129,7 @@ function withGroups(node: DraftNode, groups: readonly Group[]): DraftNode {
     some.flatMap(({ reach, changes }) =>
       patchesOf(changes).map((fragment) => ({ text: patchYaml(fragment), ...(reach !== undefined && { reach }) })),
     );
-  // Kept patches come first, because the remainder was computed on top of them.
+  // The old project's patches come first, because the remaining changes were computed with those patches applied.
   if (node.patches.length > 0) return { ...node, patches: [...node.patches, ...patchesIn(ordered)] };
   const isShared = (group: Group): boolean =>
     (group.isOfRole || group.size > 1) &&

@@ -12,7 +12,7 @@ import { secretTextsIn, type SecretText } from './secret-texts.ts';
 
 export interface SecretVariable {
   readonly name: string;
-  /** Undefined if the file cannot be decrypted here. The patch then still has `${NAME}`. */
+  /** The secret's value. Undefined if its file cannot be decrypted on this computer. The patch then still has `${NAME}`. */
   readonly value?: string;
   /** The encrypted file's path in the cluster file. If absent, the value comes from the environment. */
   readonly file?: string;
@@ -152,7 +152,7 @@ function referred({ written, parts }: SecretText, node: string, names: VariableN
   return text;
 }
 
-/** Shorter values would match by coincidence. */
+/** The minimum length of a variable value to search for in patches. Shorter values would match by coincidence. */
 const MIN_VALUE_LENGTH = 4;
 /** Values common to any config. Matching an environment variable with such a value proves nothing. */
 const PLAIN = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;

@@ -28,7 +28,7 @@ export interface TerraformMachine {
 export interface TerraformState {
   readonly machines: readonly TerraformMachine[];
   readonly virtualMachines: readonly VirtualMachine[];
-  /** Texts of `talos_image_factory_schematic`. */
+  /** The YAML of each `talos_image_factory_schematic` resource. */
   readonly schematics: readonly string[];
   /** Resources that would act on nodes or secrets at the next `terraform apply`. */
   readonly owned: readonly string[];
@@ -55,7 +55,7 @@ const ACTS_ON_TALOS =
 export function readTerraform(text: string, name: string): TerraformState {
   const resources = resourcesIn(mapAt(parsed(text, name), 'values', 'root_module'));
   const applied = resources.filter(({ type }) => /^talos_machine(_configuration_apply)?$/.test(type));
-  // During a migration, both kinds of resource can name one node.
+  // During a migration, a `talos_machine` and a `talos_machine_configuration_apply` can refer to the same node.
   const machines = [...new Set(applied.flatMap((one) => nodeOf(one) ?? []))].flatMap((address) => {
     const own = applied.filter((one) => nodeOf(one) === address);
     const first = (key: string) => own.map(({ values }) => asText(values[key])).find(Boolean);

@@ -8,7 +8,7 @@ import { plainDocuments } from './plain-yaml.ts';
 import { itemName, placedRemarks, remarksWithin, withRemarks, type Remark } from './remarks.ts';
 
 const WIDTH = 118;
-/** Groups of keys with an empty line between them. */
+/** The top-level keys in output order. A blank line separates the groups. */
 const ORDER = [
   ['ichor', 'name', 'endpoint', 'talos', 'kubernetes', 'secrets'],
   ['network'],

@@ -175,7 +175,7 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 interface Claim {
-  /** Defaults to error. Disk serials override it, because hypervisors reuse them across VMs. */
+  /** The severity of a duplicate; `error` by default. It is lower for disk serials, because hypervisors reuse them across VMs. */
   readonly severity?: Finding['severity'];
   readonly what: string;
   readonly rule: RuleId;
@@ -198,7 +198,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
           : `on \`${other.node.name}\` and \`${claim.node.name}\``;
       const isApart = claim.rule === 'duplicate-vmid' && haveOtherHosts(other.node, claim.node);
       const unless = isApart ? ', which works only if their hosts are not in the same Proxmox VE cluster' : '';
-      // A machine must match all parts of its identity, so MAC addresses tell clones apart.
+      // Cloned machines share a UUID or serial. Their MACs still tell them apart, because a machine must match all of a node's identifiers.
       const areClones =
         ['duplicate-uuid', 'duplicate-serial'].includes(claim.rule) &&
         [other, claim].every(({ node }) => node.identity.macs.length > 0);

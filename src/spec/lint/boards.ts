@@ -32,7 +32,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     );
 }
 
-/** The Image Factory looks an overlay up by its name alone. */
+/** Checks the board overlay against the official overlays. The Image Factory looks up an overlay by its name alone. */
 function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: source }: Overlay): Found {
   const board = findBoard(name);
   const isOfficial = (image.factory ?? image.installer ?? image.schematic) === undefined;

@@ -10,7 +10,7 @@ export function calicoProblems(context: ValuesContext): readonly ValuesProblem[]
   const pools = listAt(values, 'calicoNetwork', 'ipPools')
     .map((pool) => ({
       cidr: textAt(pool, 'cidr') ?? '',
-      // The operator's default is never VXLAN.
+      // An unset encapsulation counts as not VXLAN, because the Calico operator never defaults to VXLAN.
       encapsulation: textAt(pool, 'encapsulation') ?? '',
       isForPods: listAt(pool, 'allowedUses').join() !== 'LoadBalancer',
     }))

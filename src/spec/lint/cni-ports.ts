@@ -27,7 +27,7 @@ function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
     values['healthChecking'] === false
       ? []
       : [{ protocol: 'tcp', port, effectIfClosed: 'Cilium reports the node as unreachable' }];
-  // The tunnel runs inside of WireGuard. IPsec has no port.
+  // With WireGuard encryption, the pod tunnel needs only the WireGuard port. IPsec does not use a port.
   if (valueAt(values, 'encryption', 'enabled') === true)
     return textAt(values, 'encryption', 'type') === 'wireguard' ? [tunnel(51_871), ...health] : health;
   if (values['routingMode'] === 'native') return health;

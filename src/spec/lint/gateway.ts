@@ -20,7 +20,7 @@ interface DefaultGateway {
   readonly ip: string;
   /** True if an address or direct route of the link covers the gateway. */
   readonly isOnLink: boolean;
-  /** The kernel refuses the route, and the node has no other default route. */
+  /** True if the kernel rejects this route and the node has no other default route. */
   readonly isCutOff: boolean;
 }
 
@@ -101,7 +101,7 @@ function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Findin
       )
       .map(({ network, gateway }) => {
         const where = linkSourcePosition(cluster, node, link);
-        // An IPv6 router may announce the missing network.
+        // Only an IPv4 gateway can cut the node off, because an IPv6 router may advertise the gateway's network.
         const isCutOff = network === undefined && gateway?.includes(':') === false && !hasIpv4Route(config);
         const effect = isCutOff
           ? 'the node has no default route, so it cannot pull its installer and images'

@@ -59,7 +59,7 @@ function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
 interface ComponentProblem {
   readonly argument: string;
   readonly message: string;
-  /** Default true. */
+  /** False if the component will probably, but not certainly, fail to start. Defaults to true. */
   readonly isCertain?: boolean;
 }
 

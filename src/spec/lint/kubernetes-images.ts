@@ -62,7 +62,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
 /** Mirrors Talos' `ValidateKubernetesImageTag`, which only a running node calls. `talosctl validate` misses these errors. */
 function problemOf(node: NodeSpec, whose: string, image: string): Problem | undefined {
   const tag = /.*:v([^@]*)/s.exec(image)?.[1];
-  // Another rule reports problems of `kubernetes` itself.
+  // Another rule reports problems with the version in the `kubernetes` key.
   if (tag === node.kubernetes.replace(/^v/, '')) return undefined;
   const hint = `Give the image the tag ${node.kubernetes}, before the digest if there is one, or remove the image so that its version comes from \`kubernetes\`.`;
   const version = tag === undefined ? undefined : tryParseVersion(tag);

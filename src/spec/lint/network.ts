@@ -91,7 +91,7 @@ function checkStaticBesideDhcp(
   ];
 }
 
-/** Any entry for a link turns off its default DHCP. */
+/** Reports links that are configured with neither an address nor DHCP. Configuring a link at all turns off its default DHCP. */
 function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
   const reached = links.filter((link) => !link.isVirtual && (link.dhcp || link.addresses.length > 0));
   const hasBootAddress =
@@ -276,7 +276,7 @@ function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec): readonl
         const where = document.place(path);
         const message = `${component} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
         found.push({
-          // Such clusters work, but only while the tailnet is up.
+          // This is not an error, because the cluster works as long as the tailnet is up.
           ...byRule('depends-on-extension'),
           message,
           hint: `Use the LAN${subnet === undefined ? '' : ` ${subnet}`}.`,

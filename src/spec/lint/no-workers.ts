@@ -12,7 +12,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   if (planes.length === 0 || planes.length < cluster.nodes.length) return [];
   if (planes.every(({ taintsControlPlane }) => taintsControlPlane)) {
     const problem = {
-      // Workers may be added later, but the GitOps tool is installed now.
+      // Usually a notice, since workers may be added later. With GitOps it is a warning, because the tool's pods need a node right away.
       severity: cluster.gitops === undefined ? 'notice' : 'warning',
       rule: 'no-node-for-workloads',
       message: 'the cluster has no worker, and its control planes are tainted: pods without a toleration stay Pending',

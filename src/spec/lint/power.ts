@@ -1,4 +1,4 @@
-/** Detects power settings that cannot work or would switch the wrong machine. Most findings are warnings, as such files were always accepted. */
+/** Detects power settings that cannot work or would switch the wrong machine. Most findings are warnings, so existing cluster files stay valid. */
 import { byRule, type RuleId } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';

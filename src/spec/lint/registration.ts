@@ -99,7 +99,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
 }
 
 function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
-  // From 1.14 on, a patch and `taints:` give the same KubeNodeConfig.
+  // From Talos 1.14 on, a patch and `taints:` give the same KubeNodeConfig.
   if (isAtLeastMinor(node.talos, '1.14')) return [];
   return cluster.patchesOf(node).documents.flatMap((document) => {
     const path = ['machine', 'nodeTaints'];

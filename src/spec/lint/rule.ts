@@ -12,7 +12,7 @@ export interface LintedCluster extends Cluster {
   patchesOf(node: NodeSpec): PatchFacts;
 }
 
-/** The same cluster with its machine configs. */
+/** A `LintedCluster` that also provides each node's rendered machine config. */
 export interface ConfiguredCluster extends LintedCluster {
   /** The node's effective config, or undefined if it could not be rendered. */
   configOf(node: NodeSpec): EffectiveConfig | undefined;

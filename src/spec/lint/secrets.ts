@@ -54,7 +54,7 @@ function textSecrets(cluster: LintedCluster, value: unknown, path: Path): readon
   });
 }
 
-/** An unquoted all-digit password is parsed as a number. */
+/** True for a non-empty string or a number. Numbers count because YAML parses an unquoted all-digit password as a number. */
 function isWritten(value: unknown): boolean {
   return (typeof value === 'string' && value !== '') || typeof value === 'number' || typeof value === 'bigint';
 }
@@ -179,7 +179,7 @@ function referencesIn(value: unknown, path: Path, file: string): readonly Path[]
 }
 
 interface WrittenSecret {
-  /** `password`, or "a login under `https_proxy`". */
+  /** Describes the secret in a message, such as `password` or "a login under `https_proxy`". */
   readonly what: string;
   readonly path: Path;
   readonly text: string;

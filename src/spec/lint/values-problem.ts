@@ -19,7 +19,7 @@ export interface ValuesProblem extends Problem {
   readonly value: string;
 }
 
-/** `predicate` continues a sentence whose subject is the value. */
+/** Creates a problem about an add-on value. The message is the value's name followed by `predicate`, such as "is required". */
 export function cannotWork(value: string, predicate: string, hint = 'Remove the value.'): ValuesProblem {
   return { ...byRule('addon-values'), value, message: `\`${value}\` ${predicate}`, hint };
 }

@@ -136,7 +136,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
 }
 
 const GIB = 2n ** 30n;
-/** Talos' documented minimum. */
+/** The minimum memory for each role, according to the Talos documentation. */
 const LEAST_MEMORY = { controlplane: 2n * GIB, worker: GIB } as const;
 /** CPU types below x86-64-v2, which Talos has required since 1.0 (talos/docs system-requirements). */
 const OLD_PROCESSORS =

@@ -36,7 +36,7 @@ export const volumeConfigRules: readonly ConfigRule[] = [
 ];
 
 function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVolume): readonly Finding[] {
-  // Talos' validation reports these volumes at their position in the patch.
+  // Skip volumes from patches: Talos' config validation already reports a missing disk, at its position in the patch.
   if (volume.isFromPatch || volume.isUnpartitioned) return [];
   if (Object.keys(volume.disk).length > 0 || volume.kind === 'system' || volume.kind === 'existing') return [];
   const path = ['nodes', node.name, 'volumes', volume.name];

@@ -18,7 +18,7 @@ export type LinkChoice =
 export type LinkType = 'physical' | 'bond' | 'bridge' | 'dummy' | 'wireguard';
 
 export interface DesiredRoute {
-  /** Absent for the default route. */
+  /** The destination network. Absent for the default route. */
   readonly destination?: string;
   readonly gateway?: string;
   readonly rest: LinkFields;
@@ -35,7 +35,7 @@ export interface Addressing {
   /** Addresses in CIDR notation. */
   readonly addresses: readonly string[];
   readonly routes: readonly DesiredRoute[];
-  /** Undefined if the file does not set it. */
+  /** Whether the link uses DHCP. Undefined if the cluster file does not say. */
   readonly dhcp?: boolean;
   readonly dhcpOptions: LinkFields;
   readonly mtu?: number;

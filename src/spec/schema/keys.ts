@@ -8,7 +8,7 @@ export interface SchemaKey {
   readonly path: string;
   /** The path under which the key is documented. It may differ from `path` if the key is valid at several paths. */
   readonly entry: string;
-  /** `list of text`, `true or false` */
+  /** The key's type in words, such as `true or false`. */
   readonly type: string;
   readonly schema: z.core.$ZodType;
 }
@@ -16,7 +16,7 @@ export interface SchemaKey {
 /** Every key path, in schema order. A key shared by several union branches is listed once. */
 export function schemaKeys(): readonly SchemaKey[] {
   const found = fieldsBelow(documentSchema, '');
-  // A map used at several paths is documented under the shortest.
+  // A map used at several paths is documented under the shortest path.
   const homes = new Map<unknown, string>();
   for (const { owner, parent } of found) {
     const known = homes.get(owner);

@@ -91,7 +91,7 @@ const COLLECTIONS: Readonly<Record<string, TemplateFunction>> = {
   get: (map, key) => itemOf(map, key) ?? '',
   hasKey: (map, key) => isRecord(map) && Object.hasOwn(map, goText(key)),
   has: (item, list) => Array.isArray(list) && list.some((other) => jsonText(other) === jsonText(item)),
-  // Sprig's order is random, so templates sort the result.
+  // Sprig returns the keys in random order, so no template depends on the order.
   keys: (...maps) => maps.filter(isRecord).flatMap((map) => Object.keys(map).toSorted()),
   values: (map) => (isRecord(map) ? Object.values(map) : []),
   dig: (...values) => values.slice(0, -2).reduce(itemOf, values.at(-1)) ?? values.at(-2),
@@ -212,7 +212,7 @@ function satisfies(text: string, constraint: string): boolean {
   return constraint.split('||').some((all) =>
     [...all.matchAll(COMPARISON)].every(([, operator = '=', other = '']) => {
       const [release = '', pre] = other.split('-');
-      // `-0` comes before every pre-release.
+      // In semver, the suffix `-0` sorts before every other pre-release of the same version.
       const found =
         pre === '0' ? compareVersions(text.split('-')[0] ?? '', release) || 1 : compareVersions(version, other);
       const holds = operator === '!=' ? found !== 0 : operator.includes(found < 0 ? '<' : found > 0 ? '>' : '=');

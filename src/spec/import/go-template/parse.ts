@@ -5,7 +5,7 @@ import { requireSteps } from './budget.ts';
 export type Operand =
   | { readonly kind: 'constant'; readonly value: unknown }
   | { readonly kind: 'function'; readonly name: string }
-  /** `of` is `.`, `$`, `$name` or a parenthesised pipeline. */
+  /** A field access. Its receiver, `of`, is `.`, `$`, `$name` or a parenthesised pipeline. */
   | { readonly kind: 'fields'; readonly of: string | Pipeline; readonly names: readonly string[] };
 
 export interface Pipeline {
@@ -15,7 +15,7 @@ export interface Pipeline {
   readonly commands: readonly (readonly Operand[])[];
 }
 
-/** An action as it is written, for messages. */
+/** The source text and line of a `{{ … }}` action, for error messages. */
 export interface Action {
   readonly text: string;
   readonly line: number;
@@ -58,7 +58,7 @@ export function parseTemplate(template: string): readonly TemplateNode[] {
 type Piece = string | Action;
 
 const ACTION = /\{\{(-\s)?(\s*\/\*[^]*?\*\/\s*?|(?:"(?:\\.|[^"\\\n])*"|`[^`]*`|[^"`])*?)(\s-)?\}\}/y;
-/** Keeps the search for an action's end short. */
+/** The maximum length of a `{{ … }}` action. It bounds the search for the closing braces. */
 const LONGEST_ACTION = 65_536;
 
 /** Splits a template into text and actions. `{{-` and `-}}` trim adjacent whitespace. */

@@ -4,7 +4,7 @@ import { pathText } from '../../../talos/documents/finding.ts';
 import { itemName, type Remark } from '../remarks.ts';
 
 export interface FileComment extends Remark {
-  /** `nodes[0].patches[1]` */
+  /** The path of the commented value in talconfig.yaml, such as `nodes[0].patches[1]`. */
   readonly place: string;
 }
 

@@ -12,7 +12,7 @@ import type { SecretVariable } from '../secret-variables.ts';
 import { document } from './devices.ts';
 import { patchYaml } from './links.ts';
 
-/** Document kinds added after 1.14.0-alpha.2. */
+/** Document kinds added after Talos 1.14.0-alpha.2. */
 const LATER = ['SecurityProfileConfig', 'KubeCoreDNSConfig'];
 const ENCRYPTION = 'KubeEtcdEncryptionConfig';
 const EARLY_KEY = 'key1';
@@ -31,7 +31,7 @@ function withEarlyKey(value: PlainObject): PlainObject {
   return JSON.parse(JSON.stringify(value).replace('"name":"key2"', `"name":"${EARLY_KEY}"`));
 }
 
-/** Migrates a config to the 1.14 document format, for comparison. */
+/** Migrates a config to the Talos 1.14 document format, for comparison. */
 export function inDocuments(documents: readonly Document[], talos: string): readonly Document[] {
   if (!hasKubernetesDocuments(parseContract(talos))) return documents;
   const { text } = migrateConfig(encodeDocumentsFor(documents, talos), { from: 'v1.11.0', to: talos });

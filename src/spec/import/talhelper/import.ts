@@ -45,11 +45,11 @@ import { clusterRemarks, nodeRemarks } from './subjects.ts';
 import { withoutInstaller } from './without-installer.ts';
 
 export interface ImportTools {
-  /** Any bundle will do, because the patch order does not depend on secrets. */
+  /** The secrets for trial renders. Any bundle will do, because the patch order does not depend on secrets. */
   readonly bundle: SecretsBundle;
   /** Computes the installer for a requested image. */
   readonly installerOf: InstallerOf;
-  /** The keys for an installer that is not talhelper's own. */
+  /** Returns the cluster file's image keys for an installer that talhelper did not compute itself. */
   readonly imageOf: (machine: MachineImage) => ImportedImageKeys;
   /** Converts a path in talconfig.yaml to the path to write in the cluster file. */
   readonly relocated: (path: string) => string;
@@ -131,7 +131,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   };
 }
 
-/** The variable for the secretbox key. Empty unless the project has a secrets file and uses the 1.14 documents. */
+/** The variable for the secretbox key. Empty unless the project has a secrets file and uses the Talos 1.14 documents. */
 function encryptionKey(
   { talos, secrets, hasEncryptedSecrets }: Project,
   bundle: SecretsBundle,

@@ -28,7 +28,7 @@ import type { Device } from './devices.ts';
 import type { Project, ProjectNode } from './project.ts';
 
 export interface NetworkDraft {
-  /** `address`, `mac`, `link`, `links`, `gateway`. */
+  /** The node's network keys for the cluster file: `address`, `mac`, `link`, `links` and `gateway`. */
   readonly values: PlainMap;
   readonly patches: readonly DraftPatch[];
   /** The VIP on the link that carries the address. */
@@ -78,7 +78,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
     values: without({
       address: own ?? reserved,
       mac,
-      // A MAC-only link needs no `link`, because its entry is matched by MAC.
+      // Omit the `link` key if the primary link is selected only by MAC, because the MAC already identifies its entry.
       link: primary.name === '' || isOnVlan || (form.isDocumented && isMacOnly(primary)) ? undefined : primary.name,
       gateway,
       links: links.length > 0 ? links : undefined,
@@ -88,7 +88,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
   };
 }
 
-/** Before 1.12, a link chosen by selector needs no name. */
+/** Before Talos 1.12, a link chosen by selector needs no name. */
 function legacyDevices(interfaces: unknown): readonly Device[] {
   return namedDevices(interfaces).map((device) => ({ ...device, name: asText(device.value['interface']) ?? '' }));
 }
@@ -233,7 +233,7 @@ function documentVlan(parent: string, vlan: PlainMap): PlainMap {
   });
 }
 
-/** v1alpha1 keys that are passed through unchanged before 1.12. */
+/** v1alpha1 keys that are passed through unchanged before Talos 1.12. */
 function legacyRest(value: PlainMap): PlainMap {
   const { dhcpOptions, wireguard, dummy, ignore } = value;
   return { dhcpOptions, wireguard, dummy, ignore };

@@ -133,7 +133,7 @@ function machineFragment(project: Project, node: ProjectNode, bundle: SecretsBun
         diskSelector: values['installDiskSelector'] ?? undefined,
         image: installerImage(project, node),
         extraKernelArgs: usesUkiCommandLine(contract) ? undefined : repeatedKernelArgs(node),
-        // For earlier contracts, the generator sets `wipe` itself.
+        // For config formats before Talos 1.14, the generator sets `wipe` itself.
         wipe: hasKubernetesDocuments(contract) ? false : undefined,
       }),
       disks: nonEmpty(values['machineDisks']),
@@ -255,7 +255,7 @@ function templatedLabels(project: Project, node: ProjectNode, documents: readonl
   return nodeFields(project, node, values);
 }
 
-/** Since 1.14, the generated CNI document is removed if the project has any `cniConfig`. */
+/** Since Talos 1.14, the generated CNI document is removed if the project has any `cniConfig`. */
 function withoutCni(project: Project, documents: readonly Document[]): readonly Document[] {
   const { cniConfig } = project.values;
   if (!isRecord(cniConfig) || !hasKubernetesDocuments(parseContract(project.talos))) return documents;
@@ -349,7 +349,7 @@ function templated(patch: PatchSource, legacy: PlainMap): string {
   return isTemplate(patch.text) ? renderGoTemplate(patch.text, legacy, patch.place) : patch.text;
 }
 
-/** Uses JSON, which is an unambiguous subset of YAML. */
+/** Serialises a fragment as a patch. Uses JSON, which is an unambiguous subset of YAML. */
 export function patchText(fragment: PlainMap): string {
   return JSON.stringify(fragment, (_, value: unknown) => (typeof value === 'bigint' ? Number(value) : value));
 }

@@ -77,7 +77,7 @@ export interface Project {
   readonly comments: readonly FileComment[];
 }
 
-/** The default of talhelper 3.1.16 when no version is written. */
+/** The Talos version that talhelper 3.1.16 uses if the project sets none. */
 const DEFAULT_TALOS = 'v1.13.8';
 const SECRET_FILES = ['talsecret.yaml', 'talsecret.sops.yaml', 'talsecret.yml', 'talsecret.sops.yml'];
 

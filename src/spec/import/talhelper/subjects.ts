@@ -72,7 +72,7 @@ export function nodeRemarks({ comments }: Project, node: ProjectNode, values: Pl
   });
 }
 
-/** Patches and manifests carry their comments themselves. */
+/** True for a comment on a patch or extra manifest. Such a comment is imported together with that item. */
 function isListed({ place }: FileComment): boolean {
   return /(^|\.)(patches|extraManifests)\[\d+\]$/.test(place);
 }

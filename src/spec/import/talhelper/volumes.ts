@@ -40,7 +40,7 @@ function nativeVolume(volume: PlainMap, isSystem: boolean): PlainMap | undefined
     Object.keys(rest).length === 0 &&
     Object.keys(others).length === 0 &&
     (isSystem || match !== undefined) &&
-    // Only a patch can refer to a passphrase as a secret.
+    // A volume with a passphrase must stay a patch, because only patches can replace the passphrase with a secret reference.
     !JSON.stringify(encryption ?? null).includes('"passphrase"') &&
     isSize(minSize) &&
     (isSize(maxSize) || isRelativeSize(asText(maxSize) ?? '')) &&

@@ -120,7 +120,7 @@ function templateInput(
   { node: host, address: ip, role, data, talos, kubernetes, schematic }: Inputs,
 ): TemplateInput {
   const { project, env } = source;
-  // Use a copy for probe data, so that it does not take the names of real variables.
+  // A trial run with made-up data uses a copy of the secrets, so that its variables do not use up the names of real variables.
   const secrets = data === node.data ? source.secrets : source.secrets.copy();
   const common = secrets.split(project.data, recordOf(source.encrypted)['data'], []);
   const own = secrets.split(data, recordOf(encrypted)['data'], [node.host]);

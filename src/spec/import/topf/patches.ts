@@ -114,7 +114,7 @@ export function keptPatch(
   };
 }
 
-/** An installer in a patch would pin the Talos version. */
+/** True if the path is the installer image. Keeping that image in a patch would pin the Talos version. */
 function isInstaller(document: string, path: readonly string[]): boolean {
   return (
     (document === 'v1alpha1' ? 'machine.install.image' : document === 'UnattendedInstallConfig' && 'installer') ===

@@ -10,7 +10,7 @@ import type { SecretVariable } from '../secret-variables.ts';
 const VALS = /^ref\+[a-z0-9]+:\/\//;
 
 export class TopfSecrets {
-  /** Variables by marker. */
+  /** The secret variables, keyed by the marker string that replaces each secret in a template run. */
   readonly #known = new Map<string, SecretVariable>();
   readonly #file: string | undefined;
 
