@@ -82,7 +82,7 @@ function Sidebar({
         <img src="icon.svg" alt="" width="20" height="20" />
         Ichor
         {fleet?.isSimulated && (
-          <span class="tag" title="No real machine is shown.">
+          <span class="tag" title="All machines shown are simulated.">
             simulated
           </span>
         )}

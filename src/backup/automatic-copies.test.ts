@@ -89,8 +89,8 @@ test('a truncated snapshot is not stored, and no older copy is deleted', async (
 
 test.each([
   ['loses the file', () => undefined, named(4)],
-  ['drops its end', (bytes: Buffer) => bytes.subarray(0, -1), 'differed from what was written'],
-  ['changes a byte', (bytes: Buffer) => bytes.fill(1, bytes.length - 1), 'differed from what was written'],
+  ['drops its end', (bytes: Buffer) => bytes.subarray(0, -1), 'differs from the data written'],
+  ['changes a byte', (bytes: Buffer) => bytes.fill(1, bytes.length - 1), 'differs from the data written'],
 ])('if the storage reports success but %s, the backup fails and no good copy is deleted', async (_, spoil, message) => {
   const { place, save, left } = folderWith(THREE);
   const write: BackupPlace['write'] = async (name, chunks) => {

@@ -13,7 +13,7 @@ export class MissingKeyError extends IchorError {
       'failed',
       `${bundle} does not decrypt the cluster's Secrets: it lacks the ${key}. etcd is saved as ${location}, but that backup cannot restore the cluster alone`,
       {
-        hint: 'The bundle is probably outdated. Get the one from after the last `ichor rotate` (`git pull`), and run the command again. No older backup was deleted.',
+        hint: 'The bundle is probably outdated. Get the bundle that the last `ichor rotate` wrote (`git pull`), and run the command again. No older backup was deleted.',
       },
     );
   }

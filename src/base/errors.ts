@@ -18,7 +18,7 @@ interface CodeMeaning {
 }
 
 export const ERROR_CODES = {
-  'invalid-input': { exit: 1, http: 400, meaning: 'The spec, a flag or a file that was given is wrong.' },
+  'invalid-input': { exit: 1, http: 400, meaning: 'The cluster file, a flag or an input file is invalid.' },
   'not-found': { exit: 1, http: 404, meaning: 'A file, node or name that was asked for does not exist.' },
   'secret-unavailable': {
     exit: 1,
@@ -26,14 +26,14 @@ export const ERROR_CODES = {
     meaning: 'A secret reference could not be resolved, or a key to decrypt with is missing.',
   },
   'changes-pending': { exit: 2, http: 200, meaning: 'Changes are pending.' },
-  failed: { exit: 3, http: 502, meaning: 'A node or service did not do what was asked of it.' },
+  failed: { exit: 3, http: 502, meaning: 'A node or service failed to carry out a request.' },
   unsupported: {
     exit: 3,
     http: 501,
     meaning: 'The node or service does not support this call in its current version or state.',
   },
   'permission-denied': { exit: 3, http: 403, meaning: 'The credentials are known but do not allow this.' },
-  refused: { exit: 4, http: 409, meaning: 'An invariant forbids it, or a confirmation is missing.' },
+  refused: { exit: 4, http: 409, meaning: 'A safety check forbids the action, or a confirmation is missing.' },
   'world-moved': { exit: 4, http: 409, meaning: 'State that the plan depends on has changed since it was read.' },
   'identity-mismatch': { exit: 4, http: 409, meaning: 'The machine that answered is not the expected one.' },
   unreachable: { exit: 5, http: 503, meaning: 'Nothing answered, or the connection broke.' },

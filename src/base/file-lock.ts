@@ -41,7 +41,7 @@ export async function tryFileLock(
       return { kind: 'taken', owner: other };
     await removeStaleLock(path, present);
   }
-  throw new IchorError('refused', `the lock ${path} keeps changing its owner`, {
+  throw new IchorError('refused', `the lock ${path} keeps being taken by other processes`, {
     hint: 'Are several runs being started at once? Try again.',
   });
 }
@@ -106,7 +106,7 @@ async function readEntry(path: string): Promise<Entry | undefined> {
   if (isEntry(value)) return value;
   // Download locks written by earlier versions contain only the process id.
   if (typeof value === 'number') return { pid: value, host: '', since: 0, command: 'ichor' };
-  throw new IchorError('invalid-input', `${path} is not a lock file of this version of Ichor`, {
+  throw new IchorError('invalid-input', `${path} is not a lock file that this version of Ichor can read`, {
     hint: 'If no other run is active, delete the lock file.',
   });
 }

@@ -68,7 +68,7 @@ export function socketKey(host: string, port: number): string {
 
 export function parseWorld(text: string, file: string): World {
   const refuse = (why: string): never => {
-    throw new IchorError('invalid-input', `${file} is not a world file of this version of Ichor: ${why}`, {
+    throw new IchorError('invalid-input', `${file} is not a world file that this version of Ichor can read: ${why}`, {
       hint: 'Start `ichor sim` again and pass the world file that it writes.',
     });
   };

@@ -132,7 +132,7 @@ class Walk {
     this.#aliased += size;
     if (this.#aliased <= YAML_LIMITS.aliasedValues) return size;
     const most = YAML_LIMITS.aliasedValues.toLocaleString('en');
-    const message = `the aliases up to here add more than ${most} values, the limit for one file`;
+    const message = `the YAML aliases up to this point expand to more than ${most} values, the limit for one file`;
     return this.#stop(new YAMLParseError(at, 'RESOURCE_EXHAUSTION', message));
   }
 

@@ -40,7 +40,7 @@ export function renderFailure(reason: unknown): string {
     return `error: ${fileText(reason)}\n  hint: ${reason.code === 'ENOSPC' ? 'Free some disk space, or use another path.' : 'Check the path, and the permissions of the file and its folder.'}`;
   if (!(reason instanceof IchorError)) {
     const stack = reason instanceof Error && reason.stack !== undefined ? reason.stack : messageOf(reason);
-    return `error: a defect in Ichor: ${messageOf(reason)}\n${stack}\nPlease report it with what you ran.`;
+    return `error: a defect in Ichor: ${messageOf(reason)}\n${stack}\nPlease report it with the command that you ran.`;
   }
   const where = reason.where === undefined ? '' : `${reason.where.file}:${reason.where.line}:${reason.where.column}: `;
   const hint = reason.hint === undefined ? '' : `\n  hint: ${reason.hint}`;

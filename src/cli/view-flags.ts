@@ -4,14 +4,14 @@ export const viewFlags = {
   tlsCert: {
     kind: 'parsed',
     parse: String,
-    brief: 'Serve with TLS: the certificate and its chain, as PEM. A renewed one is reloaded',
+    brief: 'The TLS certificate and its chain, as PEM; reloaded after a renewal',
     optional: true,
     placeholder: 'FILE',
   },
-  tlsKey: { kind: 'parsed', parse: String, brief: 'The key of that certificate', optional: true, placeholder: 'FILE' },
+  tlsKey: { kind: 'parsed', parse: String, brief: 'The private key for --tls-cert', optional: true, placeholder: 'FILE' },
   insecureHttp: {
     kind: 'boolean',
-    brief: 'Serve the web view without TLS beyond loopback: anyone on the network can read its token',
+    brief: 'Serve the web view without TLS on a non-loopback address: anyone on the network can read its token',
     default: false,
   },
   allowHost: {

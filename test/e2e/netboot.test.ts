@@ -142,7 +142,7 @@ describe('ichor export netboot', () => {
   });
 
   it.each([
-    [['--to', 'x'], 'Ichor does not know where the machines will find these files'],
+    [['--to', 'x'], 'no URL is set for the server that will host the boot files'],
     [['--to', 'x', '--server', 'ftp://10.0.4.2'], 'is not the URL of an HTTP server'],
     [['--to', 'x', '--server', 'http://10.0.4.2/a\nshell'], 'is not the URL of an HTTP server'],
     [['--to', 'x', '--server', 'http://10.0.4.2/a || shell'], 'is not the URL of an HTTP server'],

@@ -27,7 +27,7 @@ export function documentAnswers(term: string, talos: string): readonly Answer[] 
     const fields = kind === undefined ? undefined : table.types.get(kind.root)?.fields;
     if (kind === undefined || fields === undefined) return otherMinorAnswers(head, minor);
     const lines = [
-      `A document of Talos ${minor}${kind.named ? ', one for each name' : ''}.`,
+      `A document of Talos ${minor}${kind.named ? '; a config can have several, with different names' : ''}.`,
       ...fields.map(({ key }) => `${key}: ${fieldFacts(head, [key], minor)?.type ?? 'anything'}`),
     ];
     return [{ kind: 'document', title: head, lines }];

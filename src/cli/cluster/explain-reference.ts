@@ -100,7 +100,7 @@ function ruleAnswers(name: string): readonly Answer[] {
   const accepting =
     why === undefined
       ? [
-          `To accept it${rule.severity === 'any' || rule.severity.includes('error') ? ' where it is not an error' : ''}, add to the cluster file:`,
+          `To accept it${rule.severity === 'any' || rule.severity.includes('error') ? ' (unless it is reported as an error)' : ''}, add to the cluster file:`,
           '  accept:',
           `    - { rule: ${name}, reason: "…" }`,
         ]

@@ -95,7 +95,7 @@ async function chooseMachine(machines: readonly Survey[], prompts: Prompts | und
   const [first, second] = machines;
   if (first === undefined)
     throw new IchorError('invalid-input', 'no machine is waiting to be added', {
-      hint: 'Boot the machine from a Talos image, and check --subnet and --mac. With --mac and --disk alone, it is added without being contacted.',
+      hint: 'Boot the machine from a Talos image, and check --subnet and --mac. To add a machine without contacting it, pass only --mac and --disk.',
     });
   if (second === undefined) return first;
   if (prompts === undefined)

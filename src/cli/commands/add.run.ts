@@ -115,7 +115,7 @@ async function refuseInvalidResult(
   const wrong = findings.find(({ severity }) => severity === 'error');
   if (wrong === undefined) return;
   const isDisk = findings.some(({ rule }) => rule === 'nowhere-to-install');
-  throw new IchorError('invalid-input', `${node.name} cannot be added like this: ${wrong.message}`, {
+  throw new IchorError('invalid-input', `${node.name} cannot be added with these settings: ${wrong.message}`, {
     hint: isDisk
       ? 'Nothing was written. Add --disk nvme, ssd, hdd, virtio or a selector from `ichor discover`, or a --class that sets the disk. --discover reads the disks of a machine in maintenance mode.'
       : 'Nothing was written.',

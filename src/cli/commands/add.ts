@@ -58,7 +58,7 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
       },
       discover: {
         kind: 'boolean',
-        brief: 'Look for machines in maintenance mode, not at the boot server',
+        brief: 'Scan for machines in maintenance mode, instead of using the boot server’s list',
         default: false,
       },
       subnet: {

@@ -31,7 +31,7 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
       },
       prune: {
         kind: 'boolean',
-        brief: 'Also remove settings that the nodes have and the file never had',
+        brief: 'Also remove node settings that were never in the cluster file',
         default: false,
       },
       age: {

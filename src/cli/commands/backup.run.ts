@@ -30,7 +30,7 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
     this,
     environment.simulated === undefined
       ? 'warning: this backup is only on this computer. Specify a share or a bucket with `backup.to` or --to.'
-      : 'Backups of simulated machines stay with the simulation, unless --to gives a destination.',
+      : 'Backups of simulated machines are stored with the simulation’s state, unless you pass --to.',
   );
 }
 

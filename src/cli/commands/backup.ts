@@ -59,7 +59,7 @@ const verify = buildCommand<FileFlags & OutputFlags, [string], IchorContext>({
   parameters: { flags: { ...fileFlag, ...outputFlag }, aliases, positional },
   docs: docsOf(
     'Decrypt a backup in memory, check every byte of it, and show what it holds',
-    'It also takes plain etcd snapshots and the files of talos-backup, and needs no cluster. The exit code is 1 if the file is damaged, or if its secrets bundle does not decrypt its Secrets.',
+    'It also accepts plain etcd snapshots and talos-backup files, and needs no cluster. The exit code is 1 if the file is damaged, or if its secrets bundle does not decrypt its Secrets.',
   ),
 });
 
@@ -71,7 +71,7 @@ const prune = buildCommand<PruneFlags, [], IchorContext>({
   },
   docs: docsOf(
     'Delete the backups that `backup.retention` does not keep',
-    'The newest good backup is verified first, and always stays. Files with other names are never touched.',
+    'The newest good backup is verified first, and is always kept. Files that are not named like Ichor’s backups are never touched.',
   ),
 });
 

@@ -42,7 +42,7 @@ export const completeCommand = buildCommand<Record<never, never>, string[], Icho
   parameters: {
     positional: {
       kind: 'array',
-      parameter: { brief: 'The words of the line, the last one unfinished', parse: String, placeholder: 'WORD' },
+      parameter: { brief: 'The words typed so far; the last one is completed', parse: String, placeholder: 'WORD' },
     },
   },
   docs: { brief: 'Propose completions for a command line' },

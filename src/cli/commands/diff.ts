@@ -15,8 +15,8 @@ export const diffCommand = buildCommand<DiffFlags, [string, string], IchorContex
     positional: {
       kind: 'tuple',
       parameters: [
-        { brief: 'One cluster file', parse: String, placeholder: 'A' },
-        { brief: 'The other', parse: String, placeholder: 'B' },
+        { brief: 'The first cluster file', parse: String, placeholder: 'A' },
+        { brief: 'The second cluster file', parse: String, placeholder: 'B' },
       ],
     },
   },

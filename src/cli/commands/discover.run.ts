@@ -63,7 +63,7 @@ function unscannableSubnetError(subnet: string | undefined): IchorError {
         hint: 'Pass a smaller range that contains the machines, a /16 at most, with --subnet.',
       })
     : new IchorError('invalid-input', `${subnet} is not an IPv4 network that can be searched`, {
-        hint: 'Write it as 192.168.1.0/24. `ichor check --live` looks for the machines of the file, also on IPv6.',
+        hint: 'Write it as 192.168.1.0/24. `ichor check --live` checks the machines in the cluster file, including IPv6 ones.',
       });
 }
 

@@ -26,7 +26,7 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
       },
       write: {
         kind: 'boolean',
-        brief: 'Write the current address of each node with `dhcp` or `reserved` into the cluster file',
+        brief: 'Update the cluster file with the current addresses of `dhcp` and `reserved` nodes',
         default: false,
       },
       dryRun: { kind: 'boolean', brief: 'With --write: show the diff, and write nothing', default: false },
@@ -38,7 +38,7 @@ export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorConte
   },
   docs: docsOf(
     BRIEFS.discover,
-    'It connects once to the Talos API (TCP port 50000) of each address in the subnet. A machine without a config is listed as in maintenance, and one of another cluster as foreign.',
+    'It connects once to the Talos API (TCP port 50000) of each address in the subnet. Machines without a config are listed as "maintenance", and those of another cluster as "foreign".',
     'Machines are matched to the nodes of the file by MAC, UUID or serial number. Without a file, pass --subnet. A large subnet is scanned one /22 at a time until all nodes are found, up to a /16.',
     '--write also updates base files, and keeps static addresses, comments and order.',
   ),

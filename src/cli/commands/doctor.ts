@@ -17,7 +17,7 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
       listen: {
         kind: 'parsed',
         parse: String,
-        brief: 'Address and port of the boot server (default: as `ichor serve netboot` finds them)',
+        brief: 'Address and port of the boot server (default: same as for `ichor serve netboot`)',
         optional: true,
         placeholder: 'IP:PORT',
       },
@@ -35,7 +35,7 @@ const netboot = buildCommand<DoctorNetbootFlags, string[], IchorContext>({
     '',
     'Without arguments, run it on the boot server’s computer. It checks DHCP servers, other boot servers, ports and the firewall.',
     'If `ichor serve netboot` is running, it also fetches every boot file as a machine would. It asks for DHCP offers and changes nothing.',
-    'Exit code 0: nothing is wrong. 3: something is.',
+    'Exit code 0: no problem found. 3: a problem was found.',
   ),
 });
 
@@ -82,7 +82,7 @@ const cluster = buildCommand<DoctorFlags, string[], IchorContext>({
   docs: docsOf(
     'Find out what is wrong with the cluster, why, and what fixes it (the default)',
     'Reads services, logs, network, disks, etcd and pods, even while Kubernetes or etcd is down. Without --probe it changes nothing.',
-    'Given an error message, it explains it, and needs no cluster.',
+    'Pass an error message to get an explanation; this needs no cluster.',
     'Exit code 0: no problem, or only warnings. 3: a problem.',
   ),
 });

@@ -16,7 +16,7 @@ const vip = buildCommand<OperationFlags, [], IchorContext>({
     'Fail the VIP over, and measure the downtime of the Kubernetes API',
     'The control plane that holds the VIP releases it, as before a reboot, and keeps running. Connections through the VIP break. After a power cut, a failover takes longer: up to a minute.',
     'The node gets its config back at the end, even after Ctrl-C. If this computer fails, Talos restores the config within three minutes. With kube-vip, the drill deletes its pod instead.',
-    'Exit code 0: another control plane answers. 1: invalid input. 2: --dry-run found work. 3: no node took it over. 4: refused. 5: unreachable. 130: interrupted.',
+    'Exit code 0: another control plane answers. 1: invalid input. 2: --dry-run found work. 3: no node took over the VIP. 4: refused. 5: unreachable. 130: interrupted.',
   ),
 });
 
@@ -31,7 +31,7 @@ const node = buildCommand<OperationFlags, [string], IchorContext>({
     'Reboot a node without a drain, and measure how the cluster recovers',
     'The node boots through its firmware, as after a power cut. Its pods are not evicted, and PodDisruptionBudgets do not apply. Ichor first checks quorum, storage and gates, as for `ichor reboot`.',
     'It reports how long the endpoint was down, the Node was NotReady and pods were Pending.',
-    'Exit code 0: it is back. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
+    'Exit code 0: the node is back. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });
 

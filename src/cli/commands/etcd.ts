@@ -16,8 +16,8 @@ const status = buildCommand<EtcdFlags, [], IchorContext>({
   loader: async () => (await import('./etcd.run.ts')).runEtcdStatus,
   parameters: { flags: { ...fileFlag, ...worldFlag, ...outputFlag }, aliases: { f: 'file', o: 'output' } },
   docs: docsOf(
-    'Show the members of etcd: leader, size against the quota, lag',
-    'LAG is the number of log entries that a member has not applied yet. It needs neither quorum nor the Kubernetes API.',
+    'Show the members of etcd: leader, database size and quota, lag',
+    'LAG is the number of log entries that a member has not applied yet. The command needs neither quorum nor the Kubernetes API.',
     'Exit code 0: all members are healthy. 3: a member does not answer, has no leader, or has raised an alarm. 5: no member answers.',
   ),
 });
@@ -43,7 +43,7 @@ const defrag = buildCommand<OperationFlags, [], IchorContext>({
   parameters: { flags: operationFlags, aliases: { f: 'file', y: 'yes', o: 'output' } },
   docs: docsOf(
     'Defragment the database of each etcd member',
-    'Members go one at a time, the leader last. A member does not answer meanwhile, so all must be healthy. It also works during an etcd alarm; `ichor etcd alarms --clear` also clears the alarm.',
+    'Members are defragmented one at a time, the leader last. Each is unavailable during its turn, so all must be healthy. It also works during an etcd alarm; `ichor etcd alarms --clear` also clears the alarm.',
     'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -19,7 +19,7 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
       talos: {
         kind: 'parsed',
         parse: String,
-        brief: 'The Talos version to explain for (default: that of the cluster file)',
+        brief: 'The Talos version that the explanation applies to (default: from the cluster file)',
         optional: true,
         placeholder: 'vX.Y.Z',
       },
@@ -32,7 +32,7 @@ export const explainCommand = buildCommand<ExplainFlags, [string, string?], Icho
       },
       live: {
         kind: 'boolean',
-        brief: 'For a feature or hardware profile of the file: run its checks on the cluster',
+        brief: 'Run the checks of the given feature or hardware profile against the cluster',
         default: false,
       },
       ...worldFlag,

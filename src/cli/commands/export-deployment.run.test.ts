@@ -54,7 +54,7 @@ test.each([[['--git', 'ssh://git@git.example/ops']], [['--git=git@git.example:op
 
 test.each([
   [[], '--image is missing'],
-  [[...IMAGE, '--namespace', 'kube-system'], 'a namespace for Ichor alone'],
+  [[...IMAGE, '--namespace', 'kube-system'], 'a dedicated namespace'],
   [[...IMAGE, '--replicas', '0'], 'a number from 1 to 99'],
   [[...IMAGE, '--', '--aply'], 'has no flag --aply'],
   [[...IMAGE, '--', '--listen=0.0.0.0:80'], 'the manifests set --listen'],

@@ -28,23 +28,23 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
         kind: 'parsed',
         parse: matching(
           /^(?!default$|kube-)[a-z\d]([a-z\d-]{0,55}[a-z\d])?$/,
-          'a namespace for Ichor alone, such as ichor',
+          'a dedicated namespace, such as ichor',
         ),
-        brief: 'A namespace for Ichor alone; the store gets NAME-store (default: ichor)',
+        brief: 'A dedicated namespace for Ichor; its state is kept in a second one, NAME-store (default: ichor)',
         optional: true,
         placeholder: 'NAME',
       },
       replicas: {
         kind: 'parsed',
         parse: (text) => Number(matching(/^[1-9]\d?$/, 'a number from 1 to 99')(text)),
-        brief: 'How many pods share the clusters (default: 2)',
+        brief: 'The number of pods; the clusters are divided among them (default: 2)',
         optional: true,
         placeholder: 'COUNT',
       },
       volume: {
         kind: 'parsed',
         parse: matching(/^[a-z\d]([a-z\d.-]{0,251}[a-z\d])?$/, 'the name of a PersistentVolumeClaim'),
-        brief: 'A ReadWriteMany PersistentVolumeClaim for copies of etcd, if `backup.to` names no bucket',
+        brief: 'A ReadWriteMany PersistentVolumeClaim for etcd backups, if `backup.to` is not an S3 bucket',
         optional: true,
         placeholder: 'CLAIM',
       },
@@ -57,7 +57,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
   docs: docsOf(
     'Print Kubernetes manifests or a systemd unit for `ichor watch`',
     'The manifests have a Deployment that meets the restricted Pod Security level, a PodDisruptionBudget, a Service for metrics, and a Role for Leases and Secrets in one namespace. They hold no secret; their first lines name the Secrets to create.',
-    'The unit runs this installation as the current user, in the current directory, so that it shares locks with your own commands.',
+    'The systemd unit runs this copy of Ichor as the current user, in the current directory, so that it shares locks with your own commands.',
   ),
 });
 

@@ -35,7 +35,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   const left = selected.filter((node) => !nodes.includes(node)).map(({ name }) => name);
   if (nodes.length === 0)
     throw new IchorError('invalid-input', `no node of ${cluster.file} can be identified at boot`, {
-      hint: 'Give each node its `mac`: `ichor discover` lists those of machines in maintenance.',
+      hint: 'Give each node its `mac`: `ichor discover` lists the MACs of machines in maintenance mode.',
     });
   const server = serverOf(flags, nodes);
   const folder = resolve(this.cwd, flags.to);
@@ -141,7 +141,7 @@ function serverOf(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string
   throw new IchorError(
     'invalid-input',
     only === undefined
-      ? 'Ichor does not know where the machines will find these files'
+      ? 'no URL is set for the server that will host the boot files'
       : `the nodes use different boot servers: ${named.join(', ')}`,
     {
       hint:

@@ -127,7 +127,7 @@ const balancer = buildCommand<ExportBalancerFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     'Print an HAProxy or nginx config for the Kubernetes API',
-    'This is for an endpoint with `outside`. The backends are the control planes of the file, so export it again before a control plane joins and after one leaves. It holds no secret.',
+    'Use it if the endpoint is an external load balancer (`outside`). The backends are the control planes in the cluster file, so export the config again before a control plane joins and after one leaves. It holds no secret.',
   ),
 });
 
@@ -148,7 +148,7 @@ const reservations = buildCommand<ExportReservationsFlags, [string?], IchorConte
   },
   docs: docsOf(
     'Print DHCP reservations for the nodes',
-    'Nodes with a static address are included, so that your DHCP server does not lease it to another device. For ISC dhcpd and Kea, use `ichor export netboot`.',
+    'Nodes with a static address are included, so that your DHCP server does not lease their addresses to other devices. For ISC dhcpd and Kea, use `ichor export netboot`.',
   ),
 });
 
@@ -199,7 +199,7 @@ const feature = buildCommand<ExportFeatureFlags, [string], IchorContext>({
   },
   docs: docsOf(
     'Write a feature’s manifests or values for kubectl, Helm, Argo CD or Flux',
-    'The files are generated from the cluster file, and each begins with its purpose. It installs nothing, and never overwrites a file that it did not write.',
+    'The files are generated from the cluster file, and each begins with a comment on its purpose. The command installs nothing, and never overwrites a file that it did not write.',
   ),
 });
 
@@ -234,7 +234,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
   },
   docs: docsOf(
     'Write a page about this cluster for colleagues and coding agents',
-    'The page has the rules of Talos, the commands, and the nodes. In an existing file, Ichor replaces only its own part. A file without such a part needs --append.',
+    'The page has the rules of Talos, the commands, and the nodes. In an existing file, Ichor replaces only the section that it wrote. A file without that section needs --append.',
   ),
 });
 

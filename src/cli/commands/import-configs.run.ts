@@ -29,7 +29,7 @@ export const VERSIONS_UNVERIFIED_NOTE: ImportNote = {
   place: 'talos, image',
   what: 'taken from the configs',
   reason:
-    'an upgrade does not rewrite a config. If `ichor plan` shows an upgrade, use `ichor import cluster`, which asks the nodes',
+    'these may be out of date, because an upgrade does not rewrite a config. If `ichor plan` shows an upgrade, use `ichor import cluster`, which asks the nodes',
 };
 
 /** Writes the cluster file and, with --secrets-to, the secrets. Checks first that both can be written. */
@@ -69,6 +69,6 @@ function bundleNote(missing: string | undefined): ImportNote {
   const reason =
     missing === undefined
       ? 'the secrets are not in the cluster file; --secrets-to extracts them from the configs as a bundle'
-      : `put the cluster’s own bundle at this path, because these configs do not hold all of it: ${missing}`;
+      : `put the cluster’s own bundle at this path, because these configs lack some of its secrets: ${missing}`;
   return { kind: 'check', place: 'secrets', what: DEFAULT_SECRETS, reason };
 }

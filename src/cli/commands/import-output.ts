@@ -146,7 +146,7 @@ export function refuseExisting(context: IchorContext, flags: ImportFlags): void 
 
 const TITLES = {
   lost: 'Not carried over',
-  changed: 'Written in another way',
+  changed: 'Converted to a different form',
   secret: 'No longer encrypted',
   check: 'To check',
 } as const;
@@ -169,7 +169,7 @@ function summary({ notes, differences, findings, notCompared }: ImportReport, fi
   if (errors.length > 0)
     lines.push(
       '',
-      'Errors to fix first. Those in the cluster file have a comment `# Fix: …`, and `ichor check` shows all again:',
+      'Errors to fix first. Those in the cluster file are marked `# Fix: …`; `ichor check` lists them all:',
       ...new Set(errors.map(errorLine)),
     );
   return lines.join('\n');

@@ -84,7 +84,7 @@ const secretsTo = {
 } as const;
 
 const LISTED = [
-  'It lists on standard error what it could not convert, with place and reason. It does not change the old files or contact a node. The exit code is 1 if the new file has errors to fix.',
+  'Anything that cannot be converted is listed on standard error, with its location and the reason. It does not change the old files or contact a node. The exit code is 1 if the new file has errors to fix.',
 ];
 
 const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
@@ -96,8 +96,8 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
         'FILE',
       ),
       context: textFlag('The context of the talosconfig (default: the current one)', 'NAME'),
-      endpoints: listFlag('Control planes to ask, in place of those of the talosconfig', 'ADDRESS'),
-      nodes: listFlag('Also import these nodes, which discovery misses', 'ADDRESS'),
+      endpoints: listFlag('Control planes to query, instead of the talosconfig’s endpoints', 'ADDRESS'),
+      nodes: listFlag('Additional nodes to import, if discovery does not find them', 'ADDRESS'),
       skipUnreachable: { kind: 'boolean', brief: 'Skip nodes that do not answer', default: false },
       proxmox: textFlag('Ask this Proxmox VE for each VM’s id and host, with the token in $PROXMOX_TOKEN', 'URL'),
       proxmoxFingerprint: textFlag('The fingerprint of a self-signed Proxmox certificate', 'SHA256'),
@@ -123,7 +123,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
     flags: {
       ...projectFlags,
       envFile: listFlag(
-        'Files with variables, as `talhelper genconfig --env-file` takes them (default: talenv.yaml …)',
+        'Variable files, as for `talhelper genconfig --env-file` (default: talenv.yaml …)',
       ),
       secretFile: listFlag(
         'The secrets, as `talhelper genconfig --secret-file` takes them (default: talsecret.yaml …)',
@@ -170,7 +170,7 @@ const topfCommand = buildCommand<ImportTopfFlags, [string?], IchorContext>({
   docs: docsOf(
     'Convert a topf project',
     'It reads topf.yaml and its patches as topf does, and decrypts SOPS files with your key. The new file refers to your patch files and secrets bundle, and has the rendered templates.',
-    'Other encrypted values go to variables.sops.yaml, and `env` and `ref+…` become secret references. It runs no program of the project.',
+    'Other encrypted values go to variables.sops.yaml, and `env` and `ref+…` become secret references. It never runs the project’s programs.',
     ...LISTED,
   ),
 });
@@ -191,7 +191,7 @@ const talosctlCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
   },
   docs: docsOf(
     'Convert machine configs, such as those of `talosctl gen config`',
-    'It reads controlplane.yaml, worker.yaml, NAME.yaml, and the output of `talosctl get machineconfig -o yaml`. What differs between nodes becomes a patch of the node. Secrets stay out of the cluster file; --secrets-to extracts them.',
+    'It reads controlplane.yaml, worker.yaml, NAME.yaml, and the output of `talosctl get machineconfig -o yaml`. Differences between nodes become per-node patches. Secrets stay out of the cluster file; --secrets-to extracts them.',
     ...LISTED,
   ),
 });
@@ -271,7 +271,7 @@ const liveCommand = buildCommand<ImportLiveFlags, [string, ...string[]], IchorCo
     positional: {
       kind: 'array',
       parameter: {
-        brief: 'The node, then settings as the plan names them (default: all that the file lacks)',
+        brief: 'The node, then the settings to import, named as in the plan (default: all that the cluster file lacks)',
         parse: String,
         placeholder: 'NODE SETTING',
       },

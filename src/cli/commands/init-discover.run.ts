@@ -60,10 +60,10 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
   if (yes && machines === undefined)
     throw wrong(
       '--yes needs --machines N',
-      "With the expected count, Ichor notices a missing machine, or one that isn't yours.",
+      "The expected number of machines lets Ichor detect a missing machine, or one that isn't yours.",
     );
   if (!yes && !canAsk(context))
-    throw new IchorError('refused', 'there is no terminal to confirm the proposals in', {
+    throw new IchorError('refused', 'the proposed settings cannot be confirmed without a terminal', {
       hint: 'Add --yes --machines N to accept the proposals.',
     });
   return subnet;
@@ -113,7 +113,7 @@ async function acceptProposal(
     });
   say(context, `${renderProposals(nodes)}\n`);
   if (vip === undefined && nodes[1]?.role === 'controlplane')
-    say(context, `Without --vip, the Kubernetes endpoint is ${nodes[0]?.name} alone.`);
+    say(context, `Without --vip, the Kubernetes endpoint points only to ${nodes[0]?.name}.`);
   return proposal;
 }
 

@@ -27,6 +27,6 @@ export async function runInit(
   if (output === 'json') return printJson(this, { file });
   say(
     this,
-    `Wrote ${file}. Fill in what is marked, then: ichor check, ichor rehearse ${shellWord(file)}, ichor secrets generate --own-key, ichor plan, ichor apply`,
+    `Wrote ${file}. Fill in the marked values, then: ichor check, ichor rehearse ${shellWord(file)}, ichor secrets generate --own-key, ichor plan, ichor apply`,
   );
 }

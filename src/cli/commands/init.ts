@@ -37,7 +37,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
     flags: {
       discover: {
         kind: 'boolean',
-        brief: 'Find the machines in maintenance mode in --subnet, and write their file and secrets',
+        brief: 'Scan --subnet for machines in maintenance mode, and write a cluster file and secrets for them',
         default: false,
       },
       yes: { kind: 'boolean', brief: 'With --discover: accept the proposals without asking', default: false },
@@ -61,12 +61,12 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
       gateway: optionalText('The subnet’s gateway (default: the first address)', 'IP'),
       vip: optionalText('A free address in the subnet, as the VIP of the Kubernetes API', 'IP'),
       talos: optionalText('Talos version (default: the newest that this Ichor knows)', 'vX.Y.Z'),
-      kubernetes: optionalText('Kubernetes version (default: that of this Talos)', 'vX.Y.Z'),
-      print: { kind: 'boolean', brief: 'Print it instead of writing a file', default: false },
+      kubernetes: optionalText('Kubernetes version (default: the Talos version’s default)', 'vX.Y.Z'),
+      print: { kind: 'boolean', brief: 'Print the cluster file instead of writing it', default: false },
       age: recipientFlag,
       schema: {
         kind: 'boolean',
-        brief: 'Only write cluster.schema.json again, as after an update of Ichor',
+        brief: 'Only regenerate cluster.schema.json, for example after updating Ichor',
         default: false,
       },
       ...worldFlag,
@@ -83,6 +83,6 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
     'With --discover, it proposes roles, names, addresses, install disks and hardware, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
     '--yes needs --machines, uses only blank disks, and sets a VIP only from --vip.',
     'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
-    'It never overwrites a cluster file, secrets or a key. Editors validate and complete the file by cluster.schema.json, which is written beside it.',
+    'It never overwrites a cluster file, secrets or a key. It also writes cluster.schema.json, which editors use for validation and completion.',
   ),
 });

@@ -24,7 +24,7 @@ export function parseDays(text: string): number {
 }
 
 const REPLACING =
-  'It contacts the cluster only before it replaces an entry of another CA. It then keeps a copy of the file, and never replaces a credential that works with one that does not.';
+  'The cluster is contacted only to replace an existing entry that has a different CA. Ichor then keeps a copy of the old file, and never replaces working credentials with broken ones.';
 
 const flags = {
   ...fileFlag,
@@ -45,7 +45,7 @@ const flags = {
   },
   replace: {
     kind: 'boolean',
-    brief: 'Replace an entry of this name that has another CA',
+    brief: 'Replace an existing entry of the same name, even if its CA differs',
     default: false,
   },
   ...outputFlag,

@@ -40,7 +40,7 @@ export const rebootingFlags = {
   rebootMode: {
     kind: 'enum',
     values: ['default', 'powercycle'],
-    brief: 'powercycle reboots and upgrades through the firmware, not by kexec',
+    brief: 'With powercycle, reboots and upgrades go through the firmware instead of kexec',
     optional: true,
   },
 } as const;

@@ -17,7 +17,7 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
     flags: {
       ...fileFlag,
       write: { kind: 'boolean', brief: 'Write the newest compatible versions into the file', default: false },
-      patch: { kind: 'boolean', brief: 'Count and write only patch releases', default: false },
+      patch: { kind: 'boolean', brief: 'Consider only patch releases as updates', default: false },
       offline: {
         kind: 'boolean',
         brief: 'Use no network or secrets, only previously known versions',
@@ -38,7 +38,7 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
   },
   docs: docsOf(
     BRIEFS.outdated,
-    'For each it shows what runs, what the file says, the newest patch release, and the newest version that fits the others. It never changes the cluster.',
+    'For each component it shows the running version, the version in the cluster file, the newest patch release, and the newest version compatible with the other components. It never changes the cluster.',
     'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would make the file invalid.',
   ),
 });

@@ -87,7 +87,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
 }
 
 function refuseFlags({ observation, since, out, prune }: PlanFlags): void {
-  if (prune) throw new IchorError('invalid-input', '--prune needs the running nodes', { hint: 'Leave --offline out.' });
+  if (prune) throw new IchorError('invalid-input', '--prune needs the running nodes', { hint: 'Omit --offline.' });
   if ((observation === undefined) === (since === undefined))
     throw new IchorError('invalid-input', '--offline needs --observation FILE or --since REVISION, but not both', {
       hint: '`ichor status --out FILE` writes an observation.',

@@ -115,7 +115,7 @@ function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): n
 function planWithoutSecrets(cluster: Cluster): IchorError {
   return new IchorError(
     'refused',
-    `there is no secrets bundle ${cluster.secrets}: a saved plan needs the secrets that it was created with`,
+    `there is no secrets bundle ${cluster.secrets}: a plan that uses temporary secrets cannot be saved`,
     { hint: 'Create the bundle with `ichor secrets generate`, or plan without --out.' },
   );
 }
@@ -123,7 +123,7 @@ function planWithoutSecrets(cluster: Cluster): IchorError {
 function warnOfTemporarySecrets(context: IchorContext, cluster: Cluster): void {
   say(
     context,
-    `${cluster.secrets} does not exist yet; this plan uses temporary secrets. Machines that already run a config count as another cluster's.`,
+    `${cluster.secrets} does not exist yet; this plan uses temporary secrets. Machines that already run a config are treated as members of another cluster.`,
   );
 }
 

@@ -33,7 +33,7 @@ export const confirmFlag = {
   confirm: {
     kind: 'parsed',
     parse: String,
-    brief: 'Give a consent that the plan names, such as reboot:cp-1 or erase:w-1/sdb',
+    brief: 'Consent to an action that the plan lists, such as reboot:cp-1 or erase:w-1/sdb',
     optional: true,
     variadic: ',',
     placeholder: 'ACTION:SUBJECT',

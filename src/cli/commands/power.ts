@@ -28,7 +28,7 @@ const aliases = { f: 'file', y: 'yes', o: 'output' } as const;
 const positional = { kind: 'tuple', parameters: [nodeParameter] } as const;
 const cutFlags = {
   ...operationFlags,
-  force: { kind: 'boolean', brief: 'Do not drain the node, or wait for what it is doing', default: false },
+  force: { kind: 'boolean', brief: 'Skip the drain, and do not wait for the node’s current operation', default: false },
 } as const;
 
 const GUARDS =
@@ -42,7 +42,7 @@ const status = buildCommand<PowerStatusFlags, [string?], IchorContext>({
     positional: { kind: 'tuple', parameters: [{ ...nodeParameter, optional: true }] },
   },
   docs: docsOf(
-    'Show what BMCs and plugs report',
+    'Show the power state that BMCs and smart plugs report',
     'It asks only these devices, and needs neither Talos nor Kubernetes. It fails if a device cannot be read or controls the wrong machine.',
   ),
 });
@@ -52,7 +52,7 @@ const on = buildCommand<OperationFlags, [string], IchorContext>({
   parameters: { flags: operationFlags, aliases, positional },
   docs: docsOf(
     'Power a machine on',
-    'It ends when a device reports the machine on. With Wake-on-LAN or a person, it ends when Talos answers.',
+    'The command waits until a power device reports that the machine is on. With Wake-on-LAN or a manual start, it waits until Talos answers.',
   ),
 });
 
@@ -95,7 +95,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
       url: {
         kind: 'parsed',
         parse: String,
-        brief: "The ISO for cd (default: the node's, at the Image Factory), or the boot file for http",
+        brief: "With --from cd: the ISO (default: the node's ISO at the Image Factory). With --from http: the boot file",
         optional: true,
         placeholder: 'URL',
       },
@@ -109,7 +109,7 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
     positional,
   },
   docs: docsOf(
-    'Restart a machine, and choose what it boots once',
+    'Restart a machine with a one-time boot source',
     'The command ends when Talos answers. Then, even after a failure, the boot override is cleared and the ISO is ejected.',
     GUARDS,
   ),

@@ -11,7 +11,7 @@ const aliases = { f: 'file', y: 'yes', o: 'output' } as const;
 const positional = { kind: 'tuple', parameters: [nodeParameter] } as const;
 
 const GATES =
-  'It waits while another control plane is down or another run disrupts nodes, and refuses if etcd would lose quorum. The only control plane needs `--confirm reboot:NODE`, or `stop:NODE` for a shutdown.';
+  'It waits while another control plane is down or another run disrupts nodes, and refuses if etcd would lose quorum. If the node is the only control plane, it needs `--confirm reboot:NODE`, or `stop:NODE` for a shutdown.';
 const CODES =
   'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.';
 
@@ -70,7 +70,7 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
   docs: docsOf(
     BRIEFS.shutdown,
     GATES,
-    'A single node is drained first; with --all none is. The command ends when the node no longer answers.',
+    'The node is drained first; --all skips draining. The command ends when the node no longer answers.',
     CODES,
   ),
 });

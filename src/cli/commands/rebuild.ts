@@ -31,7 +31,7 @@ const wipeFlags = {
   },
   wipeDisk: {
     kind: 'boolean',
-    brief: 'Wipe the whole system disk of bare metal; it then boots from USB or the network',
+    brief: 'Wipe the whole system disk of each bare-metal machine; it then boots from USB or the network',
     default: false,
   },
 } as const;
@@ -62,7 +62,7 @@ export const rebuildCommand = buildCommand<RebuildFlags, [], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.rebuild,
-    'Bare metal loses its config and EPHEMERAL, and keeps its other volumes. A VM gets a new system disk, and keeps its other disks. Before the first wipe Ichor saves an etcd',
+    'A bare-metal machine loses its config and EPHEMERAL, and keeps its other volumes. A VM gets a new system disk, and keeps its other disks. Before the first wipe Ichor saves an etcd',
     'backup and the Secrets under `keep`, and checks images, permissions, and that each node can return to maintenance mode. It then continues as `ichor apply`.',
     'The whole cluster needs `--confirm destroy:CLUSTER`, and each machine `erase:NODE`. After an interruption run it again, on any computer: it wipes nothing that is already rebuilt.',
   ),
@@ -75,13 +75,13 @@ export const destroyCommand = buildCommand<DestroyFlags, [], IchorContext>({
   parameters: {
     flags: {
       ...wipeFlags,
-      off: { kind: 'boolean', brief: 'Switch bare metal off instead of leaving it in maintenance', default: false },
+      off: { kind: 'boolean', brief: 'Power bare-metal machines off instead of leaving them in maintenance mode', default: false },
     },
     aliases,
   },
   docs: docsOf(
     BRIEFS.destroy,
-    'Bare metal loses its config and EPHEMERAL, and waits in maintenance. VMs are deleted with their data disks. Before the first wipe Ichor lists what is lost and what outlives',
+    'A bare-metal machine loses its config and EPHEMERAL, and waits in maintenance. VMs are deleted with their data disks. Before the first wipe Ichor lists what is lost and what outlives',
     'the cluster, and saves an etcd backup and the Secrets under `keep`. The cluster file and the secrets stay.',
     'The whole cluster needs `--confirm destroy:CLUSTER`, each machine `erase:NODE`, and each data disk `erase:NODE/DISK`. After an interruption run it again.',
   ),

@@ -189,7 +189,7 @@ export interface Outcome {
 export function outcomeOf(exit: number, conditions: readonly Condition[]): Outcome {
   const failed = conditions.filter(({ state }) => state === 'failed');
   if (exit !== 0 || failed.length === 0) return { exit };
-  return { exit: 3, message: `not done: ${failed.map(({ title }) => title).join('; ')} (the lines with ✗)` };
+  return { exit: 3, message: `these checks failed: ${failed.map(({ title }) => title).join('; ')} (the lines with ✗)` };
 }
 
 /** True if pods cannot run yet. Ignores hardware and feature checks, which wait for device plugins or operators instead of a CNI. */

@@ -33,11 +33,11 @@ export const rehearseCommand = buildCommand<RehearseFlags, [string?], IchorConte
       seed: {
         kind: 'parsed',
         parse: String,
-        brief: 'The same seed makes the same machines',
+        brief: 'Random seed; the same seed generates the same machines',
         default: 'ichor',
         placeholder: 'TEXT',
       },
-      ui: { kind: 'boolean', brief: 'Also show it in the web view, until stopped', default: false },
+      ui: { kind: 'boolean', brief: 'Also show the rehearsal in the web view, until stopped', default: false },
       ...verboseFlag,
       ...outputFlag,
     },

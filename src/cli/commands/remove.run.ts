@@ -46,6 +46,6 @@ async function removeFromFile(
   const { findings } = await loadFile(context, cluster.file);
   // A feature or a patch may still name the node.
   if (!hasErrors(findings)) return;
-  say(context, `The cluster file still needs ${node} elsewhere. Correct this by hand before the next command:`);
+  say(context, `The cluster file still refers to ${node} elsewhere. Correct this by hand before the next command:`);
   say(context, renderShortFindings(errorsIn(findings), stderrColours(context)));
 }

@@ -36,7 +36,7 @@ export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>(
       annotate: { kind: 'boolean', brief: 'Show beside each line where its value comes from', default: false },
       heldBack: {
         kind: 'boolean',
-        brief: 'Include the parts that features hold back until a node is ready for them',
+        brief: 'Include feature settings that are normally withheld until the node is ready for them',
         default: false,
       },
       ...outputFlag,

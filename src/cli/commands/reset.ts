@@ -39,7 +39,7 @@ export const resetCommand = buildCommand<ResetFlags, string[], IchorContext>({
     BRIEFS.reset,
     'With only NODE, it wipes the config and EPHEMERAL, and the node waits in maintenance mode. Otherwise it wipes only the volumes and disks that you name.',
     '`system-disk` also wipes every disk with a system volume. The machine then needs the network or a USB drive to boot.',
-    'Each loss needs a consent, such as `--confirm erase:w-1/sdb`. Ichor refuses if etcd cannot lose the control plane.',
+    'Each loss needs a consent, such as `--confirm erase:w-1/sdb`. Ichor refuses to reset a control plane that etcd cannot spare.',
     'Exit code 0: done. 1: invalid input, or there is no such disk. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -48,7 +48,7 @@ async function unpackFiles(
 ): Promise<string> {
   const file = archive?.manifest.clusterFile;
   if (archive === undefined || file === undefined)
-    throw new IchorError('not-found', `there is no cluster file here, and ${path} holds none`, {
+    throw new IchorError('not-found', `there is no cluster file here, and ${path} does not contain one`, {
       hint: 'Run this in the folder with the cluster file and its secrets bundle, or specify the file with --file.',
     });
   const written = await unpackProject(archive, context.cwd);

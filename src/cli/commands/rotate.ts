@@ -41,7 +41,7 @@ export const rotateCommand = buildCommand<
   },
   docs: docsOf(
     BRIEFS.rotate,
-    'The new secret is stored in the bundle before any node gets it. If the run is interrupted, run it again to finish. `ichor rotate all` is the answer to a leaked bundle. `ichor secrets rotate` only encrypts a file again, and changes no secret of the cluster.',
+    'The new secret is stored in the bundle before any node gets it. If the run is interrupted, run it again to finish. If the bundle has leaked, run `ichor rotate all`. `ichor secrets rotate` only re-encrypts a file, and changes no secret of the cluster.',
     'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -64,5 +64,5 @@ test.each(['', ', image: { kernelArgs: [-talos.halt_if_installed] }'])(
 test("the runbook says that a boot order in the notes may differ from Ichor's", async () => {
   const page = await run(`${METAL}, boot: { primary: usb }, notes: { firmware: [USB first] }`, 'runbook', 'box');
 
-  expect(page).toContain('Recommended boot order: disk, then USB. Where a note below differs');
+  expect(page).toContain('Recommended boot order: disk, then USB. If a note below gives a different order');
 });

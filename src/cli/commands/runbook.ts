@@ -11,7 +11,7 @@ export const runbookCommand = buildCommand<FileFlags, [string], IchorContext>({
   parameters: { flags: fileFlag, aliases: { f: 'file' }, positional: { kind: 'tuple', parameters: [nodeParameter] } },
   docs: docsOf(
     BRIEFS.runbook,
-    'The page says what and where the machine is, and has its console, firmware settings and spare media, and the steps from "no answer" to maintenance mode. It is made from',
-    'the cluster file alone: write what Ichor cannot know under `notes`. It holds no secret.',
+    'The page lists the machine’s details, location, console, firmware settings and spare media, and the steps to get it into maintenance mode if it stops answering. It is generated from',
+    'the cluster file alone, so put any other information under `notes`. The page holds no secret.',
   ),
 });

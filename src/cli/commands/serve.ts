@@ -21,7 +21,7 @@ const armFlags = {
   arm: {
     kind: 'parsed',
     parse: String,
-    brief: 'Give these nodes their config without asking, once each',
+    brief: 'Serve each of these nodes its config once, without asking for approval',
     optional: true,
     variadic: ',',
     placeholder: 'NAME',

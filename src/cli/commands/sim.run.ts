@@ -203,7 +203,7 @@ async function readLatencies(path: string, file: string): Promise<Partial<Latenc
   try {
     return parseLatencies(JSON.parse(readTextFile(path, file)));
   } catch (reason) {
-    throw new IchorError('invalid-input', `${file} holds no latencies: ${messageOf(reason)}`, {
+    throw new IchorError('invalid-input', `${file} is not a valid latencies file: ${messageOf(reason)}`, {
       hint: `The file must be a JSON object of milliseconds; the keys are ${Object.keys(DEFAULT_LATENCIES).join(', ')}.`,
       cause: reason,
     });

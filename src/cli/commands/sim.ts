@@ -10,7 +10,7 @@ import { parseSpeed } from './rehearse.ts';
 const CONTROL_EXAMPLES = [
   '{"machine":"cp-1","fault":{"kind":"silent"}}   also dead, heal, restart, wrong-certificate, clock-skew, disk-missing, install-fails, boot-fails, kernel-log, boot-entry, address, images, file',
   '{"machine":"cp-1","power":"off"}               or on',
-  '{"rule":{"machine":"cp-1","method":"Bootstrap","fault":{"kind":"broken"}}}   a rule as in a fault script, from now on',
+  '{"rule":{"machine":"cp-1","method":"Bootstrap","fault":{"kind":"broken"}}}   adds a rule, written as in a fault script',
   '{"do":"inspect"}                               or release (replies that are held), clear (all rules), install-cni',
   '{"do":"settle"}                                answers when the machines have stopped changing',
 ];
@@ -51,21 +51,21 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       seed: {
         kind: 'parsed',
         parse: String,
-        brief: 'The same seed makes the same machines',
+        brief: 'Random seed; the same seed generates the same machines',
         default: 'ichor',
         placeholder: 'TEXT',
       },
       faults: {
         kind: 'parsed',
         parse: String,
-        brief: 'A JSON file of faults for calls',
+        brief: 'A JSON file of faults to inject into API calls',
         optional: true,
         placeholder: 'FILE',
       },
       latencies: {
         kind: 'parsed',
         parse: String,
-        brief: 'A JSON file of how long things take, in milliseconds: {"install": 60000}',
+        brief: 'A JSON file of simulated durations, in milliseconds: {"install": 60000}',
         optional: true,
         placeholder: 'FILE',
       },
@@ -73,7 +73,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief:
-          'Data on a disk at the start: NODE=KIND or NODE/DISK=KIND, with talos, lvm, ceph, zfs, windows, linux or mbr',
+          'Existing data on a disk: NODE=KIND or NODE/DISK=KIND, where KIND is talos, lvm, ceph, zfs, windows, linux or mbr',
         optional: true,
         variadic: ',',
         placeholder: 'NODE=KIND',
@@ -85,7 +85,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       },
       realAddresses: {
         kind: 'boolean',
-        brief: 'Listen on the file’s own addresses, for talosctl and kubectl (in a network namespace that has them)',
+        brief: 'Listen on the nodes’ real addresses, so that talosctl and kubectl work (needs a network namespace with those addresses)',
         default: false,
       },
       kernelArgs: {
@@ -100,7 +100,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
         brief: 'Boot the machines by PXE, from a boot server in the same network namespace',
         default: false,
       },
-      explain: { kind: 'boolean', brief: 'Print what is simulated with its sources, and exit', default: false },
+      explain: { kind: 'boolean', brief: 'List the simulated behaviours and their sources, and exit', default: false },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },

@@ -17,7 +17,7 @@ const text = { kind: 'parsed', parse: notEmpty, optional: true } as const;
 const toggle = { kind: 'boolean', default: false, withNegated: false } as const;
 
 export const unattendedFlags: FlagParametersForType<UnattendedFlags, IchorContext> = {
-  apply: { ...toggle, brief: 'Apply what needs no consent; nodes go down only in a maintenance window' },
+  apply: { ...toggle, brief: 'Apply changes that need no consent; nodes go down only in a maintenance window' },
   order: {
     ...text,
     variadic: ',',
@@ -25,7 +25,7 @@ export const unattendedFlags: FlagParametersForType<UnattendedFlags, IchorContex
     placeholder: 'CLUSTER',
   },
   git: { ...text, brief: 'Read the files from this repository', placeholder: 'URL' },
-  branch: { ...text, brief: "The branch to follow (default: the repository's own)", placeholder: 'NAME' },
+  branch: { ...text, brief: "The branch to follow (default: the repository's default branch)", placeholder: 'NAME' },
   fromCommit: {
     ...text,
     parse: parseCommit,

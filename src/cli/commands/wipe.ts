@@ -21,7 +21,7 @@ export const wipeCommand = buildCommand<OperationFlags, [string, string], IchorC
   },
   docs: docsOf(
     BRIEFS.wipe,
-    'Talos unmounts the volume, deletes its partition and recreates it, without a reboot. Wiping EPHEMERAL takes a drain and a reboot, and a control plane leaves and rejoins etcd.',
+    'Talos unmounts the volume, deletes its partition and recreates it, without a reboot. Wiping EPHEMERAL requires a drain and a reboot, and a control plane leaves and rejoins etcd.',
     'The data is lost, so it needs `--confirm erase:NODE/u-NAME`. A volume that a pod uses is not wiped, and one that is no longer in the file is not recreated. After an interruption, run the same command again.',
     'Exit code 0: done or nothing to do. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),

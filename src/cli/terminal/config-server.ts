@@ -31,7 +31,7 @@ function describe(event: ConfigServerEvent): string {
 
 function approvalHint(node: string | undefined): string {
   return node === undefined
-    ? 'Yours? Add it to the cluster file; or type `maintenance` and the code on its console.'
+    ? 'If the machine is yours, add it to the cluster file, or type `maintenance` and the code on its console.'
     : 'Type the code on its console to give it the config.';
 }
 

@@ -53,7 +53,7 @@ function describeScript(event: NetbootEvent & { readonly kind: 'script' }): stri
     case 'talos':
       return `${nameOf(event)}: starts Talos in memory`;
     case 'wipe':
-      return `${nameOf(event)}: wipes its disk, and comes back: ${why}`;
+      return `${nameOf(event)}: wipes its disk, and boots again: ${why}`;
     case 'disk':
       return `${nameOf(event)}: boots from its disk: ${why}`;
     case 'hold':
@@ -61,7 +61,7 @@ function describeScript(event: NetbootEvent & { readonly kind: 'script' }): stri
       return [
         `${nameOf(event)} waits: ${why}`,
         `  it is ${describeMachine(machine)}`,
-        `  Yours? \`ichor add NAME --mac ${machine.mac ?? 'MAC'} --disk nvme\` adds it to the cluster file, and its boot then continues.`,
+        `  If the machine is yours, \`ichor add NAME --mac ${machine.mac ?? 'MAC'} --disk nvme\` adds it to the cluster file, and its boot then continues.`,
         '  If this is a known node that boots from an unlisted NIC, add this MAC to the end of its `mac` list.',
       ].join('\n');
   }
@@ -126,7 +126,7 @@ function describeDhcpSetup(summary: NetbootSummary): readonly string[] {
     ];
   if (!hearsBroadcasts)
     return [
-      `warning: another program has exclusive use of UDP port 67. Machines reach this server only if that DHCP server answers with option 60 "PXEClient" and no boot file. They are answered at ${address}, port 4011.`,
+      `warning: another program has exclusive use of UDP port 67. Machines reach this server only if that DHCP server answers with option 60 "PXEClient" and no boot file. Ichor then answers them at ${address}, port 4011.`,
     ];
   if (others === undefined) return [DHCP_UNCHECKED_NOTICE];
   const dhcpServers = others.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);

@@ -32,7 +32,7 @@ export function renderOutdated({ components, written, unread }: OutdatedReport, 
     row.compatible ?? '-',
   ]);
   const gaps = [
-    ...(unread === undefined ? [] : [`Running versions are missing: ${unread}.`]),
+    ...(unread === undefined ? [] : [`Could not read all running versions: ${unread}.`]),
     ...ageNotes(components, now),
   ];
   return [

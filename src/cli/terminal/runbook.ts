@@ -72,7 +72,7 @@ function firmwareSection({ boot, image, notes }: NodeSpec): readonly string[] {
   const order = firmwareOrder(boot).join(', then ');
   const settings = [
     hasOwnOrder
-      ? `Recommended boot order: ${order}. Where a note below differs, the machine is set as the note says.`
+      ? `Recommended boot order: ${order}. If a note below gives a different order, that is the machine's actual setting.`
       : `Boot order: ${order}`,
     `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
   ];
@@ -171,7 +171,7 @@ function joinStep(cluster: Cluster, node: NodeSpec): string {
   const seen = '`ichor discover` lists it once it is in maintenance mode.';
   return node.role === 'controlplane' && controlPlanes(cluster).length === 1
     ? `**Bring it back.** ${seen} \`ichor restore\` brings the cluster back from a backup; \`ichor apply\` would create an empty one.`
-    : `**Bring it back.** ${seen} ${ichor('apply --node', node)} waits for that, and lets it join.`;
+    : `**Bring it back.** ${seen} ${ichor('apply --node', node)} waits for the machine, and joins it to the cluster.`;
 }
 
 function ichor(command: string, { name }: NodeSpec, flags = ''): string {

@@ -33,7 +33,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
   const kinds: WebhookKind[] = [];
   return [...new Set(words)].map((word) => {
     const [, kind = 'json', place = ''] = /^(?:([a-z]+)=)?(.*)$/s.exec(word) ?? [];
-    if (!isKind(kind)) throw new IchorError('invalid-input', `--webhook has no kind ${kind}`, { hint: HINT });
+    if (!isKind(kind)) throw new IchorError('invalid-input', `unknown --webhook kind ${kind}`, { hint: HINT });
     const count = kinds.filter((other) => other === kind).length + 1;
     kinds.push(kind);
     urlOf(host, kind, place);

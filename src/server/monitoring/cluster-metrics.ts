@@ -58,7 +58,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
       ),
   },
   ichor_file_valid: {
-    help: '0 while the cluster file has errors, and the last good one is watched.',
+    help: '0 while the cluster file has errors. The last valid version is used meanwhile.',
     samples: ({ fileError }) => [[fileError === undefined]],
   },
   ichor_looks_total: { help: 'Polls of the cluster.', samples: ({ polls }) => [[polls]] },
@@ -119,7 +119,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
         { node: name, role, talos: valueOf(facts.talos), kubelet: valueOf(facts.kubernetesNode)?.kubelet },
       ]),
   ),
-  ichor_node_up: nodeMetric('1 if the node answers with its config.', ({ reached }) => reached.kind === 'secure'),
+  ichor_node_up: nodeMetric('1 if the node is configured and reachable.', ({ reached }) => reached.kind === 'secure'),
   ichor_node_ready: nodeMetric('1 if its Kubernetes Node is Ready.', ({ facts: { kubernetesNode } }) =>
     kubernetesNode.kind === 'read' ? kubernetesNode.value?.ready === true : undefined,
   ),
@@ -147,7 +147,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
       ]),
   ),
   ichor_apply_state: {
-    help: 'With --apply: 1 for the state of the revision, and 0 for the others (applied, running, waiting, held, failed).',
+    help: 'With --apply: 1 for the current state of the revision, and 0 for the other states (applied, running, waiting, held, failed).',
     labels: ['state'],
     samples: ({ apply }) =>
       ['applied', 'running', 'waiting', 'held', 'failed'].map((state) => [apply && apply.state === state, { state }]),
@@ -158,7 +158,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     samples: ({ apply }) => [[apply && 1, { revision: apply?.revision }]],
   },
   ichor_backups: clusterMetric(
-    'Backups that exist, except those that their bundle does not decrypt.',
+    'Number of backups, excluding those whose secrets bundle cannot decrypt their Secrets.',
     (result) => backupsOf(result)?.length,
   ),
   ichor_backup_timestamp_seconds: clusterMetric('When the newest backup was taken.', (result) =>

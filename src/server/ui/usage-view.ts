@@ -16,7 +16,7 @@ export function nodesToQueryForLoad({ evidence }: PollResult): readonly string[]
 
 export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
   const { nodes } = result.evidence;
-  const text = `Load and uptime are read from ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
+  const text = `Load and uptime are read from at most ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
   return {
     nodes: nodes
       .filter(({ reached }) => reached.kind === 'secure')

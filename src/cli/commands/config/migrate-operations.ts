@@ -22,7 +22,7 @@ export function migrateOperations(
   const merge = mergeOfOperations(text);
   if (merge === undefined) {
     const stuck = operations.filter((operation) => mergeOfOperations(stringify([operation])) === undefined);
-    const which = stuck.length === 0 ? 'its operations build on each other' : stuck.map(describeOperation).join(', ');
+    const which = stuck.length === 0 ? 'its operations depend on each other' : stuck.map(describeOperation).join(', ');
     throw new IchorError(
       'invalid-input',
       `${file} is ${refusal}, and it cannot be safely converted to a merge: ${which}`,

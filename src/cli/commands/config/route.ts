@@ -49,7 +49,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
   parameters: {
     flags: {
       withSecrets: text('Use this secrets bundle instead of generating new secrets', 'FILE'),
-      talos: text('Generate as the talosctl of this Talos version does (default: that of --talos-version)', 'vX.Y.Z'),
+      talos: text('The talosctl version whose output to match (default: same as --talos-version)', 'vX.Y.Z'),
       talosVersion: text(
         `Talos version that the machines run; it may be older than --talos (default ${tagOf(NEWEST.patch)})`,
         'vX.Y.Z',
@@ -63,7 +63,7 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
         placeholder: 'DEVICE',
       },
       installImage: text('Installer image (default: as in talosctl)', 'REF'),
-      additionalSans: { ...texts('More names for the certificates of the API servers', 'NAME'), variadic: ',' },
+      additionalSans: { ...texts('Additional SANs for the API server certificates', 'NAME'), variadic: ',' },
       dnsDomain: text('DNS domain of the cluster (default cluster.local)', 'DOMAIN'),
       configPatch: texts('Patch for all machines: @file or text', 'PATCH'),
       configPatchControlPlane: texts('Patch for control planes', 'PATCH'),
@@ -73,10 +73,10 @@ const generate = buildCommand<GenerateFlags, [string, string], IchorContext>({
       withKubespan: { kind: 'boolean', brief: 'KubeSpan', default: false },
       skipK8sEtcd: { kind: 'boolean', brief: 'Omit Kubernetes and etcd (Talos 1.14)', default: false },
       output: text(
-        'Folder for controlplane.yaml, worker.yaml and talosconfig (default .); with a single --output-types the file, or - to print it',
+        'Folder for controlplane.yaml, worker.yaml and talosconfig (default .). If --output-types has one type: a file path, or - to print it',
         'PATH',
       ),
-      outputDir: text('Folder, also for a single file', 'FOLDER'),
+      outputDir: text('Output folder; unlike --output, never treated as a file path', 'FOLDER'),
       outputTypes: { ...texts('Only these: controlplane, worker, talosconfig', 'TYPE'), variadic: ',' },
       withDocs: {
         kind: 'boolean',
@@ -132,7 +132,7 @@ const patch = buildCommand<PatchFlags, [string], IchorContext>({
     },
   },
   docs: {
-    brief: 'Patch a machine config as talosctl does, and warn of lost or doubled values',
+    brief: 'Patch a machine config as talosctl does, and warn of lost or duplicated values',
   },
 });
 
@@ -149,7 +149,7 @@ const validate = buildCommand<ValidateFlags, [string], IchorContext>({
       mode: {
         kind: 'enum',
         values: ['metal', 'cloud', 'container'],
-        brief: 'Where the machine runs',
+        brief: 'The kind of platform that the machine runs on',
         default: 'metal',
       },
       talos: talosFlag,

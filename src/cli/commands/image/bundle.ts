@@ -33,7 +33,7 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
       asset: {
         kind: 'enum',
         values: ASSETS,
-        brief: 'The boot assets to include (default: by each node’s `boot`, else the ISO)',
+        brief: 'The boot assets to include (default: those that each node’s `boot` setting needs, or the ISO)',
         optional: true,
         variadic: ',',
       },
@@ -47,7 +47,7 @@ const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
       },
       kubernetes: {
         kind: 'boolean',
-        brief: 'Also the images of Kubernetes itself, in the nodes’ version',
+        brief: 'Include the Kubernetes images for the nodes’ version',
         default: true,
       },
       ...publishFlag,

@@ -95,7 +95,7 @@ const diff = buildCommand<DiffFlags, [string?], IchorContext>({
     positional: fileArgument,
   },
   docs: docsOf(
-    'Compare the image that each node runs with the file',
+    'Compare each node’s running image with the cluster file',
     'Reads the nodes; nothing is changed.\nExit code 0: all run the desired image. 2: some do not. 5: no node is reachable.',
   ),
 });
@@ -165,7 +165,7 @@ const usb = buildCommand<UsbFlags, [string], IchorContext>({
       confirm: {
         kind: 'parsed',
         parse: String,
-        brief: 'In a script: the name of the device, and of a public factory',
+        brief: 'Confirm without a prompt: the device to erase, and any public Image Factory to submit to',
         optional: true,
         variadic: ',',
         placeholder: 'NAME',

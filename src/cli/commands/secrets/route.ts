@@ -16,7 +16,7 @@ import {
 } from '../../flags.ts';
 import type { FromNodeFlags } from './from-node.ts';
 
-const plaintextFlag = { kind: 'boolean', brief: 'Write it unencrypted', default: false } as const;
+const plaintextFlag = { kind: 'boolean', brief: 'Write the bundle unencrypted', default: false } as const;
 const fileArgument = {
   kind: 'tuple',
   parameters: [{ brief: 'The file', parse: String, placeholder: 'FILE' }],
@@ -85,11 +85,11 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
     flags: {
       fromNode: text('A running control plane, read with an os:admin talosconfig', 'HOST'),
       fromControlplaneConfig: text(
-        "A control plane's machine config, also as `talosctl get machineconfig -o yaml` prints it",
+        "A control plane's machine config, or the output of `talosctl get machineconfig -o yaml`",
         'FILE',
       ),
       fromKubernetesPki: text('A directory like /etc/kubernetes/pki', 'FOLDER'),
-      fromTerraform: text('Output of terraform with machine_secrets of the Talos provider', 'FILE'),
+      fromTerraform: text('Terraform output that contains the Talos provider’s machine_secrets', 'FILE'),
       fromBundle: text('A bundle of talosctl or talhelper, to encrypt', 'FILE'),
       ...writeFlags,
       talosVersion: {
@@ -100,7 +100,7 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
         placeholder: 'vX.Y.Z',
       },
       talosconfig: text('For --from-node: the talosconfig (default: $TALOSCONFIG, else ~/.talos/config)', 'FILE'),
-      context: text('For --from-node: its context, when not the current one', 'NAME'),
+      context: text('For --from-node: the talosconfig context (default: the current one)', 'NAME'),
       world: worldFlag.world,
     },
     aliases: { o: 'to' },
@@ -163,7 +163,7 @@ const rotate = buildCommand<CipherFlags, [string], IchorContext>({
   loader: async () => (await import('./cipher.run.ts')).runRotate,
   parameters: {
     flags: {
-      age: { ...recipientFlag, brief: 'The age public keys to encrypt for (default: those that the file has)' },
+      age: { ...recipientFlag, brief: 'The age public keys to encrypt for (default: the file’s current recipients)' },
     },
     positional: fileArgument,
   },
@@ -203,7 +203,7 @@ const save = buildCommand<SaveFlags, [], IchorContext>({
   parameters: { flags: { ...fileFlag, age: recipientFlag, ...worldFlag }, aliases: { f: 'file' } },
   docs: docsOf(
     'Save the Secrets that must outlive the cluster, encrypted with SOPS',
-    'It saves those under `keep.secrets`. `ichor apply` restores them in a new cluster before GitOps starts.',
+    'It saves the Secrets listed under `keep.secrets`. `ichor apply` restores them in a new cluster before GitOps starts.',
   ),
 });
 
