@@ -15,7 +15,7 @@ export function Shell() {
   const shown = useRef(page);
   useEffect(() => {
     document.title = [...route.slice(1, 5).toReversed(), 'Ichor'].join(' · ');
-    // The link that had the focus may be gone.
+    // After navigation the focused link may be gone, so move the focus to the main content.
     if (shown.current !== page && document.activeElement === document.body) main.current?.focus();
     if (shown.current !== page) scrollTo(0, 0);
     shown.current = page;

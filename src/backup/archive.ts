@@ -1,6 +1,6 @@
 /**
  * A backup is a tar file: `files/…`, `etcd.snapshot`, `manifest.json`. It is written and read as a stream. The manifest comes last, because
- * the revision is known only then.
+ * it records the etcd revision, which is known only after the whole snapshot was read.
  */
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
@@ -31,7 +31,7 @@ export interface PackOptions {
   readonly cluster: string;
   readonly takenAt: number;
   readonly project: Project;
-  /** Returns the name of a used key that the secrets bundle lacks, or undefined if the bundle decrypts all Secrets. */
+  /** Returns the name of an encryption key that the Secrets need and the secrets bundle lacks, or undefined if none is missing. */
   readonly findMissingKey: (used: readonly UsedKey[]) => Promise<string | undefined>;
   /** The archive is completed only after this callback has resolved. */
   readonly onManifest: (manifest: BackupManifest) => Promise<void>;
@@ -61,7 +61,7 @@ async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing:
   };
   for (const { path, content } of project.files) await add(`${FILES}${path}`, content.length, [content]);
   const { head, chunks } = await peek(snapshot, HEAD_BYTES);
-  // Without a meta page the verification fails further down.
+  // The defaults of 0 are safe: a snapshot without a bbolt meta page fails verification below.
   const { pageCount = 0, pageSize = 0 } = currentMeta(head) ?? {};
   await add(SNAPSHOT, pageCount * pageSize + CHECKSUM_BYTES, withChecksum(chunks, pageCount * pageSize));
   const { revision, contents } = snapshot.whole;
@@ -103,7 +103,7 @@ export function isTar(head: Buffer): boolean {
   return head.toString('latin1', 257, 262) === 'ustar';
 }
 
-/** Yields the snapshot, and returns the other members once they are verified. */
+/** Yields the snapshot, and returns the archive's other files once they are verified. */
 export async function* unpackArchive(
   chunks: AsyncIterable<Uint8Array>,
   location: string,

@@ -7,7 +7,7 @@ import type { BackupPlace } from './places/port.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from './write-backup.ts';
 
 const KEPT = 3;
-/** Copies with any other name are never deleted. Earlier versions saved the snapshot alone, as `.db`. */
+/** Matches the file names that may be pruned. `.db` is for earlier Ichor versions, which saved a bare snapshot. */
 const EXPIRING = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.(db|tar)(\.age)?(\.part)?$/;
 
 /** Saves a copy and reads it back, then prunes older copies. Prunes nothing if the secrets bundle cannot decrypt the new copy's Secrets. */

@@ -1,7 +1,7 @@
 /** Stream helpers shared by the readers of backups. */
 
 export interface Peeked {
-  /** At least the bytes that were asked for, unless the stream is shorter. */
+  /** The start of the stream: at least the requested number of bytes, unless the stream is shorter. */
   readonly head: Buffer;
   /** The whole stream, from its first byte. Breaking out of the iteration closes the source. */
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -26,7 +26,7 @@ export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Pr
   return { head, chunks: chunks() };
 }
 
-/** A layer around the snapshot is broken. The message continues a sentence whose subject is the file: "is cut off: …". */
+/** The backup's zstd or tar layer is broken. The message is printed after the file's name: "is truncated or damaged: …". */
 export class DamagedBackup extends Error {}
 
 /** Joins small chunks. Talos sends a snapshot in messages of 1 KiB, and every later stream has a fixed cost per chunk. */

@@ -19,7 +19,7 @@ export interface StoredDatabase {
   readonly path: string;
   /** Verifies the whole file. The result is cached until the file changes. Undefined if the file does not exist. */
   look(): Promise<DatabaseInspection | undefined>;
-  /** The database alone, decrypted. */
+  /** Streams the etcd database, decrypted and unpacked. */
   read(): AsyncIterable<Uint8Array>;
 }
 
@@ -37,7 +37,7 @@ interface FileFacts extends Partial<Layers> {
    * talos-backup's format.
    */
   readonly takenAt: number | undefined;
-  /** Copying or decrypting a file changes this. */
+  /** The file's modification time. Unlike `takenAt`, it changes when the file is copied or decrypted. */
   readonly modifiedAt: number;
 }
 

@@ -7,13 +7,13 @@ import { DamagedBackup, peek } from './chunks.ts';
 
 export interface Layers {
   readonly isEncrypted: boolean;
-  /** Undefined for a snapshot without Ichor's tar file around it. */
+  /** The other contents of Ichor's tar archive. Undefined for a bare snapshot. */
   readonly archive: Archive | undefined;
 }
 
 export interface ExtractOptions {
   readonly location: string;
-  /** Called only for an encrypted file. */
+  /** Loads the age private keys. Called only if the file is encrypted. */
   readonly identities: () => Promise<Identities>;
   /** Called after the last byte. */
   readonly onEnd?: (layers: Layers) => void;
@@ -41,7 +41,7 @@ export async function* extractSnapshot(
   onEnd?.({ isEncrypted, archive });
 }
 
-/** Node.js 20 has no zstd of its own. */
+/** Decompresses zstd with a library, since Node.js 20 has no built-in support. */
 async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import('fzstd');
   const ready: Uint8Array[] = [];

@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { refuseNewerFormat } from '../base/format-version.ts';
 
-/** Files are unpacked under these paths, so none may lead out of the folder. */
+/** Files are unpacked under these paths, so a path must not escape the target folder. */
 const path = z.string().refine((text) => text.split('/').every((part) => /^(?!\.\.?$)[^\\\0]+$/.test(part)));
 
 const manifest = z.object({
@@ -18,7 +18,7 @@ const manifest = z.object({
   kubernetes: z.string().optional(),
   etcd: z.string().optional(),
   revision: z.number(),
-  /** Which of the files are the cluster file and the secrets bundle. */
+  /** The paths of the cluster file and the secrets bundle within `files`. */
   clusterFile: path.optional(),
   bundle: path.optional(),
   /** A key that the snapshot's Secrets need and the bundle lacks: `secretbox key key3`. */

@@ -19,12 +19,12 @@ export class MissingKeyError extends IchorError {
   }
 }
 
-/** Continues a sentence whose subject is the backup. */
+/** Describes the missing key. The text is printed after the backup's name. */
 export function missingKeyText(key: string): string {
   return `was saved with a secrets bundle that does not decrypt its Secrets: the bundle lacks the ${key}`;
 }
 
-/** The prefix keeps a shell's `CLUSTER-*` and older Ichor versions from mistaking the marker for a backup. */
+/** The marker file's name. It has a prefix, so that neither the glob `CLUSTER-*` nor an older Ichor mistakes it for a backup. */
 export function markerName(backup: string): string {
   return `missing-key.${backup}.json`;
 }

@@ -47,13 +47,13 @@ export function parseBackupName(
   return { cluster, source: ours === undefined ? 'talos-backup' : 'ichor', takenAt };
 }
 
-/** NaN unless the name is that of an automatic copy. */
+/** Reads the timestamp from an automatic copy's file name. Returns NaN for any other name. */
 function parseCopyTime(name: string): number {
   const [, day, time] = /^etcd-(\d{4}-\d\d-\d\d)T(\d\d-\d\d-\d\d)[-.]/.exec(name) ?? [];
   return Date.parse(`${day}T${time?.replaceAll('-', ':')}Z`);
 }
 
-/** The backups of one cluster, or of all, newest first. Opens none of them. */
+/** Lists the backups of one cluster (or of all clusters), newest first, without opening any file. */
 export async function backupsIn(place: BackupPlace, cluster: string | undefined): Promise<readonly ListedBackup[]> {
   const files = await place.list();
   const names = new Set(files.map(({ name }) => name));
@@ -89,7 +89,7 @@ export function timeText(time: number): string {
   return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
-/** In the largest unit that fits at least twice: `90 minutes`, `36 hours`, `9 days`. */
+/** Formats an age in the largest unit that fits at least twice: `90 minutes`, `36 hours`, `9 days`. */
 export function ageText(ms: number): string {
   const minutes = Math.max(0, Math.floor(ms / 60_000));
   if (minutes >= 2 * 1440) return `${Math.floor(minutes / 1440)} days`;

@@ -27,7 +27,7 @@ export interface Served {
   readonly values: ReadonlyMap<string, Buffer>;
 }
 
-/** etcd reads the whole database before it answers. */
+/** The startup timeout is long, because etcd reads the whole database before it answers. */
 const START_MS = 5 * 60_000;
 const MEMORY_FOLDER = '/dev/shm';
 const INDEX = Buffer.from('consistent_index');
@@ -43,7 +43,7 @@ export async function tryInEtcd(trial: Trial): Promise<Served> {
   }
 }
 
-/** The copy is not encrypted, so this prefers an in-memory file system if the database and etcd's log fit there. */
+/** Chooses etcd's data folder. The data is unencrypted, so an in-memory file system is preferred if the database and log fit. */
 async function scratchFolder(sizeBytes: number): Promise<string> {
   const room = await statfs(MEMORY_FOLDER).catch(() => undefined);
   return room !== undefined && room.bavail * room.bsize > 2 * sizeBytes + 2 ** 28 ? MEMORY_FOLDER : tmpdir();

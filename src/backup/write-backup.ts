@@ -13,7 +13,7 @@ export interface BackupSettings extends Pick<PackOptions, 'cluster' | 'project' 
   readonly now: number;
   /** Builds the file name from a timestamp, at one-second resolution. */
   readonly nameAt: (takenAt: number) => string;
-  /** Empty for an unencrypted backup. */
+  /** The age public keys to encrypt for. Empty for an unencrypted backup. */
   readonly recipients: readonly string[];
   readonly signal: AbortSignal;
 }
@@ -21,7 +21,7 @@ export interface BackupSettings extends Pick<PackOptions, 'cluster' | 'project' 
 export interface TakenBackup {
   readonly location: string;
   readonly sizeBytes: number;
-  /** Empty if the backup is not encrypted. */
+  /** The age public keys that the backup is encrypted for. Empty if it is not encrypted. */
   readonly recipients: readonly string[];
   readonly manifest: BackupManifest;
 }
@@ -41,7 +41,7 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
       takenAt,
       async onManifest(made) {
         manifest = made;
-        // Store the marker before the backup completes, so that a killed run cannot leave a bad backup unmarked.
+        // Store the missing-key marker before the backup completes, so that a killed run cannot leave a bad backup unmarked.
         if (made.missingKey !== undefined) await markMissingKey(place, name, made.missingKey);
       },
     });

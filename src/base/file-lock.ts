@@ -57,7 +57,7 @@ export function isProcessAlive(pid: number): boolean {
 }
 
 interface Entry extends LockOwner {
-  /** Absent in locks of earlier versions. */
+  /** The format version. Absent in lock files from earlier Ichor versions. */
   readonly v?: 1;
   /** Distinguishes two attempts by the same process. Absent in locks of earlier versions. */
   readonly id?: string;

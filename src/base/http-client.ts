@@ -10,7 +10,7 @@ export interface HttpServer {
   readonly authority: string;
   /** `signal` aborts the connection attempt, but not an established connection. */
   connect(signal: AbortSignal): Promise<Socket>;
-  /** Default: one connection for each request. */
+  /** If true, connections are reused. By default, each request opens a new one. */
   readonly keepsAlive?: boolean;
 }
 
@@ -82,7 +82,7 @@ export class HttpClient {
     // Imported lazily: undici takes 70 ms to load, and many commands send no request.
     const undici = await import('undici');
     const closed = new AbortController();
-    // undici never dials this origin.
+    // The origin is a placeholder: we supply the socket, so undici never dials it.
     const client = new undici.Client('http://server.invalid', {
       ...TIMEOUTS,
       connect: (_, done) =>

@@ -1,6 +1,6 @@
 /** Formats lists of node names compactly. */
 
-/** The minimum number of names for a range. */
+/** The minimum number of names that are collapsed into a range such as `w-[1-3]`. */
 const MIN_RANGE_LENGTH = 3;
 const SHORT_LIST = 22;
 const MAX_WORDS = 6;

@@ -20,7 +20,7 @@ const GRACE_MS = 2_250;
  * right route.
  */
 export class ProxyError extends IchorError {
-  /** A clause that names the proxy and its answer. */
+  /** A message fragment that says which proxy was tried and how it answered. */
   readonly why: string;
 
   constructor({ host, port }: SocketAddress, why: string, cause?: unknown) {
@@ -32,7 +32,7 @@ export class ProxyError extends IchorError {
   }
 }
 
-/** The real network, with the proxy that the environment names. Throws only for a wrong `ICHOR_PROXY`. */
+/** Returns a dialer for the real network that honours the proxy environment variables. Throws only if `ICHOR_PROXY` is invalid. */
 export function networkDialer(
   env: Environment,
   clock: Clock,
@@ -60,7 +60,7 @@ class Routes implements ProxyRoutes {
    * rebooting node.
    */
   readonly #directNetworks = new Set<string>();
-  /** The proxy's URL, by address. */
+  /** Maps each address that was reached through the proxy to the proxy's URL. */
   readonly #tunnelled = new Map<string, string>();
 
   constructor(deps: RouteDependencies) {

@@ -63,7 +63,7 @@ function isInSubnet(address: string, subnet: string): boolean {
   return list.check(address, family);
 }
 
-/** The value may hold a password, so no message quotes it. */
+/** Parses a proxy variable. Errors never quote its value, which may contain a password. */
 export function parseProxy(name: string, value: string): HttpProxy {
   const address = value.includes('://') ? value : `http://${value}`;
   const url = URL.canParse(address) ? new URL(address) : undefined;

@@ -95,7 +95,7 @@ function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: num
 
 const PIPE_HINT = 'Start the program that writes to the pipe first, or specify a file.';
 
-/** Undefined when there is a writer that has not written anything yet. */
+/** Returns the number of bytes read, or undefined if the pipe has a writer but no data yet. */
 function readSome(handle: number, chunk: Buffer): number | undefined {
   try {
     return readSync(handle, chunk);

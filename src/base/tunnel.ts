@@ -1,4 +1,4 @@
-/** TCP connections, also through an HTTP proxy (RFC 9110, CONNECT) or a SOCKS5 proxy. TLS runs inside, so the proxy sees no credentials. */
+/** Opens TCP connections, directly or through an HTTP CONNECT (RFC 9110) or SOCKS5 proxy. TLS is end-to-end, so the proxy sees no credentials. */
 import { once } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
@@ -13,7 +13,7 @@ export interface TunnelProxy {
   open(target: SocketAddress, signal: AbortSignal): Promise<Socket>;
 }
 
-/** `name` is the variable that holds `value`, for the error. */
+/** Parses the proxy URL in `value`. `name` is its environment variable, used in error messages. */
 export function tunnelProxy(name: string, value: string): TunnelProxy {
   if (/^socks5h?:\/\/./i.test(value) && URL.canParse(value)) {
     const url = new URL(value.replace(/^\w+/, 'socks5'));

@@ -107,7 +107,7 @@ export function createWorldDialer(file: string): Dialer {
   return {
     dial(host, port) {
       const now = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-      // The simulation has ended, and its machines with it.
+      // A missing world file means that the simulation has ended, so no machine is reachable.
       if (now === undefined) return undefined;
       if (world === undefined || now !== stamp) {
         world = parseWorld(readFileSync(file, 'utf8'), file);

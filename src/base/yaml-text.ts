@@ -15,12 +15,12 @@ export const YAML_LIMITS = {
 
 export type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
 
-/** As `parseDocument`: mistakes are in `errors`. */
+/** Like the yaml library's `parseDocument`: errors are returned in `errors`, not thrown. */
 export function readYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
   return withStructureErrors(parseDocument(text, { ...options, uniqueKeys: false }), options);
 }
 
-/** As `parseAllDocuments`; an empty text has no documents. */
+/** Like the yaml library's `parseAllDocuments`; an empty text has no documents. */
 export function readYamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
   const documents = parseAllDocuments(text, { ...options, uniqueKeys: false });
   return [...documents].map((document) => withStructureErrors(document, options));
@@ -70,7 +70,7 @@ function asWritten({ resolve, stringify }: ScalarTag): NonNullable<ScalarTag['st
   };
 }
 
-/** Whether a text has no content: only blank lines, comments and document marks. As a patch it changes nothing. */
+/** Whether a text has no content: only blank lines, comments and document markers. Such a patch changes nothing. */
 export function isEmptyYaml(text: string): boolean {
   return text.split(/\r?\n/).every((line) => /^(?:---|\.\.\.)?\s*(?:#.*)?$/.test(line));
 }

@@ -41,7 +41,7 @@ export async function requireCluster(context: IchorContext, file: string | undef
 }
 
 /**
- * Loads the cluster and prints its warnings and errors. Errors end the command. `otherWay` is extra advice for a file that parses but has
+ * Loads the cluster and prints its warnings and errors. Errors end the command. `extraAdvice` is printed for a file that parses but has
  * errors.
  */
 export async function requireClusterAndWarn(

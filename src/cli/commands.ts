@@ -54,7 +54,7 @@ export const BRIEFS = {
 
 export type CommandName = keyof typeof BRIEFS;
 
-/** Help by task. `ichor --help` shows the `common` commands and must fit 24 lines; `ichor help all` adds the `rare` ones. */
+/** Commands grouped by task. `ichor --help` shows the `common` commands and must fit 24 lines; `ichor help all` adds the `rare` ones. */
 export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'rare', readonly CommandName[]>>>> = {
   Start: { common: ['init', 'import', 'check', 'rehearse'], rare: ['secrets', 'discover'] },
   Change: { common: ['plan', 'apply'], rare: ['outdated', 'rebuild', 'destroy', 'diff', 'render'] },

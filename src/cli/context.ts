@@ -14,7 +14,7 @@ export interface OutputStream {
 
 export interface IchorContext extends CommandContext, Host {
   readonly process: StricliProcess & { readonly stdout: OutputStream; readonly stderr: OutputStream };
-  /** Overrides the environment. If absent, `--world` selects the real or the simulated one. */
+  /** Overrides the environment (network and clock). If absent, `--world` selects the real or the simulated one. */
   readonly environment?: Environment;
   /** If set, collects a valid cluster file's warnings instead of printing them. */
   readonly heldWarnings?: Finding[];

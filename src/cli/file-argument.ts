@@ -54,7 +54,7 @@ export interface FleetFlags extends FileFlags {
   readonly confirm?: readonly string[];
 }
 
-/** Like `takingFile`, but also accepts several files or a folder, and runs the command for each cluster. */
+/** Like `withFileArgument`, but also accepts several files or a folder, and runs the command for each cluster. */
 export function takingFiles<Flags extends FleetFlags>(
   verb: FleetVerb,
   load: () => Promise<Run<Flags>>,

@@ -1,4 +1,4 @@
-/** Flags that several commands share. stricli has no global flags, so each command spreads these into its own. */
+/** Flags that several commands share. The argument parser (stricli) has no global flags, so each command spreads these into its own. */
 import { IchorError } from '../base/errors.ts';
 import { DNS_NAME, parseIp } from '../spec/ip.ts';
 import type { At } from '../app/nodes/access.ts';
@@ -77,7 +77,7 @@ export interface WorldFlags {
   readonly at?: readonly At[];
 }
 
-/** Flags for commands that use `--confirm` only to submit schematics. */
+/** Flags for commands that use `--confirm` only to allow submitting schematics to a public Image Factory. */
 export interface PublishFlags {
   readonly confirm?: readonly string[];
 }

@@ -73,7 +73,7 @@ async function applyInTurn<Flags extends FleetFlags>(
   }
 }
 
-/** A folder requires `--order`, since alphabetical order would put production before staging. */
+/** Orders the clusters. Applying a folder requires `--order`, since alphabetical order would put production before staging. */
 function inOrder(
   members: readonly FleetMember[],
   order: readonly string[] | undefined,

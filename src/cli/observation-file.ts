@@ -19,7 +19,7 @@ export interface ObservationFile extends SeenConfigs {
   readonly observation: Observation;
   /** The cluster file's worker taints at the time of the observation. Absent in files from older releases. */
   readonly taints?: WorkerTaints;
-  /** Absent in files from older releases. */
+  /** The add-ons at the time of the observation. Absent in files from older Ichor releases. */
   readonly addons?: SeenAddons;
 }
 

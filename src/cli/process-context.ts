@@ -1,4 +1,4 @@
-/** The context of the real process. */
+/** Builds the `IchorContext` from the real process: its streams, environment and signals. */
 import { setMaxListeners } from 'node:events';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { constants, homedir } from 'node:os';

@@ -19,7 +19,7 @@ export function createLog(write: (line: string) => void, level: LogLevel, clock:
   );
 }
 
-/** Only changes are logged above `debug`, so a persistent error appears once. */
+/** Logs the watch's events. Levels above `debug` report only state changes, so a persistent error appears once. */
 export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
   const last = new Map<string, LoggedState>();
   watch.subscribe((event) => {

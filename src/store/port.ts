@@ -14,7 +14,7 @@ export interface Store {
   readonly journal: Journal;
   notes(cluster: string): Notes;
   readonly records: Records;
-  /** Joins the replicas that share the watching of these clusters. Absent if the store does not support replicas. */
+  /** Registers this process as one of the replicas among which the clusters are divided. Absent if the store does not support replicas. */
   divide?(options: DivisionOptions): Promise<Division>;
 }
 
@@ -35,6 +35,6 @@ export interface Division {
   follow(clusters: readonly string[]): void;
   /** Returns a signal that aborts when this replica loses the cluster; undefined if it does not own the cluster. */
   claim(cluster: string): AbortSignal | undefined;
-  /** Hands all clusters over at once. */
+  /** Immediately releases this replica's clusters to the other replicas. */
   close(): Promise<void>;
 }

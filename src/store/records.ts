@@ -33,7 +33,7 @@ export function recordValue(text: string | undefined, name: string): unknown {
   try {
     stored = JSON.parse(text);
   } catch {
-    // Reported below.
+    // Invalid JSON is reported below, like any other invalid record.
   }
   refuseNewerFormat(stored, name, 1);
   if (isRecord(stored) && 'value' in stored) return stored['value'];

@@ -1,4 +1,4 @@
-/** The port through which a run saves etcd before it changes the cluster. `app/backups/take-backup.ts` implements it. */
+/** The interface through which a run saves etcd before it changes the cluster. `app/backups/take-backup.ts` implements it. */
 
 export interface SnapshotStore {
   /**
@@ -9,7 +9,7 @@ export interface SnapshotStore {
 }
 
 export interface SnapshotOccasion {
-  /** The run resumes an upgrade. Only the last such copy is kept, so that retries do not evict the copies from before the upgrade. */
+  /** True if the run resumes an upgrade. Only the newest such snapshot is kept, so that retries do not evict the pre-upgrade ones. */
   readonly isResumed?: boolean;
   /** True if the nodes are about to lose this data. Such a snapshot is never pruned, and saving it prunes no others. */
   readonly isBeforeRecovery?: boolean;

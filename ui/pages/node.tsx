@@ -124,7 +124,7 @@ function Pods({ path }: { readonly path: string }) {
 
 function Disk({ disk: { path, description, sizeBytes, isSystem, parts } }: { readonly disk: DiskView }) {
   const free = sizeBytes - parts.reduce((sum, part) => sum + part.sizeBytes, 0);
-  // Partition tables and alignment leave a little on every disk.
+  // Ignore free space up to 0.5 %, since partition tables and alignment leave a little on every disk.
   const hasFree = free > sizeBytes / 200;
   return (
     <div class="disk">

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { Card, Empty } from './basics.tsx';
 
 const PAGE = 50;
-/** A shorter list needs no filter. */
+/** Lists with more items than this get a filter box. */
 const FEW = 8;
 
 interface ListProps<T> {

@@ -39,7 +39,7 @@ const ANSWER_HINTS: readonly (readonly [RegExp, string])[] = [
   [/^5/, "Check the store's health and its log."],
 ];
 
-/** The body of an error is left out: it may quote the access key and the signed request. */
+/** Converts an S3 failure to an Ichor error. The response body is omitted, since it may quote the access key and the signed request. */
 export function translate(reason: unknown, location: string, store: Store): unknown {
   if (store.signal.aborted || reason instanceof IchorError) return reason;
   if (reason instanceof S3ServiceError) return errorOfAnswer(reason, location, store);

@@ -134,7 +134,7 @@ async function fetchWithBackoff(
   return fetch(url, init);
 }
 
-/** Each part is valid only until the next one is asked for: they share one buffer. */
+/** Splits a stream into multipart upload parts. They share one buffer, so each part is valid only until the next one is read. */
 async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const part = Buffer.allocUnsafe(PART_BYTES);
   let filled = 0;

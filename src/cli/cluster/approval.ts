@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline/promises';
 import { IchorError } from '../../base/errors.ts';
 import type { IchorContext } from '../context.ts';
 
-/** Throws if there is no terminal, with `instead` as the hint. */
+/** Asks whether to run the plan. Without a terminal, throws an error whose hint is `instead`. */
 export async function askToRun(context: IchorContext, instead: string): Promise<boolean> {
   if (!canAsk(context))
     throw new IchorError('refused', 'there is no terminal to ask whether to run this plan', { hint: instead });

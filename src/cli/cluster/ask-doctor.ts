@@ -11,7 +11,7 @@ import { renderCause } from '../terminal/diagnosis.ts';
 const STALLED_MS = 2 * 60_000;
 const DIAGNOSIS_TIMEOUT_MS = 60_000;
 const MAX_CAUSES = 3;
-/** Rules to hide, because they only reflect unfinished work or repeat the run's own message. */
+/** Doctor rules that are hidden during a run, because they only reflect unfinished work or repeat the run's own message. */
 const UNFINISHED = new Set([
   'in-maintenance',
   'etcd-not-bootstrapped',

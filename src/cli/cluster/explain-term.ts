@@ -40,7 +40,7 @@ export interface TermQuestion {
   readonly signal: AbortSignal;
 }
 
-/** Empty when nothing is known. */
+/** Returns each meaning of the term; empty if the term is unknown. */
 export async function explainTerm(written: string, question: TermQuestion): Promise<readonly Answer[]> {
   if (isSchematicId(written)) return explainId(written, question);
   const term = canonicalCase(written.replace(/^features\.(?=[\w-]+$)/, ''));

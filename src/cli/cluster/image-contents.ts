@@ -5,7 +5,7 @@ import type { ImageContent } from '../../sim/machine/turn.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 
-/** Registers schematics that the spec names only by id. They must have been submitted earlier, or the user would not have the id. */
+/** Adds schematics that the spec names only by id to the simulated Image Factory. The real factory issued the ids, so it knows them. */
 export function registerPinnedSchematics(cluster: Cluster, factories: SimFactories): void {
   const planOf = createImagePlanner(cluster);
   for (const node of cluster.nodes) {

@@ -20,7 +20,7 @@ export function shortLivedCredentialOptions({ random }: IchorContext): { now: Da
   return { now: wallClock.date(), random, ttlMs: CREDENTIALS_TTL_MS };
 }
 
-/** Ends with the exit code of the program. */
+/** Runs the program, and ends the command with the program's exit code. */
 export async function runRealProgram(context: IchorContext, { program, args, config }: ProgramRequest): Promise<void> {
   const file = writeCredentialsFile(config, context);
   let code: number;

@@ -34,9 +34,9 @@ export interface RunOperationOptions {
   readonly request?: OperateRequest;
   /** The hint to show if there is no terminal for approval. */
   readonly withoutTerminal?: string;
-  /** The key of the operation's note in the JSON of a dry run. */
+  /** The JSON key under which a dry run prints the operation's note on the plan. */
   readonly noteKey?: string;
-  /** Prints the result in place of the events and the last line. */
+  /** If set, this prints the result, replacing the usual events and final summary. */
   readonly printResult?: (result: RunResult) => void;
 }
 

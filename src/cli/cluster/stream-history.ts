@@ -12,7 +12,7 @@ export interface HistoryRequest {
   readonly clock: Clock;
   /** The number of past items to keep. Default: all. */
   readonly last?: number;
-  /** Continues with new events. */
+  /** If true, keeps yielding live items after the history. */
   readonly follow: boolean;
   readonly signal: AbortSignal;
 }
@@ -47,7 +47,7 @@ export async function* readHistory<T>(
     }
   } finally {
     leaving.abort();
-    // The abort rejects the pending read.
+    // Aborting rejects the pending read, so catch that to avoid an unhandled rejection.
     next.catch(() => undefined);
   }
 }

@@ -30,7 +30,7 @@ interface Request {
   readonly flags: AddFlags;
   readonly name: string;
   readonly mac: string | undefined;
-  /** The fields that the flags give. */
+  /** The node's fields that were set by command-line flags. */
   readonly given: Fields;
 }
 
@@ -49,7 +49,7 @@ export async function nodeFromMachine(
     ...optional('address', flags.address),
   };
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
-  // Skip the review if --class or --disk is given: the proposal omits them, so it would not match what is written.
+  // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
   const isAsked = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
   const node = isAsked ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');

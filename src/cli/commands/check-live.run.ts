@@ -1,4 +1,4 @@
-/** The live half of `ichor check`: whether every machine can be reached from here, and if not, why. Nothing is changed. */
+/** `ichor check --live`: tests whether every machine can be reached from here, and if not, why. Nothing is changed. */
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../../app/credentials/talosconfig-check.ts';
@@ -52,7 +52,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
   });
   try {
     const { observation, plan } = await lifecycle.plan({}, context.signal);
-    // Without secrets, every configured machine looks foreign, so drop that finding.
+    // Without secrets, every configured machine seems to belong to another cluster, so drop that finding.
     const found = hasSecrets ? plan.findings : plan.findings.filter(({ rule }) => rule !== 'foreign-node');
     return {
       nodes: observation.nodes.map(({ node, reached, facts }) => ({

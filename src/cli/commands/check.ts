@@ -1,4 +1,4 @@
-/** `ichor check`: every problem of the cluster file at once. */
+/** `ichor check`: validates the cluster file, and reports all its problems at once. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

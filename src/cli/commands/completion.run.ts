@@ -40,7 +40,7 @@ async function proposeWords(context: IchorContext, words: readonly string[]): Pr
   // Imported lazily, because the command tree includes this command.
   const { applicationFor } = await import('../application.ts');
   const proposals = await proposeCompletions(await applicationFor(words), [...words], context);
-  // stricli also proposes `--`, the end of all flags, which is hardly ever wanted.
+  // stricli, the argument parser, also suggests the `--` separator, which is hardly ever wanted.
   return proposals.map((proposal) => proposal.completion).filter((completion) => completion !== '--');
 }
 

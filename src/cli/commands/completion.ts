@@ -1,4 +1,4 @@
-/** `ichor completion SHELL`: a script for the shell's start-up file, which asks `ichor __complete` for each proposal. */
+/** `ichor completion SHELL`: prints a script for the shell's start-up file. The script gets its suggestions from `ichor __complete`. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

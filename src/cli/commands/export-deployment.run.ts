@@ -18,7 +18,7 @@ import { ownCommand } from '../../base/executable.ts';
 
 export function runExportDeployment(this: IchorContext, flags: ExportDeploymentFlags, ...words: string[]): void {
   const given = flagsAmong(words);
-  // Called only to reject webhook URLs that are secrets.
+  // The result is unused. This call throws if a secret webhook URL was given on the command line.
   openWebhooks(
     this,
     valuesOf('webhook', words).filter((value) => /^([a-z]+=)?https?:/.test(value)),

@@ -98,7 +98,7 @@ async function differencesOf(
   const wanted = wantedConfigs(renderAll(cluster, secrets, nodes), { cluster, secrets, ephemeral: [] });
   const own = wanted.get(running.node);
   const differences = own === undefined ? [] : await redactedDifferences(running.config, own, running.talos);
-  // Count an extra manifest even if it is inert, since the file lacks it.
+  // Include an inline manifest that exists only on the node, even if the difference has no effect: the cluster file lacks it.
   const counts = (one: ConfigDifference): boolean =>
     one.isInert !== true || (isInlineManifestChange(one) && one.change === 'removed');
   return differences.filter((one) => counts(one) && one.effect?.kind !== 'installer');

@@ -100,7 +100,7 @@ export function endImport({ findings }: Pick<ImportReport, 'findings'>): void {
   if (findings.length > 0) throw new Exit(1);
 }
 
-/** Redacts everything except the cluster file, which would be corrupted if a password matched an ordinary word. */
+/** Redacts everything except the cluster file's text. Redacting that would corrupt it if a password matched an ordinary word. */
 function redacted({ text, secrets, ...rest }: ImportReport): ImportReport {
   const { notes, differences, findings, notCompared } = rest;
   const { redact } = createRedactor(secrets);

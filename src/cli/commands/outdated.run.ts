@@ -61,7 +61,7 @@ function requireNames(cluster: Cluster, names: readonly string[]): void {
     });
 }
 
-/** Returns `version` if it is newer than the file's. If the file does not control the component, compares with the running version. */
+/** Returns `version` if it is newer than the version in the cluster file, or than the running one if the file does not control it. */
 function ifNewer({ file, running, fallback, unwritable }: Component, version: string | undefined): string | undefined {
   const order = unwritable === undefined ? [file, running[0], fallback] : [running[0], file];
   const present = order.find((one) => one !== undefined && isExact(one));

@@ -127,7 +127,7 @@ function warnOfTemporarySecrets(context: IchorContext, cluster: Cluster): void {
   );
 }
 
-/** Machines that a person must boot. Ichor starts the VMs that it creates. */
+/** Machines that a person must boot. Excludes the VMs that Ichor creates, since it starts those itself. */
 function nodesAwaitingManualBoot({ steps }: Plan): ReadonlySet<string> {
   return new Set(
     steps.flatMap(({ kind, node, waitsFor }) => (kind === 'reach-node' && waitsFor.length === 0 ? (node ?? []) : [])),

@@ -24,7 +24,7 @@ export async function runPowerStatus(this: IchorContext, flags: PowerStatusFlags
   const cluster = await requireCluster(this, flags.file);
   const specs = name === undefined ? cluster.nodes : selectNodes(cluster, [name]);
   const environment = openEnvironment(this, flags);
-  // The secrets are needed only to read the boot server's orders, which requires the cluster id.
+  // The secrets are needed only to read the boot server's pending netboot and reinstall requests, which requires the cluster id.
   const readsOrders = specs.some(({ power }) => power?.netboot === true) && hasBundle(this, cluster);
   const clusterId = readsOrders ? (await openBundle(this, cluster)).cluster.id : '';
   const powerOf = openPower(this, {

@@ -16,7 +16,7 @@ interface Rehearsal {
   readonly bundle: SecretsBundle;
 }
 
-/** The poll interval and timeout, in real time. */
+/** The poll interval, and how long to wait for the page to be opened. Both are in real time. */
 const INTERVAL_MS = 1_500;
 const VISIT_TIMEOUT_MS = 2 * 60_000;
 

@@ -181,7 +181,7 @@ function showPlans(
 
 export interface Outcome {
   readonly exit: number;
-  /** An additional message. */
+  /** Lists the health checks that failed after an otherwise successful run. */
   readonly message?: string;
 }
 

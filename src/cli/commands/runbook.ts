@@ -1,4 +1,4 @@
-/** `ichor runbook`: a page to keep beside a machine. */
+/** `ichor runbook`: prints a machine's details and recovery steps as Markdown. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';

@@ -180,7 +180,7 @@ function listen(context: IchorContext, simulation: Simulation): void {
   const emit = (value: object): void => context.process.stdout.write(`${JSON.stringify(value)}\n`);
   simulation.faults.onHit((hit) => emit({ v: 1, hit }));
   const lines = createInterface({ input: process.stdin });
-  // Answers have no ids, so each command waits for the one before.
+  // Replies carry no request id, so commands run one at a time to keep the replies in order.
   let answered = Promise.resolve();
   lines.on('line', (line) => {
     if (line.trim() !== '') answered = answered.then(() => runControl(simulation, line, context.signal)).then(emit);

@@ -10,7 +10,7 @@ import { IchorError } from '../../base/errors.ts';
 import { isFolder } from '../../base/text-file.ts';
 import type { UnattendedFlags } from './watch-apply.ts';
 
-/** Calls `Watch.open` with the source and actors that the flags select. */
+/** Calls `Watch.open` with the file source (local or Git) and the background tasks that the flags select. */
 export async function openWatch(
   host: Host,
   flags: UnattendedFlags & { readonly webhook?: readonly string[] },

@@ -1,4 +1,4 @@
-/** Lets a person confirm or change each part of a proposal. */
+/** Lets a person confirm or change each setting that Ichor proposes for discovered machines. */
 import { isIPv4 } from 'node:net';
 import { diskOptions } from '../../app/onboarding/install-disks.ts';
 import {
@@ -43,7 +43,7 @@ export async function reviewCluster(interview: Interview, proposal: ClusterPropo
   return { ...reviewed, vip: vip || undefined };
 }
 
-/** Undefined if the person leaves the machine out. */
+/** Lets the user accept or change a proposed node. Returns undefined if the user skips the machine. */
 export async function reviewNode(
   interview: Interview,
   node: NodeProposal,

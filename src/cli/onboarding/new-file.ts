@@ -13,7 +13,7 @@ export async function writeNewFile(context: IchorContext, file: string, text: st
   await createSchema(context, file);
 }
 
-/** Keeps an existing schema file. */
+/** Writes the JSON Schema file, unless it already exists. */
 export async function createSchema(context: IchorContext, file: string): Promise<void> {
   await createFile(schemaPath(context, file), schemaText());
 }

@@ -1,10 +1,10 @@
-/** Terminal prompts. Ctrl-C ends the command, and control characters in machine text are escaped. */
+/** Terminal prompts. Ctrl-C ends the command, and control characters in text from machines are escaped. */
 import { select, text } from '@clack/prompts';
 import { IchorError } from '../../base/errors.ts';
 import { safeText } from '../terminal/safe-text.ts';
 
 export interface Prompts {
-  /** `problemOf` returns why an answer is refused. */
+  /** Prompts for text. `problemOf` validates the answer, and returns an error message if it is invalid. */
   text(question: string, proposal: string, problemOf: (answer: string) => string | undefined): Promise<string>;
   /** The first option is the default. */
   select<Value>(question: string, options: readonly (readonly [label: string, value: Value])[]): Promise<Value>;

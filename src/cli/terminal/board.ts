@@ -45,7 +45,7 @@ function renderTally({ stepsDone, stepsAll, beganAt, estimateMs, isOver }: Progr
   return `${stepsDone}/${Math.max(stepsDone, stepsAll)} steps, ${renderDuration(ms)}${expected}`;
 }
 
-/** The lines of each row. */
+/** Lays out each board row as one or more terminal lines. */
 function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly (readonly string[])[] {
   const marks = {
     working: colours.cyan('●'),

@@ -1,4 +1,4 @@
-/** The doctor's causes for a terminal: what is wrong, why, the evidence, what follows from it, and the fix. */
+/** Formats the diagnosis of `ichor doctor`: each problem with its explanation, evidence, consequences and fix. */
 import { counted } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { NetbootSymptom } from '../../catalog/netboot-symptoms.ts';

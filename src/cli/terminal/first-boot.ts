@@ -13,7 +13,7 @@ export function renderFirstBoot(
   const groups = new Map<string, string[]>();
   for (const node of nodes) {
     if (!awaited.has(node.name)) continue;
-    // Commands have NODE in place of the name, so that machines that boot alike share one text.
+    // The suggested commands use the placeholder NODE, so that machines that boot the same way share one set of instructions.
     const { talos, boot, image } = node;
     const facts = { name: 'NODE', talos, secureboot: image.secureboot, kernelArgs: image.kernelArgs };
     const advice = bootAdvice(boot, facts)

@@ -51,7 +51,7 @@ function wrapped(start: string, words: readonly string[], hang: number): readonl
   for (const word of words) {
     if (!isEmpty && textWidth(line) + 1 + textWidth(word) > COLUMNS) {
       lines.push(line);
-      // A list of values that is too long for its column begins further left.
+      // Reduce the indent if a single word, such as a list of flag values, would not fit on the line.
       [line, isEmpty] = [' '.repeat(Math.max(0, Math.min(hang, COLUMNS - textWidth(word)))), true];
     }
     line += isEmpty ? word : ` ${word}`;

@@ -1,4 +1,4 @@
-/** An event of a node as a line: when, what kind, and what happened. */
+/** Formats a Talos event as one line: time, kind and details. */
 import type { EventPayload, NodeEvent } from '../../talos-api/port-node.ts';
 import { renderTime } from './time.ts';
 

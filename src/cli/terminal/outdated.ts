@@ -19,7 +19,7 @@ export interface OutdatedRow extends Update {
 interface OutdatedReport {
   readonly components: readonly OutdatedRow[];
   readonly written: readonly WrittenVersion[];
-  /** Why running versions are missing. */
+  /** The reason why some running versions could not be read. */
   readonly unread: string | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** A plan for `--verbose`: each step with its impact, what it waits for, and why. */
+/** Formats a plan for `--verbose`: each step with its impact, what it waits for, and why. */
 import { kindOf, type Impact, type Plan } from '../../lifecycle/core/index.ts';
 import type { Colours } from '../output.ts';
 import type { PlanScreen } from './plan-screen.ts';

@@ -13,7 +13,7 @@ const MIN_TEXT_WIDTH = 24;
 /** The width used to align notes if the output is not a terminal. */
 const DEFAULT_COLUMNS = 80;
 
-/** Without `columns` no line is broken. */
+/** `columns` is the terminal width. If it is undefined, lines are not wrapped. */
 export function renderRows(rows: readonly Row[], columns: number | undefined): readonly string[] {
   const width = columns ?? DEFAULT_COLUMNS;
   const widest = (texts: readonly string[]): number => Math.max(0, ...texts.map(textWidth));

@@ -35,7 +35,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   ].join('\n');
 }
 
-/** Suggests the next commands. By default there are none after a failure, which has a hint, or after a run with nothing to do. */
+/** Suggests the next commands. By default, suggests nothing after a failure (its hint does that) or after a run with nothing to do. */
 function nextOf({ exit, next, hint, outcomes }: RunResult): readonly string[] {
   if (next !== undefined) return [next];
   if (exit !== 0 || outcomes.length === 0) return [];

@@ -7,7 +7,7 @@ import { nodeNames } from '../../base/node-names.ts';
 import type { RunEvent } from '../../lifecycle/core/index.ts';
 
 export const HEARTBEAT_MS = 60_000;
-/** The maximum number of waits in a heartbeat, longest first. */
+/** The maximum number of ongoing waits that a heartbeat line lists. The longest come first. */
 const MAX_WAITS = 3;
 
 /** Returns undefined if the event is not logged. `progress` must already include the event. */
@@ -19,7 +19,7 @@ export function renderEventLine(event: RunEvent, progress: Progress, isVerbose =
   return `${stamp(progress, event.time)} ${who}${withoutPrefix(text, event.node)}`;
 }
 
-/** One line for all nodes; undefined while nothing is under way. */
+/** Renders one progress line for all nodes. Returns undefined if nothing is in progress. */
 export function renderHeartbeat(progress: Progress, now: number): string | undefined {
   const waits = mergeSimilarRows(boardRows(progress, now).filter(({ state }) => state === 'working'))
     .toSorted((left, right) => (right.ms ?? 0) - (left.ms ?? 0))
@@ -33,7 +33,7 @@ export function renderHeartbeat(progress: Progress, now: number): string | undef
   return `${stamp(progress, now)} ${progress.stepsDone}/${progress.stepsAll} steps; ${texts.join('; ')}`;
 }
 
-/** True for events that stay printed above the board: failures, hints and manual actions. */
+/** True for events that stay printed above the live progress board: failures, hints and manual actions. */
 export function isLasting(event: RunEvent): boolean {
   if (event.kind !== 'step-progress') return event.kind === 'step-failed';
   // A message without a step, such as waiting for the Lease, has no row on the board.

@@ -11,7 +11,7 @@ import { safeJson, safeText } from './safe-text.ts';
 
 export interface RunView {
   readonly sink: EventSink;
-  /** Prints a message without disturbing the board. */
+  /** Prints a message without disturbing the live progress board. */
   say(text: string): void;
   progress(): Progress;
   /** Pauses output for a prompt. The returned function resumes it and shows the buffered events. */

@@ -1,4 +1,4 @@
-/** Generates systemd units and container commands that run the boot server or `ichor watch` as a service. Pure. */
+/** Generates systemd units and container commands that run the boot server or `ichor watch` as a service. Does no I/O. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 

@@ -19,7 +19,7 @@ export interface StatusView extends HealthViewInput {
 }
 
 const HEADER = ['NODE', 'ROLE', 'STATE', 'TALOS', 'KUBERNETES', 'ETCD', 'ADDRESS', 'DISK'];
-/** The number of columns that even a narrow terminal shows. */
+/** The number of table columns that even a narrow terminal shows. */
 const MIN_COLUMNS = 6;
 
 export function renderStatus(view: StatusView): string {

@@ -36,7 +36,7 @@ export function raiseAlerts(watch: Watched, options: AlertOptions): () => Promis
   };
 }
 
-/** A source error affects all clusters. It is attached to the first cluster, so that only one replica reports it. */
+/** A failure to read the cluster files affects all clusters. Its alert is attached to the first cluster, so that only one replica reports it. */
 function sourceProblems(watch: Watched, { name }: ClusterState): readonly Problem[] {
   const error = watch.sourceError;
   if (error === undefined || watch.states()[0]?.name !== name) return [];

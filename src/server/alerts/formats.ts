@@ -33,7 +33,7 @@ export const FORMATS = { json, slack, ntfy, alertmanager } satisfies Record<stri
 
 export type WebhookKind = keyof typeof FORMATS;
 
-/** Alertmanager expires alerts that are not resent. `VALID_MS` outlasts three lost requests, a restart or a takeover. */
+/** Alertmanager expires alerts that are not resent. `VALID_MS` is long enough to survive three lost requests, a restart or a replica failover. */
 export const RESEND_MS = 60_000;
 const VALID_MS = 5 * RESEND_MS;
 

@@ -38,7 +38,7 @@ function nodeMetric(help: string, value: (seen: NodeObservation, result: PollRes
   );
 }
 
-/** The good backups. Pre-upgrade copies are excluded, since they would hide a stalled schedule. */
+/** The backups that can restore the cluster. Pre-upgrade copies are excluded, since they would hide a stalled schedule. */
 function backupsOf({ backups }: PollResult) {
   return valueOf(backups)?.filter(({ source, isMissingKey }) => source !== 'automatic' && isMissingKey !== true);
 }

@@ -8,7 +8,7 @@ interface Panel {
   readonly title: string;
   /** The width in Grafana's 24-column grid. */
   readonly width: number;
-  /** `$` stands for the selector of the chosen clusters. */
+  /** A PromQL query. `$` is replaced with the label selector for the clusters chosen in the dashboard. */
   readonly query: string;
   readonly legend?: string;
   readonly unit?: string;

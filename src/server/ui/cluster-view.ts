@@ -104,7 +104,7 @@ export function stalenessNotes({ spec, fileError, error }: ClusterState): readon
   ];
 }
 
-/** Problems that the watch's actors report, such as a commit that could not be applied. */
+/** Problems that the background tasks of `ichor watch` report, such as a commit that could not be applied. */
 export function reportedNotes({ reports }: ClusterState): readonly Note[] {
   return Object.values(reports)
     .flatMap((problems) => problems ?? [])
@@ -124,7 +124,7 @@ export function applyNotes({ apply }: ClusterState): readonly Note[] {
 const APPLY_TONES = { applied: 'good', running: 'busy', waiting: 'idle', held: 'warning', failed: 'bad' } as const;
 
 function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout'] {
-  // The status may still be that of the previous commit.
+  // Show the commit that the apply status refers to, which may still be the previous one.
   const commit = revision && shortCommit(apply?.revision ?? revision);
   if (apply !== undefined) return { commit, word: apply.state, tone: APPLY_TONES[apply.state], message: apply.message };
   return commit === undefined

@@ -38,7 +38,7 @@ export interface ClusterSummary extends Badge {
   readonly plan: Badge | undefined;
   /** The cluster file's commit and its `watch --apply` status. Undefined if neither Git nor `--apply` is used. */
   readonly rollout: (Badge & { readonly commit: string | undefined; readonly message: string }) | undefined;
-  /** The first cause of trouble. */
+  /** A summary of the cluster's first problem, if any. */
   readonly cause: string | undefined;
   readonly backupAt: number | undefined;
   readonly observedAt: number | undefined;

@@ -1,4 +1,4 @@
-/** A run and a network boot as timelines, from the events that the terminal shows. */
+/** Builds the timelines of runs and network boots, from the same events that the terminal shows. */
 import { BOOT_TEXTS, nameOfMachine } from '../../app/views/boots.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
 import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
@@ -13,9 +13,9 @@ import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.
 export interface RunBounds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
   readonly last: Pick<RunEvent, 'time' | 'seq'>;
-  /** The time of the last new event on the reader's clock, which may differ from the run's. */
+  /** The time of the last new event, on this process's clock. The run's own clock may differ. */
   readonly lastActivityAt: number;
-  /** The offset from the run's clock to the reader's. */
+  /** The offset from the run's clock to this process's clock. */
   readonly shiftMs: number;
   readonly finished: (RunEvent & { readonly kind: 'run-finished' }) | undefined;
 }
@@ -137,7 +137,7 @@ export function bootsView(timelines: Timelines, now: number): BootsView {
     const last = steps.at(-1);
     if (last === undefined) return [];
     const stuck = stuckMachine(timeline, now);
-    // A step without a deadline, such as an unanswered boot request, has no next step.
+    // A next step is expected only if the current one can time out. An unanswered boot request, for example, cannot.
     const expectsNextStep = stuckMachine(timeline, Infinity) !== undefined;
     const badge: Badge =
       stuck !== undefined

@@ -24,7 +24,7 @@ export interface StoreApi extends LeaseServer {
   readonly place: string;
   readonly exchange: Exchange;
   /**
-   * Builds a valid object name from the first of `words`, for readability, and a digest of all of them.
+   * Builds a valid Kubernetes object name. It contains the first word (for readability) and a hash of all `words`.
    * If `words` is empty, returns the name prefix for that kind.
    */
   nameOf(kind: string, ...words: readonly string[]): string;

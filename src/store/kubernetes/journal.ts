@@ -1,6 +1,6 @@
 /**
  * Stores the journal in Secrets. An object holds at most 1 MiB, so a run is a sequence of chunks: writers append to the first chunk with room,
- * and a full chunk never changes. All readers therefore see the same order, so boot servers agree on who was first. An index lists each
+ * and a full chunk never changes. All readers therefore see the same order, so boot servers agree on which record came first. An index lists each
  * cluster's runs.
  */
 import { randomUUID } from 'node:crypto';
@@ -27,7 +27,7 @@ interface Backlog {
   readonly run: RunSummary;
   /** Lines to append to chunks. A retry reuses their ids, so a lost reply causes no duplicates. */
   readonly pieces: string[];
-  /** The records as JSON. The first `cut` of them are already in `pieces`. */
+  /** The records as JSON. `cut` counts the leading records that were already split into `pieces`. */
   readonly records: string[];
   cut: number;
 }
@@ -167,7 +167,7 @@ function isFull(chunk: string): boolean {
   return chunk.length >= CHUNK_LENGTH;
 }
 
-/** Lines of `ID NUMBER/COUNT TEXT`. The texts of one id, joined, are a JSON array of records. */
+/** Splits records into lines of the form `ID NUMBER/COUNT TEXT`. Joining all TEXTs with the same ID gives a JSON array of the records. */
 function splitIntoPieces(records: readonly string[]): readonly string[] {
   if (records.length === 0) return [];
   // Escape surrogates, because a pair that is split between two pieces cannot be encoded as UTF-8.

@@ -31,7 +31,7 @@ export class KubernetesLocks implements LockStore {
     this.#deps = deps;
   }
 
-  /** This process is changing the cluster, or is about to. */
+  /** True if this process is changing the cluster, or is about to. */
   isBusyWith(cluster: string): boolean {
     return [...this.#active.values()].includes(cluster);
   }
@@ -70,14 +70,14 @@ export class KubernetesLocks implements LockStore {
     return { kind: 'taken', owner: ownerOf(other) };
   }
 
-  /** Resolves with the other holder, if there is one. */
+  /** Tries to take the Lease. Resolves with undefined on success, or with the holder if another process has it. */
   async #take(lease: LeaseLock, fence: Fence, signal: AbortSignal): Promise<string | undefined> {
     const { clock } = this.#deps.api;
     for (;;) {
       const attempt = await lease.take(signal);
       if (attempt.kind === 'held') return undefined;
       if (attempt.kind === 'unread') fence.throwFailure();
-      // The holder's timestamp may make us give up early, but it never justifies a takeover.
+      // A recent renewal timestamp is enough to stop waiting, but an old one is never enough to take the Lease over.
       else if (attempt.isAlive || fence.isRecentlyRenewed()) return attempt.holder;
       else await sleep(clock, Math.min(attempt.freeInMs, 1_000), signal);
     }

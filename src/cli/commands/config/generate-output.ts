@@ -16,7 +16,7 @@ interface Destination {
   readonly path?: string;
 }
 
-/** A single type goes to the file that `--output` names, several go to that folder under their usual names. */
+/** With one output type, `--output` is a file. With several, it is a folder, and the files get their default names. */
 export function destinationsOf(flags: Pick<GenerateFlags, 'output' | 'outputDir' | 'outputTypes'>): Destination[] {
   const types = [...new Set(flags.outputTypes ?? Object.keys(OUTPUT_FILES))].map(outputType);
   if (flags.output !== undefined && flags.outputDir !== undefined)

@@ -57,7 +57,7 @@ function differenceOf({ own, controlPlanes }: MigratedTexts, { from, to }: Migra
   return [own, ...(controlPlanes === undefined ? [] : [controlPlanes])].map(difference).join('');
 }
 
-/** Writes the new file first, so that a failure cannot lose the moved documents. */
+/** Writes the new control plane file first, so that a failure cannot lose the documents that were moved into it. */
 async function write(context: IchorContext, { own, controlPlanes }: MigratedTexts): Promise<void> {
   if (
     controlPlanes !== undefined &&

@@ -15,7 +15,7 @@ export async function runPatch(this: IchorContext, flags: PatchFlags, file: stri
     patchConfig(config, patches, flags.talos),
   );
   for (const warning of warnings) say(this, `warning: ${warning.message}`);
-  // Omit positions: they refer to the result, which the user has not seen yet.
+  // Omit line numbers: they refer to the patched config, which the user has not seen yet.
   for (const notice of notices)
     say(this, renderConfigFinding({ ...notice, position: undefined }, file, stderrColours(this)));
   const output = namedFileOf(flags.output);
