@@ -71,7 +71,7 @@ const prune = buildCommand<PruneFlags, [], IchorContext>({
   },
   docs: docsOf(
     'Delete the backups that `backup.retention` does not keep',
-    'The newest good backup is verified first, and is always kept. Files that are not named like Ichor’s backups are never touched.',
+    'The newest good backup is verified first, and is always kept. Only this cluster’s backups from Ichor and talos-backup are pruned; they are recognised by file name.',
   ),
 });
 
