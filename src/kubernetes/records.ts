@@ -57,7 +57,7 @@ export const RECORDS = {
     name: 'ichor-write-test',
     on: 'ConfigMap',
     version: 1,
-    holds: 'nothing: writing it shows that etcd accepts writes again',
+    holds: 'no data; it is written only to test that etcd accepts writes again',
     removed: 'at once',
   },
   helm: {
@@ -65,7 +65,7 @@ export const RECORDS = {
     on: 'Pod, Secret, ServiceAccount, ClusterRoleBinding and Job',
     version: 1,
     holds: 'Helm and its values, if this computer has no Helm',
-    removed: 'when Helm ends; after a kill, by the next run, or all but the binding by Kubernetes 15 minutes later',
+    removed: 'when Helm ends. If Ichor is killed, the next run removes them, or Kubernetes removes all but the ClusterRoleBinding after 15 minutes',
   },
   cordonedBy: {
     name: 'ichor.dev/cordoned-by',
@@ -127,7 +127,7 @@ export const RECORDS = {
     name: 'ichor.dev/suspended-by',
     on: 'PodDisruptionBudget',
     version: 1,
-    holds: 'the run that has suspended it',
+    holds: 'the run that has suspended the budget',
     removed: BY_THE_RUN,
   },
   paused: {
@@ -141,14 +141,14 @@ export const RECORDS = {
     name: 'ichor.dev/paused-by',
     on: 'objects of Argo CD and Flux',
     version: 1,
-    holds: 'the run that has paused it',
+    holds: 'the run that has paused the object',
     removed: BY_THE_RUN,
   },
   addon: {
     name: 'ichor.dev/addon',
     on: 'objects of an add-on',
     version: 1,
-    holds: 'the add-on that it belongs to',
+    holds: 'the add-on that the object belongs to',
     removed: 'with the object',
   },
   proof: {
@@ -163,7 +163,7 @@ export const RECORDS = {
     on: 'the pods, Service, NetworkPolicy and Job of `ichor doctor --probe`',
     version: 1,
     holds: 'the probe that they belong to',
-    removed: 'by that probe; after a kill, by Kubernetes five minutes later',
+    removed: 'by that probe; if Ichor is killed, by Kubernetes five minutes later',
   },
 } as const satisfies Record<string, ClusterRecord>;
 
