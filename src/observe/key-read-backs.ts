@@ -29,7 +29,7 @@ function below(parent: string, keys: string): string {
 const LINKS = 'nodes.NAME.links[]';
 
 export const KEY_READ_BACKS: readonly KeyReadBack[] = [
-  entry('name', ['clusterName'], 'The name that each control plane reports.'),
+  entry('name', ['clusterName'], 'The cluster name that each control plane reports.'),
   entry('endpoint endpoint.url', ['endpoint'], 'The endpoint of each API server.'),
   entry('talos', ['talos'], 'The running version.'),
   entry(
@@ -42,7 +42,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('labels', ['labels', 'nodeDrift'], 'The labels of the Node.'),
   entry('annotations', ['annotations', 'nodeDrift'], 'The annotations of the Node.'),
   entry('rebootMode', ['config', 'notInEffect'], 'The sysctl that disables kexec.'),
-  entry('certSANs', ['certificateNames'], 'The names for which Talos issues the certificates of both APIs.'),
+  entry('certSANs', ['certificateNames'], 'The names for which Talos issues the certificates of the Talos and Kubernetes APIs.'),
   entry(
     'patches variables',
     ['config', 'notInEffect'],
@@ -54,7 +54,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     `network.subnet nodes.NAME.address nodes.NAME.link nodes.NAME.links ${below(LINKS, 'name mac selector addresses')}`,
     ['address', 'links'],
     "The kernel's addresses, with their prefix lengths. Links are also checked before a config is sent.",
-    'Which of its links has the address.',
+    'Which link has the address.',
   ),
   entry(`network.gateway nodes.NAME.gateway ${LINKS}.routes`, ['route'], "The kernel's routes.", 'Metric and table.'),
   entry(
@@ -68,12 +68,12 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('network.nameservers network.searchDomains nodes.NAME.nameservers', ['resolvers'], 'The resolver in use.'),
   entry('network.timeservers nodes.NAME.timeservers', ['timeServers'], 'The time servers in use.'),
   entry('nodes.NAME.hostname', ['hostname'], 'The hostname.'),
-  entry('network.pods network.services', ['ranges'], 'The ranges of the controller manager.'),
-  entry('network.domain', ['domain'], 'The domain of each kubelet.'),
+  entry('network.pods network.services', ['ranges'], 'The pod and Service ranges of the controller manager.'),
+  entry('network.domain', ['domain'], 'The cluster domain of each kubelet.'),
   entry('network.kubeProxy', ['kubeProxy', 'missingObjects'], "Talos' manifest, and whether its objects exist."),
   entry('network.discovery', ['discovery'], 'Whether the client of the discovery service is switched on.'),
   entry('network.kubePrism.*', ['kubePrism'], "The port of Talos' load balancer."),
-  entry('network.kubeSpan', ['kubeSpan'], 'Whether its controllers are switched on.'),
+  entry('network.kubeSpan', ['kubeSpan'], 'Whether the KubeSpan controllers are switched on.'),
   entry('network.cni', ['platform', 'missingObjects'], 'The running CNI agent, and the objects of flannel.'),
   entry(
     'network.cni.urls',
@@ -100,7 +100,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'image.installer',
     ['talos', 'extensions', 'kubernetesNode'],
     'Version and extensions. Talos does not report its installer, so Ichor compares its own record on the Node.',
-    'New content under the same tag.',
+    'A changed installer image that keeps its tag.',
   ),
   entry(
     'platform image.secureboot',
@@ -132,7 +132,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'The environment and files of the service.',
     'A key that is minted for each run.',
   ),
-  entry('features.watchdog.timeout features.watchdog.device', ['watchdog'], 'The armed timer.'),
+  entry('features.watchdog.timeout features.watchdog.device', ['watchdog'], 'The running watchdog timer.'),
   entry('features.registry-mirrors.mirrors', ['mirrors'], 'The mirrors that Talos gives containerd.'),
   entry('features.log-shipping.kernel', ['kernelLog'], 'The destinations of the kernel log.'),
   entry(
