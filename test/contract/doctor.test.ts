@@ -205,7 +205,7 @@ describe('a report', () => {
     [
       'a Realtek card',
       log('kernel', 'r8169: Unable to load firmware rtl_nic/rtl8125b-2.fw'),
-      /iPXE brings its own driver[^]*realtek-nic/,
+      /The card works in iPXE[^]*realtek-nic/,
     ],
   ])('with %s is diagnosed without the cluster', async (_fault, change, expected) => {
     writeFileSync(folder.path('report.json'), JSON.stringify(evidenceWith(change)));

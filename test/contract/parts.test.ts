@@ -124,7 +124,7 @@ test('with its document an extension’s service runs; without it, status tells 
   expect(after).toMatchObject({
     state: 'failed',
     message: expect.stringContaining(
-      'extension tailscale installed, not configured: no ExtensionServiceConfig tailscale',
+      'extension tailscale is installed but not configured: the boot cannot finish without the ExtensionServiceConfig tailscale',
     ),
   });
 });

@@ -29,7 +29,7 @@ export const certificates: HealthCheck = {
       const evidence = [...unsigned.map((user) => `${user} waits for a serving certificate`), ...late];
       if (unsigned.length > 0)
         return waiting(
-          `nothing approves the serving certificate of ${unsigned.map((user) => user.replace('system:node:', '')).join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` installs an approver`,
+          `nothing has approved the serving certificate of ${unsigned.map((user) => user.replace('system:node:', '')).join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` installs an approver`,
           evidence,
         );
       const [first] = late;

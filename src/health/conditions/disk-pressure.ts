@@ -99,7 +99,7 @@ async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<
 
 function messageOf(full: FullNode): string {
   const { node, pull, longhorn } = full;
-  const state = hasDiskPressure(node) ? 'has DiskPressure' : 'evicted within the last hour';
+  const state = hasDiskPressure(node) ? 'has DiskPressure' : 'was low on disk within the last hour';
   const during = pull === undefined ? '' : ` while it pulls ${imageOf(pull)}, attempted ${pull.count} times`;
   const storage = unreadyDisks(longhorn).length === 0 ? '' : ', and Longhorn uses none of its disks';
   return `${node.name} ${state}${during}${storage}: ${remedyOf(full)}`;

@@ -44,7 +44,7 @@ function problemOf({ id, state, message }: ServiceInfo, owner: string | undefine
     const lookup = owner === undefined ? undefined : findExtension(owner, '99.0');
     const config = lookup === undefined || lookup.kind === 'unknown' ? undefined : lookup.extension.config;
     const document = config?.document ?? name;
-    return `extension ${name} installed, not configured: no ExtensionServiceConfig ${document}, and the boot cannot finish without it`;
+    return `extension ${name} is installed but not configured: the boot cannot finish without the ExtensionServiceConfig ${document}`;
   }
   if (message.includes('org.qemu.guest_agent'))
     return `extension ${name} is installed, but the VM has no guest agent device: enable the guest agent in the VM settings`;

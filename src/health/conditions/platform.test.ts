@@ -74,7 +74,7 @@ test.each([
   [ingress, [service('', '10.0.4.9')], 'waiting', 'Service x/web has no address'],
   [ingress, [service('10.0.4.8', '10.0.4.9')], 'waiting', 'has 10.0.4.8 but should have 10.0.4.9'],
   [certificates, [], 'skipped', 'no kubelet is waiting'],
-  [certificates, [request([])], 'waiting', 'nothing approves the serving certificate of w-1'],
+  [certificates, [request([])], 'waiting', 'nothing has approved the serving certificate of w-1'],
   [certificates, [request([{ type: 'Approved' }])], 'skipped', 'no kubelet is waiting'],
   [podNetwork, [], 'skipped', 'no known network plugin'],
   [podNetwork, [agent(3)], 'succeeded', 'cilium is ready'],

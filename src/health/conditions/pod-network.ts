@@ -21,7 +21,7 @@ export const podNetwork: HealthCheck = {
       return (
         undecidedIfUnreachable(input, Number(wanted) - Number(ready)) ??
         waiting(
-          `${trouble.object}: ${trouble.why ?? 'not ready'} (\`kubectl get pods -A -o wide\` says where)`,
+          `${trouble.object}: ${trouble.why ?? 'not ready'} (\`kubectl get pods -A -o wide\` shows the affected nodes)`,
           evidence,
         )
       );

@@ -134,5 +134,5 @@ function verdictOf(answers: readonly Answered[], nodeCount: number, silent: read
   // Probes that Ichor cannot verify are reported, but do not count as passed.
   if (of('holds').length === 0)
     return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
-  return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot see all of it`, evidence);
+  return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot verify every requirement`, evidence);
 }

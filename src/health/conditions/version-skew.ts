@@ -22,7 +22,7 @@ export const versionSkew: HealthCheck = {
       const [first] = problems;
       // Not a failure, or it would block the run that upgrades the node.
       return first === undefined
-        ? succeeded(`the API server has ${gitVersion}`)
+        ? succeeded(`the API server runs ${gitVersion}`)
         : waiting(withMore(first, problems.length), problems);
     }),
 };

@@ -13,7 +13,7 @@ export const volumesReady: HealthCheck = {
   stage: 'ready',
   check: (input) => {
     const nodes = input.nodes.filter(({ spec }) => spec.platform !== 'container');
-    if (nodes.length === 0) return Promise.resolve(skipped('containers have directories instead'));
+    if (nodes.length === 0) return Promise.resolve(skipped('containers have directories instead of volumes'));
     return everyNode(input, nodes, (node) => problemOf(node, input.signal));
   },
 };

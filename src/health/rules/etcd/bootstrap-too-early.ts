@@ -5,6 +5,6 @@ export const bootstrapTooEarly: Rule = {
   component: 'etcd',
   title: 'The node cannot be bootstrapped yet',
   why: 'The node is still installing or booting, or it is a worker.',
-  remedy: 'Run `ichor apply`, which waits for the right moment.',
+  remedy: 'Run `ichor apply`, which waits until a control plane can be bootstrapped.',
   texts: { talos: ['bootstrap is not available yet'] },
 };

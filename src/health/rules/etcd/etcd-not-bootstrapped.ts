@@ -7,7 +7,7 @@ export const etcdNotBootstrapped: Rule = {
   follows: ['machine', 'time', 'images', 'etcd-member'],
   reads: ['observation'],
   title: 'etcd was not bootstrapped',
-  why: 'The control planes have their configs and wait, since none may start a new etcd by itself. A cluster whose only member was wiped looks the same.',
+  why: 'The control planes are configured and are waiting for a bootstrap, since Talos never starts a new etcd cluster by itself. A cluster whose only member was wiped looks the same.',
   remedy: 'For a new cluster, run `ichor apply`. If the cluster had data, restore it from a backup instead.',
   texts: { talos: ['etcd is waiting to join the cluster'] },
   find: preferringRestore(

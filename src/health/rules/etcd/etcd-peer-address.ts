@@ -6,7 +6,7 @@ export const etcdPeerAddress: Rule = {
   component: 'peers',
   reads: ['connections', 'logs', 'node-state'],
   title: 'An etcd member does not have its advertised peer address',
-  why: 'The member advertised an address on a network that is gone, such as a tailnet or an old lease.',
+  why: 'The member advertised an address on a network that is gone, such as a tailnet or an old DHCP lease.',
   remedy:
     'Bring that network back, or set `network.subnet` to the network that the control planes share, and run `ichor apply`.',
   find: onNodes((node, evidence) => {

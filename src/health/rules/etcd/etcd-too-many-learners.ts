@@ -8,7 +8,7 @@ export const etcdTooManyLearners: Rule = {
   reads: ['logs'],
   normalDuring: ['boot', 'run'],
   title: 'etcd allows only one learner at a time',
-  why: 'Another control plane is joining, or a learner is left over from one that failed.',
+  why: 'Another control plane is joining, or a failed control plane has left its learner behind.',
   remedy: 'Wait for the other control plane to join. Remove a dead learner with `ichor remove NAME`.',
   texts: { etcd: ['too many learner members in cluster'] },
   find: where(({ facts }) => facts.etcd?.kind !== 'member', inLogs('machined')),

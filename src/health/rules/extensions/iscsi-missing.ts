@@ -7,7 +7,7 @@ export const iscsiMissing: Rule = {
   follows: ['extensions'],
   reads: ['pods'],
   title: 'A storage driver needs iSCSI tools that the node lacks',
-  why: 'Talos has them only with the extensions iscsi-tools and util-linux-tools.',
+  why: 'On Talos, the iSCSI tools require the extensions iscsi-tools and util-linux-tools.',
   remedy: 'Add the storage feature, or both extensions, to every node that uses its volumes. Then run `ichor apply`.',
   texts: { other: ['make sure you have iscsiadm', 'iscsiadm: No such file', 'iscsiadm: not found'] },
   find: inPods,

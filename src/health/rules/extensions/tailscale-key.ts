@@ -7,7 +7,7 @@ export const tailscaleKey: Rule = {
   reads: ['logs'],
   title: "Tailscale rejects the node's auth key",
   why: 'The key has expired, was single-use, or is an API key.',
-  remedy: 'Store a new reusable key where `features.tailscale.authKey` points, and run `ichor apply`.',
+  remedy: 'Store a new reusable key in the secret that `features.tailscale.authKey` refers to, and run `ichor apply`.',
   texts: { other: ['invalid key: API key', 'invalid key: unable to validate API key'] },
   find: inLogs('ext-tailscale'),
 };

@@ -7,7 +7,7 @@ export const imageNotFound: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: 'The registry does not have the image',
-  why: 'Its name or tag is wrong, or a mirror lacks it. A mirror under a path needs `overridePath`.',
+  why: 'Its name or tag is wrong, or a mirror lacks it. A mirror whose URL has a path needs `overridePath`.',
   remedy: "Correct the image or the mirror in the file, or in the pod's manifest.",
   texts: { containerd: ['failed to resolve reference …: not found', 'failed to resolve image …: not found'] },
   find: inPulls,

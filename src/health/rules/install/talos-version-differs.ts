@@ -9,7 +9,7 @@ export const talosVersionDiffers: Rule = {
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'The Talos version differs from the cluster file',
-  why: 'A config never changes the version: only an upgrade does. If it was upgraded, the node fell back because its first boot failed, or it booted from the network or a USB drive.',
+  why: 'A config never changes the version: only an upgrade does. If the node was upgraded, it rolled back because its first boot failed, or it booted from the network or a USB drive.',
   remedy:
     'Run `ichor apply`. If the node comes back with the old version again, put the disk first in the boot order, and read the console.',
   find: onNodes(

@@ -8,7 +8,7 @@ export const cniMissing: Rule = {
   follows: ['images', 'api', 'manifests', 'endpoint'],
   reads: ['system-workloads'],
   title: 'No pod network is installed',
-  why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none` Talos installs none.',
+  why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none`, Talos does not install a CNI.',
   remedy: '`ichor apply` installs the CNI that `network.cni` names. With `none`, install your own.',
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(

@@ -7,7 +7,7 @@ export const nodeLeftOver: Rule = {
   severity: 'warning',
   reads: ['observation'],
   title: 'Kubernetes has a Node that is not in the cluster file',
-  why: 'Talos never deletes Nodes. One stays behind when a machine is removed or its hostname changes.',
+  why: 'Talos never deletes Nodes. A Node stays behind when a machine is removed or its hostname changes.',
   remedy: 'Remove the Node with `ichor remove NAME`, or add it to the cluster file.',
   find: inFindings('node-unnamed'),
 };

@@ -6,7 +6,7 @@ export const outOfMemory: Rule = {
   component: 'workloads',
   reads: ['pods'],
   title: 'A container was killed for lack of memory',
-  why: 'It went over its limit, or the node ran out.',
+  why: 'The container exceeded its memory limit, or the node ran out of memory.',
   remedy: "Raise the pod's memory limit. If many pods are hit at once, the node needs more memory.",
   texts: { containerd: ['OOMKilled'] },
   find: onPods(({ reason }) => (reason === 'OOMKilled' ? [reason] : [])),

@@ -7,7 +7,7 @@ export const podSecurity: Rule = {
   component: 'workloads',
   reads: ['pods'],
   title: 'Pod Security rejects pods',
-  why: 'Talos enforces the baseline level outside kube-system, which forbids host paths and privileged pods.',
+  why: 'Outside kube-system, Talos enforces the baseline level, which forbids host paths and privileged pods.',
   remedy:
     'If the workload needs host paths or privileges, run `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',
   texts: { apiserver: ['violates PodSecurity'] },

@@ -7,7 +7,7 @@ export const twoProxies: Rule = {
   severity: 'warning',
   reads: ['system-workloads'],
   title: "kube-proxy runs beside Cilium's replacement for it",
-  why: 'Both program the same services. Switching kube-proxy off in the config does not delete its DaemonSet.',
+  why: 'Both write forwarding rules for the same Services. Switching kube-proxy off in the config does not delete its DaemonSet.',
   remedy: 'Run `kubectl -n kube-system delete daemonset kube-proxy`, and keep `kubeProxy: false` in the file.',
   find: onCluster(
     ({ kubernetes }) =>

@@ -6,7 +6,7 @@ export const clockWrong: Rule = {
   component: 'time',
   reads: ['logs'],
   title: "The node's clock differs from this computer's",
-  why: 'Certificates are not yet valid, or have expired, for the side with the wrong clock.',
+  why: 'The machine with the wrong clock rejects certificates as expired or not yet valid.',
   remedy:
     "Check this computer's clock. Then let the node reach its `timeservers` on UDP port 123, and check its CMOS battery.",
   texts: { talos: ['current time … is before'] },

@@ -4,7 +4,7 @@ import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
 
 const CHECKS =
-  'Check power, cable and that no firewall blocks TCP port 50000, then its console: `ichor runbook NODE` has the steps.';
+  'Check power, cable and firewall rules for TCP port 50000. Then read the console: `ichor runbook NODE` has the steps.';
 
 export const nodeDown: Rule = {
   id: 'node-down',

@@ -8,7 +8,7 @@ export const poweredOff: Rule = {
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The node is powered off',
-  why: 'Its BMC, plug or hypervisor says so. `ichor apply` does not power on an installed bare-metal node, since it may be off for a reason.',
+  why: 'Its BMC, smart plug or hypervisor reports the machine as off. `ichor apply` does not power on an installed bare-metal node, since it may be off for a reason.',
   remedy: 'Run `ichor power on NODE`.',
   find: onAnyNode((node, evidence) => {
     const [power, vm] = [powerOf(node), node.facts.virtualMachine];

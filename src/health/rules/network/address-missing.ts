@@ -9,7 +9,7 @@ export const addressMissing: Rule = {
   fails: 'run',
   title: 'The node does not have the address that the cluster file specifies',
   why: 'Its config is for a link that is down or missing, or was never applied.',
-  remedy: '`ichor plan` shows the difference, and `ichor apply` moves the node.',
+  remedy: '`ichor plan` shows the difference, and `ichor apply` changes the address.',
   find: onNodes((node) => {
     const { address } = node.wanted;
     if (address === undefined || node.addresses === undefined || ipsOf(node).includes(address)) return false;

@@ -7,7 +7,7 @@ export const gatewayUnreachable: Rule = {
   follows: ['link'],
   reads: ['connections'],
   title: 'The gateway does not answer',
-  why: "The node reaches only its own subnet: no name server, time server or registry beyond it. The gateway's address is wrong, or the router is down.",
+  why: "The node reaches only its own subnet, so name servers, time servers and registries outside it are unreachable. The gateway's address is wrong, or the router is down.",
   remedy: 'Correct `network.gateway` and run `ichor apply`, or bring the router back.',
   find: onNodes(({ routes = [], silentNeighbours = [] }) => ({
     evidence: routes.flatMap(({ destination, gateway }) =>

@@ -12,7 +12,7 @@ export const kubespanPeerMissing: Rule = {
   title: 'A node cannot contact a KubeSpan peer',
   why: 'Discovery has not reported the peer or any of its endpoints, so the node never tries a handshake.',
   remedy:
-    'Check that both nodes reach the discovery service, and that `filters.endpoints` leaves an address. `ichor talosctl NODE -- get kubespanpeerspecs` shows what a node knows.',
+    'Check that both nodes reach the discovery service, and that `filters.endpoints` does not exclude every address. `ichor talosctl NODE -- get kubespanpeerspecs` shows what a node knows.',
   find: (evidence) => {
     const meshed = evidence.nodes.filter(({ kubeSpanPeers }) => kubeSpanPeers !== undefined);
     const gaps = meshed.flatMap(({ name: from, kubeSpanPeers = [] }) => {

@@ -11,7 +11,7 @@ export const mtuTooLarge: Rule = {
   follows: ['link'],
   reads: ['connections', 'node-state'],
   title: 'Large packets get lost between nodes',
-  why: "Connections open, and stall at the first full packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
+  why: "Connections are established, but stall at the first full-size packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
   remedy:
     'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file and run `ichor apply`.',
   find: onNodes((node, evidence) => {

@@ -9,7 +9,7 @@ export const packetLoss: Rule = {
   reads: ['connections', 'node-state'],
   normalDuring: ['boot', 'run'],
   title: 'Packets get lost between nodes',
-  why: 'Connections lose packets and recover, again and again. A wrong MTU or a firewall would stop them for good.',
+  why: 'Connections repeatedly lose packets and recover. With a wrong MTU or a firewall, they would not recover.',
   remedy: "Check the node's cable, switch port and NIC driver, and whether its link is saturated.",
   find: (evidence) =>
     blameNodes(

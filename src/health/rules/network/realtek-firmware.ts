@@ -7,7 +7,7 @@ export const realtekFirmware: Rule = {
   severity: 'warning',
   reads: ['logs'],
   title: 'A Realtek network card lacks its firmware or driver',
-  why: 'iPXE brings its own driver, so the card works there. Talos needs the firmware from an extension, and a kernel that knows the chip.',
+  why: 'The card works in iPXE, which has its own driver. Talos needs the firmware from an extension, and a kernel that knows the chip.',
   remedy:
     'Add `hardware: [realtek-nic]` to the node, and update its boot image too. For an unknown chip, use a newer Talos.',
   texts: { other: ['Unable to load firmware rtl_nic', 'unknown chip XID'] },

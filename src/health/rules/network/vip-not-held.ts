@@ -11,7 +11,7 @@ export const vipNotHeld: Rule = {
   restates: ['endpoint'],
   normalDuring: ['boot', 'run'],
   title: 'No control plane has the VIP',
-  why: 'Talos elects the holder through etcd, so there is no VIP before the bootstrap or without quorum. After a power cut it moves within a minute.',
+  why: 'Talos elects the holder through etcd, so there is no VIP before the bootstrap or without quorum. If the holder loses power, the VIP moves within a minute.',
   remedy: 'If etcd is healthy, check that the VIP is set on a link that the control planes have.',
   texts: { talos: ['campaign failure'] },
   find: onCluster(

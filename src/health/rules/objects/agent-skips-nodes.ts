@@ -9,7 +9,7 @@ export const agentSkipsNodes: Rule = {
   reads: ['system-workloads'],
   normalDuring: ['boot', 'run'],
   title: "kube-proxy or the CNI's agent is not scheduled on every node",
-  why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Their Services or routes no longer follow changes.',
+  why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Service rules or routes on those nodes are no longer updated.',
   remedy: 'Remove the restriction with `kubectl -n kube-system edit daemonset NAME`.',
   fails: 'status',
   find: ({ kubernetes, nodes }) => {

@@ -9,7 +9,7 @@ export const controllerDisabled: Rule = {
   component: 'controllers',
   reads: ['objects'],
   title: 'An essential controller is switched off',
-  why: 'Objects of its kind are accepted, and nothing acts on them.',
+  why: 'The API server accepts the objects that this controller manages, but nothing acts on them.',
   remedy: "Correct `controllers` in the controller manager's `extraArgs`, and run `ichor apply`.",
   find: onCluster(({ kubernetes }) => ({
     evidence: (kubernetes?.disabledControllers ?? []).flatMap((name) =>

@@ -7,7 +7,7 @@ export const volumeWithoutRoom: Rule = {
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk has room for a volume',
-  why: 'EPHEMERAL takes the whole system disk unless it is limited before the install. Other data on a disk blocks it too.',
+  why: 'EPHEMERAL takes the whole system disk unless it is limited before the install. Other data on a disk can also block the volume.',
   remedy: 'Make the volume smaller, or limit EPHEMERAL in the file: `ichor plan` shows what that erases.',
   texts: { talos: ['have not enough space'] },
   find: inVolumes,

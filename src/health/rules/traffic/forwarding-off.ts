@@ -8,7 +8,7 @@ export const forwardingOff: Rule = {
   reads: ['connections', 'system-workloads'],
   normalDuring: ['boot', 'run'],
   title: 'A kernel setting that pod traffic needs is off',
-  why: 'Without `ip_forward`, no packet of a pod leaves the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
+  why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
   remedy:
     "Remove the setting from the node's sysctls, and run `ichor apply`. If a pod has changed it, run `ichor reboot NODE`.",
   find: onNodes(({ sysctls = {} }, evidence) => ({

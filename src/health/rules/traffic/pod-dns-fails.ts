@@ -8,6 +8,6 @@ export const podDnsFails: Rule = {
   reads: ['probe'],
   title: 'Pods cannot resolve names of Services',
   why: "Their queries do not reach CoreDNS, or CoreDNS does not know the cluster's names.",
-  remedy: 'Check the Corefile, and what filters UDP port 53: network policies and firewalls.',
+  remedy: 'Check the Corefile, and any network policies or firewalls that filter UDP port 53.',
   find: failedTests({ dns: 'a pod cannot resolve kubernetes.default' }),
 };

@@ -6,7 +6,7 @@ export const podMtuTooLarge: Rule = {
   component: 'cni',
   reads: ['connections', 'node-state'],
   title: "The pod network has a larger MTU than the node's link",
-  why: "The CNI chose its MTU before the link's was lowered, so large packets of pods no longer fit.",
+  why: "The CNI chose its MTU before the link's MTU was lowered, so large packets from pods no longer fit.",
   remedy: "Restore the link's MTU, or run `ichor reboot NODE` so that the CNI adopts it.",
   severity: 'warning',
   find: onNodes(({ addresses = [], links = [], facts }) => {

@@ -26,7 +26,7 @@ export const backupOld: Rule = {
       ...(counted[0]?.isMissingKey === true
         ? [`${counted[0].name} does not count: its secrets bundle does not decrypt it.`]
         : []),
-      ...(hasJob ? ['The CronJob talos-backup has not delivered one.'] : []),
+      ...(hasJob ? ['The CronJob talos-backup has not created a recent backup.'] : []),
     ];
     return { evidence, summary: () => evidence.join(' ') };
   }),
