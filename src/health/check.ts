@@ -21,7 +21,10 @@ export interface HealthInput {
   readonly readBalancer?: (addresses: ReadonlyMap<string, string>) => Promise<BalancerReport | undefined>;
   /** The desired image, keyed by node name. */
   readonly images: ReadonlyMap<string, WantedImage>;
-  /** Check the `parts` stage even if an earlier stage fails. Meant for one-off checks, not for a run that polls until the cluster is healthy. */
+  /**
+   * Check images, hardware and features (the `parts` stage) even if an earlier stage fails. Meant for one-off checks, not for a run that polls
+   * until the cluster is healthy.
+   */
   readonly isThorough?: boolean;
   readonly signal: AbortSignal;
 }
@@ -36,7 +39,7 @@ export interface HealthCheck {
   readonly name: string;
   readonly title: string;
   readonly stage: ConditionStage;
-  /** Conditions of later stages cannot be met while this one fails. */
+  /** Marks a prerequisite: the conditions of later stages cannot be met while this check fails. */
   readonly isBasis?: true;
   check(input: HealthInput): Promise<Verdict>;
 }

@@ -8,7 +8,7 @@ export type NodeAnswer<T> =
 /** The title of the condition that reports nodes that do not answer. */
 export const TALOS_API_CONDITION_TITLE = 'Talos API answers on all nodes';
 
-/** Each answer holds the node's problem, or undefined. `evidence` lists the observations. */
+/** Combines the nodes' answers into one verdict. An answer is the node's problem, or undefined. `evidence` is appended to the problems. */
 export function combineNodeAnswers(
   answers: readonly NodeAnswer<string | undefined>[],
   evidence: readonly string[] = [],
@@ -49,7 +49,7 @@ export function undecidedIfUnreachable({ nodes }: HealthInput, lacking: number):
 /** Stands for the Kubernetes API in a list of unreachable nodes. It cannot clash, since node names are lower case. */
 export const KUBERNETES = 'Kubernetes';
 
-/** `first (and 3 more)` */
+/** Shows the first of `count` items and counts the rest, as in `first (and 3 more)`. */
 export function withMore(first: string, count: number): string {
   return count === 1 ? first : `${first} (and ${count - 1} more)`;
 }

@@ -10,7 +10,7 @@ export type ConditionStage = 'talos-api' | 'kubernetes-api' | 'ready' | 'parts';
 export type ConditionState = 'running' | 'succeeded' | 'skipped' | 'waiting' | 'failed';
 
 export interface Condition {
-  /** kebab-case, stable: `etcd-healthy`. */
+  /** The condition's stable id in kebab-case, such as `etcd-healthy`. */
   readonly name: string;
   readonly title: string;
   readonly stage: ConditionStage;

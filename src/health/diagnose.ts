@@ -10,7 +10,7 @@ import type { Condition } from './condition.ts';
 
 export interface Fault {
   readonly rule: string;
-  /** Empty for a fault of the whole cluster. */
+  /** The affected nodes. Empty for a fault of the whole cluster. */
   readonly nodes: readonly string[];
   readonly message: string;
   /** The affected check or certificate. */
@@ -102,7 +102,7 @@ export function restatedChecks(causes: readonly Cause[], conditions: readonly Co
   );
 }
 
-/** The rule that reports each transition. */
+/** The ids of the rules that report a boot and an active Ichor run. */
 const TRANSITIONS = { boot: 'node-starting', run: 'run-active' } as const;
 
 function isNormalIn(transition: Found, effect: Found): boolean {
@@ -122,7 +122,7 @@ function isError({ severity, rule }: Found): boolean {
   return (severity ?? rule.severity) !== 'warning';
 }
 
-/** A warning never explains another fault. */
+/** True if the fault `cause` can explain the fault `effect`. A warning never explains another fault. */
 function explains(cause: Found, effect: Found): boolean {
   if (!isError(cause) || effect.rule.follows?.includes(cause.rule.component) !== true) return false;
   if (cause.rule.component === effect.rule.component && isFallback(cause.rule)) return false;

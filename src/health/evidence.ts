@@ -25,15 +25,15 @@ export interface Evidence {
   readonly sources?: readonly Source[];
   /** The run that is currently changing the cluster. */
   readonly run?: ActiveRun | undefined;
-  /** Unfinished work of earlier runs, as clauses. */
+  /** Descriptions of the work that earlier runs left unfinished. */
   readonly leftovers?: readonly string[];
-  /** When `ichor apply` would upgrade Kubernetes. Absent if it would not. */
+  /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
   readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
   /** Present only if the cluster file has `backup`. */
   readonly backups?: BackupEvidence | undefined;
   readonly certificates?: readonly Expiry[];
   readonly nodes: readonly NodeEvidence[];
-  /** Absent in reports of earlier releases. */
+  /** The state of the secrets bundle. Absent in reports from earlier Ichor releases. */
   readonly bundle?: BundleState;
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
@@ -83,7 +83,7 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   };
   readonly reached: Reached;
   readonly facts: Partial<FactValues>;
-  /** Clauses that explain why a reachable node's basic facts are missing. */
+  /** The basic facts that the node failed to report although it is reachable, with the reasons. */
   readonly unreported?: readonly string[];
   /** Present if the node's BMC or plug controls another machine. */
   readonly miswired?: string | undefined;
@@ -109,7 +109,7 @@ export interface NodeReadings {
     readonly name: string;
     readonly state: string;
     readonly endpoint: string;
-    /** None of the node's addresses is routed to this peer. */
+    /** True if KubeSpan routes only this peer's mesh address to it, and none of its node addresses. */
     readonly isUnrouted?: boolean;
   }[];
   /** The DNS settings that the kubelet writes into each pod's resolv.conf. */
@@ -121,7 +121,7 @@ export interface NodeReadings {
   readonly dnsError: string;
   /** Addresses that do not answer the node's ARP requests. */
   readonly silentNeighbours: readonly string[];
-  /** The MAC that has answered for each address. */
+  /** The node's ARP table: the MAC that has answered for each IP address. */
   readonly neighbours: Readonly<Record<string, string>>;
   readonly losses: readonly PacketLoss[];
   readonly stuckConnections: readonly StuckConnection[];
@@ -141,7 +141,7 @@ export interface LogLine {
 
 /** A TCP connection that the kernel retransmits on. */
 export interface StuckConnection {
-  /** Absent in reports of earlier releases. */
+  /** The connection's local address. Absent in reports from earlier Ichor releases. */
   readonly local?: string;
   readonly peer: string;
   readonly port: number;
@@ -161,7 +161,7 @@ export interface PacketLoss {
 /** The parts of the running machine config that rules need. */
 export interface RunningConfig {
   readonly links: readonly { readonly name?: string; readonly dhcp: boolean; readonly addresses: readonly string[] }[];
-  /** Absent in reports of earlier releases. */
+  /** The VIPs in the config. Absent in reports from earlier Ichor releases. */
   readonly vips?: readonly string[];
   readonly cni: string;
   readonly hasFirewall: boolean;

@@ -114,7 +114,7 @@ export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
   return spare < 0 ? ' etcd has lost its quorum.' : spare === 0 ? ' etcd cannot lose another member.' : '';
 }
 
-/** A run explains an unreachable node only if the run is known to disrupt that node. */
+/** True if the active Ichor run is known to disrupt this node. Only then does the run explain why the node is unreachable. */
 export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boolean {
   return run !== undefined && run.nodes !== 'any' && run.nodes.includes(name);
 }

@@ -84,7 +84,10 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
   return conditions;
 }
 
-/** While nodes come up, the slow `parts` stage is skipped. In a thorough check, one node's failure does not block checks of the others. */
+/**
+ * True if this condition's failure keeps `stage` from being checked. While nodes come up, the slow checks of images, hardware and features
+ * (`parts`) are skipped. In a thorough check, one node's failure does not block checks of the other nodes.
+ */
 function isBlocking(
   { name, state, isLasting, evidence }: Condition,
   stage: ConditionStage,

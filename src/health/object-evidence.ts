@@ -41,7 +41,7 @@ export interface ServiceEvidence {
   readonly podNodes: readonly string[];
   /** True if one of these pods has only just been started. */
   readonly isStarting: boolean;
-  /** `isDeclared` is false if the pods declare ports, but not the target port. */
+  /** The Service's ports. `isDeclared` is false if its pods declare container ports and the target port is not among them. */
   readonly ports: readonly { readonly port: string; readonly target: string; readonly isDeclared: boolean }[];
 }
 

@@ -42,7 +42,7 @@ export function nodesBehind(evidence: Evidence, name: string): readonly string[]
   return serviceNamed(evidence, name)?.podNodes.map((node) => nodeNamed(evidence, node)) ?? [];
 }
 
-/** Undefined if the Service has a ready endpoint, is about to get one, or was not read. */
+/** Explains why a Service has no endpoint. Undefined if it has a ready endpoint, is about to get one, or was not read. */
 export function whyNoEndpoint(evidence: Evidence, name: string): string | undefined {
   if (evidence.kubernetes?.services === undefined) return undefined;
   const service = serviceNamed(evidence, name);

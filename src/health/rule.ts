@@ -43,14 +43,14 @@ export const COMPONENTS = [
 export type Component = (typeof COMPONENTS)[number];
 
 /**
- * The program that prints an error text. A test verifies that the program contains the text. It skips `other`, which covers the kernel, add-ons
- * and Proxmox VE.
+ * The program that prints an error text. A test verifies that the program contains the text, except for `other`, which covers the kernel,
+ * add-ons and Proxmox VE.
  */
 export type MessageSource = 'talos' | 'talosctl' | 'etcd' | 'kubelet' | 'apiserver' | 'containerd' | 'other';
 
 export type Severity = 'error' | 'warning';
 
-/** What fails on this error, besides `ichor doctor`. `status`: `ichor status` fails. `run`: both a run and `ichor status` fail. */
+/** Which commands an error fails, besides `ichor doctor`. `status` fails `ichor status`; `run` also fails a run such as `ichor apply`. */
 export type FailureScope = 'status' | 'run';
 
 /** A phase in which some of a node's components are expected to be down: an install or boot, or an Ichor run. */
@@ -78,7 +78,7 @@ export interface Rule {
   /** The fault, as a sentence without a full stop. */
   readonly title: string;
   readonly why: string;
-  /** NODE stands for the name of the node. */
+  /** How to fix the fault. The placeholder NODE stands for the node's name. */
   readonly remedy: string;
   /** Parts of error messages; `…` stands for anything. Case does not matter. */
   readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
@@ -86,7 +86,7 @@ export interface Rule {
   readonly find?: Finder;
 }
 
-/** Whether a text has one of the rule's `texts`. */
+/** Tests whether a message matches one of the patterns in the rule's `texts`. */
 export type Matches = (text: string) => boolean;
 
 export type Finder = (evidence: Evidence, matches: Matches) => readonly Detection[];

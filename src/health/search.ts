@@ -61,10 +61,10 @@ export function nodeNamed({ nodes }: Evidence, name: string): string {
   return nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
 }
 
-/** A lasting fault is logged repeatedly, so older lines count as resolved. */
+/** How far back logs are searched by default. A lasting fault is logged repeatedly, so older lines count as resolved. */
 const RECENT_MS = 2 * 60_000;
 
-/** Pass Infinity as `withinMs` for the whole log. */
+/** Returns the recent lines of one of the node's logs. Pass Infinity as `withinMs` for the whole log. */
 export function logOf(node: NodeEvidence, source: string, withinMs: number = RECENT_MS): readonly string[] {
   const lines = node.logs?.[source] ?? [];
   const now = node.now ?? lines.at(-1)?.at ?? 0;

@@ -1,9 +1,9 @@
 /** The sources of evidence. Each rule lists the sources that it needs, and runs only if all of them were read. */
 
-/** `status`, `watch`, the web view and the end of a run read these. They add a few calls to an observation. */
+/** The sources that `status`, `watch`, the web view and the end of a run read. They add only a few calls to an observation. */
 export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-workloads', 'upkeep'] as const;
 
-/** `doctor` reads these too. They take seconds, or grow with the number of pods. */
+/** The sources that `ichor doctor` reads. The additional ones take seconds to read, or grow with the number of pods. */
 export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods', 'objects'] as const;
 
 /** The sources assumed for a report that lists none. */

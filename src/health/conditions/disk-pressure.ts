@@ -53,7 +53,10 @@ export const diskPressure: HealthCheck = {
     }),
 };
 
-/** The kubelet also evicts under memory and PID pressure (pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/events). */
+/**
+ * True for a kubelet event about low disk space. The kubelet also evicts under memory and PID pressure
+ * (pkg/kubelet/eviction/eviction_manager.go, pkg/kubelet/events).
+ */
 function isDiskEvent({ reason, message }: KubernetesEvent): boolean {
   if (reason === 'EvictionThresholdMet') return /ephemeral-storage|inodes/.test(message);
   return reason === 'FreeDiskSpaceFailed' || reason === 'ImageGCFailed';
@@ -85,7 +88,7 @@ function hasDiskPressure(node: KubernetesNode): boolean {
   return isTrue(node.conditions, 'DiskPressure');
 }
 
-/** Undefined if the node does not report the size; other conditions cover that case. */
+/** Reads the size of the node's EPHEMERAL volume. Undefined if the node does not report it; other conditions cover that case. */
 async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<bigint | undefined> {
   const spec = input.nodes.find(
     (candidate) =>

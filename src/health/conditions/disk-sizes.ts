@@ -6,7 +6,7 @@ import { readOne } from '../../talos-api/resources/kind.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 
 const MIB = 2 ** 20;
-/** Subtracts EFI, META, STATE and the partition table, as Talos' own health check does (`pkg/cluster/check`). */
+/** The smallest install disk minus EFI, META, STATE and the partition table, as in Talos' own health check (`pkg/cluster/check`). */
 const EPHEMERAL_MIN_BYTES = Number(INSTALL_DISK_MIN_BYTES) - (2101 + 100 + 1 + 10) * MIB;
 
 export const diskSizes: HealthCheck = {

@@ -74,7 +74,7 @@ function failureOf(reason: unknown): ClientFailure {
   return FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'silent';
 }
 
-/** Backends are read only in a thorough check. A run that polls for nodes only needs the balancer to answer. */
+/** Reads the load balancer's backends, but only in a thorough check. While a run waits for nodes, it is enough that the balancer answers. */
 function balancerOf({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerReport | undefined> {
   const open = nodes.flatMap((node) => (node.kind === 'open' ? [[node.spec.name, node.address] as const] : []));
   return isThorough === true && readBalancer !== undefined ? readBalancer(new Map(open)) : Promise.resolve(undefined);

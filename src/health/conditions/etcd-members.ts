@@ -57,7 +57,7 @@ async function check(input: HealthInput): Promise<Verdict> {
   return judge(input, first, evidence);
 }
 
-/** A learner refuses to list members. */
+/** Lists the etcd members that this node knows. Returns `learner` for a learner, since learners refuse that call. */
 async function membersOn({ session }: OpenNode, signal: AbortSignal): Promise<readonly EtcdMember[] | 'learner'> {
   try {
     return await session.etcdMemberList({ local: true }, { signal, timeoutMs: ETCD_ANSWER_MS });

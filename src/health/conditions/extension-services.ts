@@ -37,7 +37,7 @@ function ownersOf(extensions: readonly string[], talos: string): ReadonlyMap<str
   return new Map(extensions.flatMap((name) => servicesOfExtension(name, talos).map((id) => [id, name] as const)));
 }
 
-/** The service's state message says what the service is waiting for. */
+/** Explains why an extension service is not running. Its state message says what it is waiting for. */
 function problemOf({ id, state, message }: ServiceInfo, owner: string | undefined): string {
   const name = owner ?? id.replace(/^ext-/, '');
   if (/extension service config|\bconfiguration\b/.test(message)) {

@@ -31,7 +31,7 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
   };
 }
 
-/** A node is only checked when its wanted image is known. */
+/** Describes how the booted image differs from the wanted one. Undefined if they match, or if the wanted image is unknown. */
 function problemOf({ extensions, schematic }: BootedImage, wanted: WantedImage | undefined): string | undefined {
   if (wanted === undefined) return undefined;
   if (wanted.extensions === undefined) {

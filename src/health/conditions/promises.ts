@@ -33,7 +33,7 @@ export interface ExpectedCapability {
   readonly nodes: readonly { readonly spec: NodeSpec; readonly probes: readonly Probe[] }[];
 }
 
-/** A node's answer, or the cluster's. */
+/** A probe's answer and its origin: a node or the cluster. */
 interface Answered {
   readonly place: string;
   readonly answer: ProbeAnswer;

@@ -47,7 +47,7 @@ export const storage: HealthCheck = {
     }),
 };
 
-/** Some classes provision a volume only once a pod uses the claim. The scheduler then annotates the claim with the node. */
+/** True if the claim's StorageClass waits for a first consumer, and the scheduler has not yet selected a node for the claim. */
 function awaitsPod(claim: LiveObject, classes: readonly LiveObject[]): boolean {
   if (claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] !== undefined) return false;
   const wanted = text(map(claim, 'spec'), 'storageClassName');

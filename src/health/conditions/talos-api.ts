@@ -11,7 +11,7 @@ export const talosApi: HealthCheck = {
   stage: 'talos-api',
   isBasis: true,
   async check(input) {
-    // Any request would do. Another condition needs the machine status anyway.
+    // Any request would test the API. Read the machine status, since another condition needs it anyway.
     const answers = await askEach(input, input.nodes, ({ session }) =>
       readOne(session, machineStatusKind, undefined, { signal: input.signal }),
     );

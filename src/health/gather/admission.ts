@@ -58,7 +58,7 @@ function lacksPods(workload: LiveObject): boolean {
   return Number(valueAt(workload, 'status', key) ?? 0) < wantedPods(workload);
 }
 
-/** The pod gets an owner reference, since some policies refuse pods without one. */
+/** Builds a pod from the workload's template, for a dry run. The pod gets an owner reference, since some policies refuse pods without one. */
 function podOf({ apiVersion, kind, metadata: { name, namespace = 'default', uid }, spec }: LiveObject): Manifest {
   const ownerReferences = [
     { apiVersion, kind: kind === 'Deployment' ? 'ReplicaSet' : kind, name, uid, controller: true },

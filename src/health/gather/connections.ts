@@ -12,7 +12,7 @@ const INITIAL_SAMPLING = { count: 3, gapMs: 1_500 };
 /** Rapid samples, taken if the initial ones showed retransmissions. A lost packet is resent after 200 ms, so slower sampling would miss it. */
 const RAPID_SAMPLING = { count: 30, gapMs: 200 };
 
-/** The DNS query also triggers ARP for the gateway, so the ARP table is read last. */
+/** Samples the node's TCP connections and tests its DNS. The DNS query also triggers ARP for the gateway, so the ARP table is read last. */
 export async function readConnections(source: Source): Promise<Partial<NodeReadings>> {
   const before = await readProc(source, 'net/snmp');
   const [{ failure = '' }, first] = await Promise.all([
@@ -54,7 +54,7 @@ const SYSCTLS = [
   'net.netfilter.nf_conntrack_max',
 ];
 
-/** A setting is absent while its kernel module is not loaded. */
+/** Reads the sysctls that pod traffic depends on. A sysctl is omitted while its kernel module is not loaded. */
 export async function readSysctls(source: NodeReading): Promise<Partial<NodeReadings>> {
   const entries = SYSCTLS.map(async (name) => {
     const value = Number.parseInt(await readProc(source, `sys/${name.replaceAll('.', '/')}`).catch(() => ''), 10);

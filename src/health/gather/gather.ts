@@ -27,7 +27,7 @@ export interface GatherOptions {
   readonly findings: readonly Finding[];
   /** Values that must not get into the evidence, besides those of the nodes' configs. */
   readonly secrets: readonly string[];
-  /** Present if pods are to test the network. */
+  /** The settings of the pod network probe. Absent if the probe should not run. */
   readonly probe?: Pick<Probe, 'name' | 'image' | 'onLeftover'> | undefined;
 }
 

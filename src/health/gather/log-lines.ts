@@ -2,9 +2,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../evidence.ts';
 
-/** RFC 3339 (kernel, controllers, etcd, containerd), and Go's standard log (machined). */
+/** Matches timestamps in RFC 3339 (kernel, controllers, etcd, containerd) and in Go's standard log format (machined). */
 const DATE = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)/;
-/** The kubelet's JSON. */
+/** Matches the timestamp in the kubelet's JSON log lines. */
 const EPOCH_MS = /^\{"ts":(\d{13})/;
 
 /** Talos logs in UTC. A line without a timestamp inherits the previous line's. */

@@ -14,7 +14,7 @@ import { runningConfig } from './running-config.ts';
 export interface NodeReading {
   readonly session: TalosNodeSession;
   readonly options: CallOptions & { readonly signal: AbortSignal };
-  /** Throws if the command was stopped. */
+  /** Reports a failed read. Throws if the command was stopped. */
   readonly onUnread: (what: string, reason: unknown) => void;
 }
 

@@ -94,7 +94,7 @@ export function lossesIn(tables: readonly string[]): readonly PacketLoss[] {
   }));
 }
 
-/** The kernel prints words of 32 bits in its own byte order, which is little-endian on amd64 and arm64. */
+/** Decodes the IP in a /proc/net socket address. The kernel prints 32-bit words in host byte order: little-endian on amd64 and arm64. */
 function ipOf(socket: string): string {
   const hex = socket.replace(/:.*/, '');
   return ipaddr.process(ipaddr.fromByteArray([...Buffer.from(hex, 'hex').swap32()]).toString()).toString();

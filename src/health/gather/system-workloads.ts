@@ -8,7 +8,7 @@ import { conditionOf, timeAt } from './object-fields.ts';
 export interface KubernetesReading {
   readonly session: KubernetesSession;
   readonly signal: AbortSignal;
-  /** Throws if the command was stopped. */
+  /** Reports a failed read. Throws if the command was stopped. */
   readonly onUnread: (what: string, reason: unknown) => void;
 }
 

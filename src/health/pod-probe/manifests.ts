@@ -5,7 +5,7 @@ import type { Manifest } from '../../kubernetes/port.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
 
 export interface ProbeSpec {
-  /** Unique among the probes of a cluster. */
+  /** The probe's name, unique within the cluster. */
   readonly name: string;
   readonly image: string;
 }

@@ -30,7 +30,7 @@ export class ProbeObjects {
     this.#signal = signal;
   }
 
-  /** The first object owns all later ones. */
+  /** Creates an object of the probe. The first object created becomes the owner of all later ones. */
   async create(manifest: Manifest): Promise<LiveObject> {
     const [owner, { name }] = [this.#owner, manifest.metadata];
     const owned = owner && {

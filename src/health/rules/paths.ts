@@ -36,7 +36,10 @@ export function failedPaths(evidence: Evidence, test: 'pod' | 'large'): readonly
     );
 }
 
-/** `lines` maps each test to its evidence. A fault on any node may explain a failure, since the Service's pods can run anywhere. */
+/**
+ * Reports failed probe tests; `lines` maps a test's name to its evidence line. A fault on any node may explain a failure, since the Service's
+ * pods can run anywhere.
+ */
 export function failedTests(lines: Readonly<Record<string, string>>): Finder {
   return (evidence) =>
     (evidence.probe ?? []).flatMap((result) => {

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { onPods } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 
-/** Static pods have rules of their own. */
+/** Matches pods in `*-system` namespaces, except the control plane's static pods, which have their own rules. */
 const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|scheduler)-)/;
 
 export const systemPodCrashes: Rule = {

@@ -11,7 +11,7 @@ export const talosControllerPanics: Rule = {
   texts: { talos: ['controller failed … panicked'] },
   find: onNodes((node, _, matches) => {
     const [, again] = logOf(node, 'controller-runtime').filter(matches);
-    // A stack trace follows the message.
+    // Keep only the panic message, without the stack trace that follows it.
     return { evidence: again?.replaceAll('\\"', '').match(/\S+ panicked[^\\"]*/) ?? [] };
   }),
 };

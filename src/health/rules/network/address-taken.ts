@@ -36,7 +36,10 @@ export const addressTaken: Rule = {
   }),
 };
 
-/** A foreign MAC alone proves nothing: the entry may be stale, and with proxy ARP a router answers for every node. */
+/**
+ * True if another machine uses this IP. An unexpected MAC alone proves nothing: the ARP entry may be stale, and with proxy ARP a router answers
+ * for every node.
+ */
 function isTaken(viewer: NodeEvidence, ip: string, mac: string, evidence: Evidence): boolean {
   const isProxied = Object.entries(viewer.neighbours ?? {}).some(
     ([other, its]) => other !== ip && its === mac && nodeAt(evidence, other) !== undefined,

@@ -2,7 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { blockedInboundPorts, isLossy } from '../../facts.ts';
 import { ipsOf, nodeAt, onNodes } from '../../search.ts';
 
-/** The smallest MTU that IPv6 allows, less the headers. */
+/** The payload size from which a packet counts as full: the smallest MTU that IPv6 allows, minus the headers. */
 const FULL_PACKET = 1_200;
 
 export const mtuTooLarge: Rule = {

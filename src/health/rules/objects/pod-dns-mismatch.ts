@@ -15,7 +15,7 @@ export const podDnsMismatch: Rule = {
     if (podDns === undefined || !runs(evidence, 'coredns')) return false;
     const { services = [], dnsZones } = evidence.kubernetes ?? {};
     const [address] = serviceNamed(evidence, DNS_SERVICE)?.clusterIps ?? [];
-    // A node-local cache listens on a link-local address.
+    // Accept link-local addresses, since a node-local DNS cache listens on one.
     const isServed = podDns.servers.some(
       (ip) =>
         ip.startsWith('169.254.') ||

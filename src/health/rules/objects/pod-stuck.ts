@@ -7,7 +7,7 @@ const NOT_CREATED =
 /** A pod that is merely pulling its image often has these events from its first seconds. */
 const TRANSIENT_EVENT =
   /nodes are available|no nodes available|failed to sync \w+ cache|not registered|network is not ready/;
-/** Static pods have their own rules. */
+/** Matches the control plane's static pods, which other rules report. */
 const STATIC_POD = /^kube-system\/kube-(apiserver|controller-manager|scheduler)-/;
 
 export const podStuck: Rule = {
@@ -38,7 +38,7 @@ export const podStuck: Rule = {
   find: onPods((pod) => {
     const { name, reason, messages, unreadyMs = 0 } = pod;
     const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');
-    // An application's volume may take a minute to move to another node.
+    // Give application pods more time than system pods, since a volume may take a minute to move to another node.
     return isStuck &&
       messages.some((line) => !TRANSIENT_EVENT.test(line)) &&
       unreadyMs > (isSystem(name) ? OVERDUE_MS : STARTING_MS) &&

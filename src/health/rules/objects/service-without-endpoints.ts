@@ -13,7 +13,7 @@ export const serviceWithoutEndpoints: Rule = {
   severity: 'warning',
   find: (evidence) =>
     (evidence.kubernetes?.services ?? []).flatMap(({ name, clusterIps, selector }) => {
-      // Monitoring charts add headless Services for components that a cluster may not have.
+      // Skip headless Services: monitoring charts add them for components that a cluster may not have.
       const isChecked =
         name.startsWith('kube-system/') && name !== DNS_SERVICE && clusterIps.length > 0 && selector !== '';
       const why = isChecked ? whyNoEndpoint(evidence, name) : undefined;
