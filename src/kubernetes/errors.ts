@@ -4,9 +4,9 @@ import { DeadlineExceeded } from '../base/system.ts';
 import type { KubernetesReply } from './transport.ts';
 
 export interface KubernetesCall {
-  /** `10.0.4.101:6443` */
+  /** The server's host and port, such as `10.0.4.101:6443`. */
   readonly server: string;
-  /** `GET /version` */
+  /** The method and path, such as `GET /version`. */
   readonly call: string;
   readonly signal: AbortSignal;
 }

@@ -25,7 +25,7 @@ export interface HelmRelease {
 }
 
 const SECRETS = { apiVersion: 'v1', plural: 'secrets' } as const;
-/** Superseded revisions are left out: each holds a whole chart. */
+/** The label selector for Helm's release Secrets. It skips superseded revisions, since each Secret holds a whole chart. */
 const CURRENT =
   'owner=helm,status in (deployed,failed,pending-install,pending-upgrade,pending-rollback,uninstalling,uninstalled)';
 const MAX_RECORD_BYTES = 64 * 1024 * 1024;

@@ -40,7 +40,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
   const all = (await Promise.all(KINDS.map(([group, plural]) => list(group, plural)))).flat();
   const repositories = await list('source.toolkit.fluxcd.io', 'gitrepositories');
   const parentOf = (object: LiveObject): LiveObject | undefined => deployerOf(object, all);
-  // A root may manage itself, directly or through one of its children.
+  // A top-level installation may be deployed by itself, directly or through one of its children, so allow for cycles.
   const isRoot = (object: LiveObject): boolean => {
     const ancestors = new Set<LiveObject>();
     for (let next = parentOf(object); next !== undefined && !ancestors.has(next); next = parentOf(next))

@@ -4,12 +4,12 @@ import type { KubernetesCallOptions, ObjectServer } from './port.ts';
 import { RECORDS } from './records.ts';
 
 export interface InstallerRecord {
-  /** Absent after a rollback. */
+  /** The installer image. Absent after a rollback. */
   readonly image?: string | undefined;
   /** The Talos version. The record is invalid if the node runs another version or was reinstalled. */
   readonly talos: string;
   readonly machineId?: string | undefined;
-  /** The boot in which the image was written. Removed once a run has seen the node boot the upgrade. */
+  /** The id of the boot during which the installer ran. Removed once a run has seen the node boot the new image. */
   readonly writtenIn?: string | undefined;
 }
 

@@ -122,7 +122,7 @@ export class LeaseLock {
     }
   }
 
-  /** Undefined when the Lease of another run may be taken over. */
+  /** Checks whether another run still holds its Lease. Returns undefined if the Lease may be taken over. */
   #judge(lease: Lease): LeaseAttempt | undefined {
     if (lease.holder === '' || this.#overrides) return undefined;
     const now = monotonic(this.#options.clock);
@@ -130,7 +130,8 @@ export class LeaseLock {
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
       this.#foreign = { lease, firstSeenAt: now, isAlive: known?.lease.holder === lease.holder };
     const { firstSeenAt, isAlive } = this.#foreign ?? { firstSeenAt: now, isAlive: false };
-    // If a long Lease has expired by its own timestamps, watch it only briefly, in case a holder with a wrong clock still renews it.
+    // If the Lease has expired by its own timestamps, wait at most our own Lease duration. Some wait is needed, since a holder with a wrong
+    // clock may still be renewing it.
     const hasExpired = lease.renewedAt + lease.durationMs < this.#options.clock.now();
     const freeInMs = firstSeenAt + Math.min(lease.durationMs, hasExpired ? this.#durationMs : Infinity) - now;
     return freeInMs <= 0 ? undefined : { kind: 'taken', holder: lease.holder, isAlive, freeInMs };

@@ -61,7 +61,7 @@ export function nodeOf(object: Json): KubernetesNode {
   };
 }
 
-/** Managers that set the same value share a field. The latest one counts as its writer. */
+/** Maps a Node's fields to their writers, from `managedFields`. If several managers share a field, the most recent one counts. */
 function writersOf(entries: readonly Json[]): Readonly<Record<string, FieldWriter>> {
   const timeOf = (entry: Json): number => Date.parse(text(entry, 'time') ?? '') || 0;
   const sorted = entries.toSorted((one, other) => timeOf(one) - timeOf(other));

@@ -11,7 +11,7 @@ export interface KubernetesTarget {
 
 export interface KubernetesCredentials {
   readonly caPem: string;
-  /** Both are empty for a client without a certificate. */
+  /** The client certificate. It and `keyPem` are empty for a client without a certificate. */
   readonly certPem: string;
   readonly keyPem: string;
   /** Sent with every request, with names in lower case: `authorization`. */
@@ -32,7 +32,7 @@ export interface KubernetesCallOptions {
 /** Every failure is an `IchorError`: `unreachable`, `deadline`, `permission-denied`, `identity-mismatch`, `not-found`, `failed`. */
 export interface KubernetesSession {
   readonly target: KubernetesTarget;
-  /** `v1.36.3` */
+  /** The API server's version, such as `v1.36.3`. */
   version(options?: KubernetesCallOptions): Promise<string>;
   /** Resolves when `/readyz` says ok; else fails with the checks that do not pass. */
   ready(options?: KubernetesCallOptions): Promise<void>;
@@ -161,7 +161,7 @@ export interface KubernetesPod {
 export interface Workload {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Replicas of a Deployment, nodes of a DaemonSet. */
+  /** The desired number of pods: a Deployment's replicas, or the number of nodes that should run a DaemonSet. */
   readonly desired: number;
   readonly ready: number;
 }

@@ -167,7 +167,7 @@ export const RECORDS = {
   },
 } as const satisfies Record<string, ClusterRecord>;
 
-/** Annotations of the records above. */
+/** The annotation keys that Ichor sets on the objects in `RECORDS`. */
 export const RECORD_FIELDS = {
   format: 'ichor.dev/format',
   digest: 'ichor.dev/digest',

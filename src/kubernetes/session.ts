@@ -78,7 +78,7 @@ type List = <T>(
   options?: KubernetesCallOptions,
 ) => Promise<readonly T[]>;
 
-/** Reads the workloads of the cluster, in the port's own types. */
+/** The session's read calls for workloads and other objects. They return the types of `port.ts`. */
 function reads(
   get: Get,
   list: List,

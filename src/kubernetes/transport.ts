@@ -11,7 +11,7 @@ export interface KubernetesReply {
 export interface KubernetesRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly path: string;
-  /** JSON. */
+  /** The request body, as JSON. */
   readonly body?: string;
   /** Default: `application/json`. For a PATCH it selects the patch type. */
   readonly contentType?: string;

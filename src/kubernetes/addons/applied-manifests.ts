@@ -13,7 +13,7 @@ function addressOf(addon: string): ObjectAddress {
   return { ...recordAddress(RECORDS.manifests, addon), plural: 'secrets' };
 }
 
-/** Empty for an add-on that was last applied by Ichor 0.2 or earlier. */
+/** Reads the add-on's stored manifests. Empty for an add-on that was last applied by Ichor 0.2 or earlier. */
 export async function readAppliedManifests(
   server: ObjectServer,
   addon: string,
@@ -24,7 +24,7 @@ export async function readAppliedManifests(
   return manifestsIn(JSON.parse(gunzipSync(Buffer.from(packed, 'base64')).toString()), `the record of ${addon}`);
 }
 
-/** Omits CRDs because of their size. Deletes the record if there are no manifests to store. */
+/** Stores the add-on's manifests, except CRDs, which are too large. Deletes the record if there are no manifests, or if they do not fit. */
 export async function writeAppliedManifests(
   server: ObjectServer,
   addon: string,

@@ -22,9 +22,9 @@ import { stateOf } from './state.ts';
 import { claimObject } from './claim.ts';
 
 export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
-  /** `cni`, `gitops`. */
+  /** The add-on's id, such as `cni` or `gitops`. */
   readonly name: string;
-  /** `cilium 1.18.12` */
+  /** The product and version for display, such as `cilium 1.18.12`. */
   readonly title: string;
   /** A digest of all inputs that define the add-on. */
   readonly digest: string;
@@ -42,7 +42,7 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline'> {
   readonly installRelease?: () => Promise<void>;
   /** Uninstalls a Helm release that is in the inventory but not in `releases`. */
   readonly removeRelease?: (place: NamespacedName) => Promise<void>;
-  /** Runs last before the add-on counts as applied. */
+  /** A hook that runs as the last step before the add-on counts as applied. */
   readonly record?: () => Promise<void>;
 }
 
@@ -66,7 +66,7 @@ export interface ForeignObject {
   readonly owner: Owner;
 }
 
-/** A busy server needs many seconds for a large CRD: the one for ApplicationSets is 1.4 MB. */
+/** The timeout of a call. A busy API server needs many seconds for a large CRD, such as Argo CD's ApplicationSet (1.4 MB). */
 const LONGEST_CALL_MS = 60_000;
 
 interface Run extends ApplyOptions {

@@ -38,7 +38,7 @@ export function conflictError(addon: string, object: ObjectReference, fields: re
   });
 }
 
-/** 0 for anything but a list. */
+/** The length of the list at this path, or 0 if the value there is not a list. */
 function lengthAt(value: unknown, [key, ...rest]: readonly string[]): number {
   if (key !== undefined) return lengthAt(fieldsOf(value)[key], rest);
   return Array.isArray(value) ? value.length : 0;

@@ -7,7 +7,7 @@ import { map, objects, parse, text } from '../objects.ts';
 import type { FieldConflict, LiveObject, Manifest } from '../port.ts';
 import { FIELD_MANAGER, HELM_MANAGER } from './owner.ts';
 
-/** Kubernetes does not record who removed a field. */
+/** The editor reported for a removed field, since Kubernetes does not record who removed it. */
 export const UNKNOWN_EDITOR = 'somebody';
 
 interface Ownership {

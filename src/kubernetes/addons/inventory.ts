@@ -102,7 +102,7 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
   };
 }
 
-/** Format 1 lists the Secret of a release among the objects. */
+/** Recognises a Helm release by its Secret. Version 1 of the inventory format listed that Secret among the objects. */
 function listedRelease({ kind, name, namespace = 'default' }: ObjectReference): readonly NamespacedName[] {
   const [, release] = /^sh\.helm\.release\.v1\.(.+)\.v1$/.exec(name) ?? [];
   return kind === 'Secret' && release !== undefined ? [{ namespace, name: release }] : [];
@@ -112,7 +112,7 @@ function linesAt(key: string, lines: readonly string[]): Readonly<Record<string,
   return lines.length === 0 ? {} : { [key]: [...new Set(lines)].join('\n') };
 }
 
-/** `apps/v1 DaemonSet kube-system cilium`; no part has a space in it. */
+/** Formats an inventory line, such as `apps/v1 DaemonSet kube-system cilium`. None of the fields can contain a space. */
 function lineOf({ apiVersion, kind, namespace, name }: ObjectReference): string {
   return [apiVersion, kind, ...(namespace === undefined ? [] : [namespace]), name].join(' ');
 }

@@ -19,7 +19,7 @@ export async function servedApis(server: ObjectServer, options?: KubernetesCallO
 export interface FoundObject {
   /** Has a namespace only if the kind is namespaced. */
   readonly reference: ObjectReference;
-  /** Undefined while the kind is not served. */
+  /** The object's API address. Undefined while the API server does not serve its kind. */
   readonly address: ObjectAddress | undefined;
   readonly live: LiveObject | undefined;
 }
@@ -32,7 +32,7 @@ export class Kinds {
     this.#server = server;
   }
 
-  /** Undefined while the kind is not served: its CRD may just have been created. */
+  /** Resolves the object's API address. Undefined while its kind is not served, for example because its CRD was only just created. */
   async addressOf(object: ObjectReference, options?: KubernetesCallOptions): Promise<ObjectAddress | undefined> {
     const kind = (await this.#kindsOf(object, options)).find((candidate) => candidate.kind === object.kind);
     if (kind === undefined) {

@@ -76,7 +76,10 @@ export function objectKey({ apiVersion, kind, namespace = '', name }: ObjectRefe
   return key.length <= 253 ? key : createHash('sha256').update(key).digest('hex');
 }
 
-/** Objects that others need come first. Webhooks and aggregated APIs come last: without a backend they block the whole cluster. */
+/**
+ * The stage in which an object is applied. Dependencies come first. Webhooks and aggregated APIs come last, since they block the whole cluster
+ * until their backend runs.
+ */
 export function stageOf({ apiVersion, kind }: Pick<Manifest, 'apiVersion' | 'kind'>): Stage {
   if (FIRST.has(kind)) return 'definitions';
   if (kind.endsWith('WebhookConfiguration') || kind === 'APIService') return 'webhooks';

@@ -53,7 +53,7 @@ export interface AddonObservation extends RunningAddon {
 
 /** An add-on of the cluster file that has another owner. */
 export interface ForeignAddon extends RunningAddon {
-  /** `Flux (HelmRelease kube-system/cilium)` */
+  /** The owner for display, such as `Flux (HelmRelease kube-system/cilium)`. */
   readonly owner: string;
   /** The cluster file's settings that are known to differ from the running add-on. */
   readonly ignored: readonly string[];
@@ -74,11 +74,11 @@ export interface ImmutableChange {
 
 /** A network plugin or GitOps tool, installed by Ichor or not. */
 export interface RunningProduct {
-  /** `cilium` */
+  /** The product's name, such as `cilium`. */
   readonly product: string;
-  /** `DaemonSet kube-system/cilium` */
+  /** The product's workload, such as `DaemonSet kube-system/cilium`. */
   readonly object: string;
-  /** `Flux (HelmRelease kube-system/cilium)` */
+  /** The owner for display, such as `Flux (HelmRelease kube-system/cilium)`. */
   readonly owner: string;
   readonly isIchors: boolean;
   readonly isReady: boolean;

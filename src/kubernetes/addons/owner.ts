@@ -20,7 +20,10 @@ export const HELM_MANAGER = 'helm';
 /** The annotation that names the add-on on each object that Ichor applies. */
 export const ADDON_ANNOTATION = RECORDS.addon.name;
 
-/** `isMarkEnough`: trust the label or annotation without its field manager. Use it only where a stale mark does no harm. */
+/**
+ * Determines the object's owner. With `isMarkEnough`, an ownership label or annotation counts even without the matching field manager. Use that
+ * option only where a stale label does no harm.
+ */
 export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnough = false } = {}): Owner {
   const { labels = {}, annotations = {} } = metadata;
   const managers = [...new Set(objects(metadata['managedFields']).flatMap((entry) => text(entry, 'manager') ?? []))];
@@ -65,7 +68,7 @@ const CONTROLLERS: ReadonlySet<string> = new Set([
   'kubelet',
 ]);
 
-/** `Flux (HelmRelease kube-system/cilium)` */
+/** Formats an owner for display, such as `Flux (HelmRelease kube-system/cilium)`. */
 export function ownerText(owner: Owner): string {
   switch (owner.kind) {
     case 'ichor':

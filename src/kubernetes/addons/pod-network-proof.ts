@@ -56,7 +56,10 @@ function targetsOf(servers: readonly LiveObject[], from: number): readonly strin
 
 export const SERVER: string = `mkdir -p /tmp/www && echo ok > /tmp/www/index.html && exec httpd -f -p ${PORT} -h /tmp/www`;
 
-/** A new route may take a few seconds to reach all nodes. Debian's BusyBox crashes on `wget -T`. */
+/**
+ * The client pod's script. It retries, since a new route may take a few seconds to reach all nodes. It uses `timeout`, since Debian's BusyBox
+ * crashes on `wget -T`.
+ */
 export const CLIENT = `silent=
 for target in $TARGETS; do
   tries=0

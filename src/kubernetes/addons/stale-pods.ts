@@ -6,7 +6,7 @@ import { objectText, referenceOf } from './manifests.ts';
 import { stateOf } from './state.ts';
 
 export interface ConfigReader {
-  /** `DaemonSet kube-system/cilium` */
+  /** The workload's display name, such as `DaemonSet kube-system/cilium`. */
   readonly name: string;
   readonly workload: LiveObject;
   /** The add-on's ConfigMaps and Secrets that the workload's pods mount or use for environment variables. */
@@ -46,7 +46,10 @@ export function rollsOut({ workload }: ConfigReader): boolean {
   return spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
 }
 
-/** A workload that is already stale gets no config digest: it stays stale until its template changes. */
+/**
+ * Records the workloads' digests before a change. A workload whose pods already run an old config gets an empty config digest, so it stays stale
+ * until its pod template changes.
+ */
 export function baselineOf(readers: readonly ConfigReader[], before: Baseline, digest: Digest): Baseline {
   return Object.fromEntries(
     readers.filter(rollsOut).map((reader) => {

@@ -25,8 +25,8 @@ export async function cordonNode(
 }
 
 /**
- * `isOff`: the node was powered off. Kubernetes would schedule pods there until it notices, so the cordon stays for Talos to remove at the
- * next boot.
+ * Uncordons a Node that Ichor has cordoned. If the node was powered off (`isOff`), the cordon stays for Talos to remove at the next boot, since
+ * Kubernetes would schedule pods there until it notices the outage.
  */
 export async function uncordonNode(
   objects: ObjectServer,

@@ -145,7 +145,7 @@ const HELD_HINT = 'Bring the missing replicas back or change the budget, then ru
 const ENDING_HINT =
   'A finalizer is removed by its controller; `kubectl describe pod` shows details. Then run this again.';
 
-/** Prefers the operator's hint, since its budget should not be edited by hand. */
+/** The hint for blocked evictions. A budget that an operator such as Longhorn manages gets its own hint, since it should not be edited by hand. */
 function blockedEvictionHint(listing: PodListing): string {
   const held = listing.kind === 'unread' ? [] : listing.leaving.filter(({ endsBy }) => endsBy === undefined);
   const hints = held.map(({ labels }) => operatorOf(labels)?.hint);

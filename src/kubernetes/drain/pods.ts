@@ -83,7 +83,7 @@ function dataPathOf(hostPath: Readonly<Record<string, unknown>>): string | undef
   return /^\/var\/(?!(run|log|lib\/kubelet)(\/|$))/.test(path) ? path : undefined;
 }
 
-/** Reports a ReplicaSet as its Deployment, whose name precedes the hash. */
+/** The pod's controller. A Deployment's ReplicaSet is reported as the Deployment, by stripping the template hash from its name. */
 function controllerOf(
   owner: Readonly<Record<string, unknown>>,
   labels: Readonly<Record<string, string>>,

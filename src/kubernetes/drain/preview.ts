@@ -160,7 +160,7 @@ function suspendedOperatorBudgetRemarks(
   });
 }
 
-/** An evicted pod cannot return if its node was cordoned or tainted after the pod was scheduled. */
+/** Warns about evicted pods that cannot return, because the node was cordoned or tainted after they were scheduled. */
 function barrierRemarks(
   name: string,
   unplaceable: readonly PlacedPod[],

@@ -28,7 +28,7 @@ export function findBudget(
   return objects.get(budgetAddress(place), options);
 }
 
-/** An already suspended budget keeps its saved limits. */
+/** Relaxes the budget so that it allows every eviction, and saves its limits. Does nothing if the budget is already suspended. */
 export async function suspendBudget(
   objects: ObjectServer,
   place: NamespacedName,

@@ -30,7 +30,7 @@ export function barrierFor({ tolerations }: PlacedPod, taints: readonly Taint[])
   );
 }
 
-/** `its cordon`, `its taint gpu`. */
+/** Describes a node's cordon or taint for a message: `its cordon`, `its taint gpu`. */
 export function barrierText({ key }: Taint): string {
   return key === CORDON.key ? 'its cordon' : `its taint ${key}`;
 }

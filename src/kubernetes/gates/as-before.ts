@@ -81,7 +81,10 @@ function barredPods(pods: readonly PlacedPod[], barriers: readonly Taint[]): Rea
   return barred;
 }
 
-/** Only barriers from before the disruption count, since a booting node's taints clear by themselves. */
+/**
+ * Finds the pods that a cordon or taint still keeps off the node. Only cordons and taints from before the disruption count, since a booting
+ * node's taints clear by themselves.
+ */
 async function stillBarred(
   objects: ObjectServer,
   { barred = new Map<string, BarredPods>() }: WorkloadSnapshot,

@@ -31,7 +31,7 @@ export async function whyStorageWaits(
   return reasons.length === 0 ? undefined : `${reasons.slice(0, 3).join('; ')}${more}`;
 }
 
-/** An unused volume is detached, and reports `unknown`. */
+/** The Longhorn volume's problem, if any. The robustness `unknown` is normal for an unused volume, which is detached. */
 function judgeLonghorn(volume: LiveObject): string | undefined {
   const robustness = text(map(volume, 'status'), 'robustness');
   if (robustness === 'unknown' && text(map(volume, 'status'), 'state') === 'attached')
