@@ -28,7 +28,7 @@ export class AbsenceLog {
   }
 }
 
-/** Undefined if a packet could be sent to any of the addresses. */
+/** Why this computer cannot send packets to the machine. Undefined if a packet could be sent to at least one of its addresses. */
 function barrierOf(ports: readonly PortState[]): Barrier | undefined {
   const barriers = ports.flatMap((state) => (state === 'no-route' || state === 'barred' ? [state] : []));
   return barriers.length === ports.length ? barriers[0] : undefined;

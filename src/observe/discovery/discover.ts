@@ -17,7 +17,7 @@ export interface DiscoverRequest {
   readonly connector: TalosConnector;
   readonly credentials: TalosCredentials;
   readonly probe: PortProbe;
-  /** IPv4, at most a /22. */
+  /** The IPv4 subnet to scan, no larger than a /22. */
   readonly subnet: string;
   /** Extra addresses to probe, for example in other subnets. */
   readonly addresses?: readonly string[];
@@ -40,7 +40,7 @@ export type DiscoveredMachine =
       /** `selector` is the value for `install.disk` or a volume's `disk`. */
       readonly disks: readonly (ObservedDisk & { readonly selector?: DiskIdentity })[];
       readonly links: readonly ObservedLink[];
-      /** Names for `hardware:` in the cluster file. */
+      /** The hardware profiles that fit the machine, as names for `hardware` in the cluster file. */
       readonly hardware: readonly string[];
     }
   /** The machine belongs to another cluster, or does not run Talos. */

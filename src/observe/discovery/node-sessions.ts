@@ -147,7 +147,10 @@ export class NodeSessions {
     return reached.kind !== 'unreachable' || away.length === 0 ? connection : closed({ ...reached, away });
   }
 
-  /** An unmatched machine in maintenance mode may be the missing node: its MAC is misspelt, or another network card answered. */
+  /**
+   * Adds a hint about machines in maintenance mode that match no node. One of them may be the missing node, if its MAC is misspelt or another
+   * network card answered.
+   */
   #withUnclaimed(wanted: MachineSpec, connection: Closed): Closed {
     const { reached } = connection;
     if (reached.kind !== 'unreachable' || reached.hint !== undefined) return connection;
@@ -378,7 +381,10 @@ export class NodeSessions {
     );
   }
 
-  /** A config contains the cluster's keys, so a machine in maintenance mode must match by identity, pinned key or the file's address. */
+  /**
+   * Checks that the machine is this node. A machine in maintenance mode must match by identity, pinned key or configured address, since the
+   * config that it will receive contains the cluster's keys.
+   */
   #judge(
     node: MachineSpec,
     mode: 'maintenance' | 'secure',

@@ -39,7 +39,7 @@ export interface Survey {
   readonly gateway?: string;
   readonly nameservers: readonly string[];
   readonly timeservers: readonly string[];
-  /** Names for `hardware`. */
+  /** The hardware profiles that fit the machine, as names for `hardware` in the cluster file. */
   readonly hardware: readonly string[];
   /** The short names of the booted image's extensions, and the text of its schematic. The text may hold a secret. */
   readonly image: { readonly extensions: readonly string[]; readonly schematic?: string };
@@ -108,7 +108,7 @@ function ifServed<Value>(call: Promise<Value>): Promise<Value | undefined> {
   });
 }
 
-/** A fallback if the machine does not report its architecture: only Talos' arm64 images use this console. */
+/** Detects arm64 if the machine does not report its architecture. Only Talos' arm64 images use the console ttyAMA0. */
 async function hasArmConsole(session: TalosNodeSession, options: CallOptions): Promise<boolean> {
   return (
     (await ifServed(readOne(session, kernelCmdlineKind, undefined, options)))?.cmdline.includes('ttyAMA0') === true

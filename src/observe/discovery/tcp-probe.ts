@@ -9,7 +9,7 @@ import { ProxyError } from '../../base/proxy-routes.ts';
 import { fieldsOf } from '../../base/record.ts';
 
 export interface PortProbe {
-  /** Never rejects. Returns `filtered` on abort, or after `timeoutMs` (default one second) without an answer. */
+  /** Probes the port. Never rejects: returns `filtered` on abort, or after `timeoutMs` (default one second) without an answer. */
   look(host: string, port: number, signal: AbortSignal, timeoutMs?: number): Promise<PortState>;
 }
 
@@ -58,7 +58,7 @@ async function routedState(proxies: ProxyRoutes, address: SocketAddress, signal:
     socket.destroy();
     return 'open';
   } catch (reason) {
-    // These are the replies 5 and 4 of SOCKS5. An HTTP proxy does not tell them apart.
+    // A SOCKS5 proxy distinguishes a refused connection (reply 5) from an unreachable host (reply 4). An HTTP proxy does not.
     if (reason instanceof ProxyError && reason.why.endsWith('ConnectionRefused')) return 'refused';
     if (reason instanceof ProxyError && reason.why.endsWith('HostUnreachable')) return 'no-host';
     const code = String(fieldsOf(reason instanceof ProxyError ? reason.cause : reason)['code']);

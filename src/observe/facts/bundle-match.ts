@@ -54,7 +54,7 @@ function usesBundle(config: string, name: SecretName, bundle: SecretsBundle): bo
   return encrypting === undefined ? undefined : encryptionKeysOf(bundle).some(({ secret }) => secret === encrypting);
 }
 
-/** The present value, and the next one during a rotation. */
+/** The secret's current value in the bundle, plus its new value during a rotation. */
 function valuesIn(bundle: SecretsBundle, name: SecretName): readonly SecretValue[] {
   return [secretIn(bundle, name), bundle.ichor?.rotation?.next[name]].filter((value) => value !== undefined);
 }

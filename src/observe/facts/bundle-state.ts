@@ -44,7 +44,7 @@ export function judgeBundle(
   const rotation = bundle.ichor?.rotation;
   const secrets = SECRET_NAMES.map((name): SecretState => {
     const holders = nodeEvidence.filter(({ match }) => match?.same.includes(name) || match?.different.includes(name));
-    // Control planes take precedence: if only a worker differs, the worker is wrong.
+    // Judge the bundle by the control planes if possible. If only a worker differs, the worker is wrong, not the bundle.
     const planes = holders.filter(({ isControlPlane }) => isControlPlane);
     const differing = (planes.length > 0 ? planes : holders).filter(({ match }) => match?.different.includes(name));
     const differsOn = [...differing, ...(name === 'talos-ca' ? lockedOut(nodeEvidence) : [])].map(({ node }) => node);

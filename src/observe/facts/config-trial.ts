@@ -51,7 +51,7 @@ function triesWanted(
   );
 }
 
-/** Both arguments are key paths, encoded as JSON arrays. */
+/** True if `place` equals `whole` or lies below it. Both arguments are key paths, encoded as JSON arrays. */
 function isPartOf(place: string, whole: string): boolean {
   return place === whole || place.startsWith(`${whole.slice(0, -1)},`);
 }

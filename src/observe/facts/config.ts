@@ -298,8 +298,8 @@ function compareForms(
   };
   let nearest = compare(config);
   if (differenceScore(nearest) === 0) return nearest;
-  // Pick the format that shares the most setting paths with the node. Edits do not skew the count: a path removed from the file is in no format,
-  // and an added path is not on the node.
+  // Pick the format that shares the most setting paths with the node's config. Edits to the cluster file do not skew this count, since neither a
+  // removed nor an added path is on both sides.
   const places = new Set(settingIdsIn(running));
   const shared = ({ config: form }: Comparison): number =>
     settingIdsIn(form).filter((place) => places.has(place)).length;

@@ -17,7 +17,7 @@ import type { ObservedDisk, SystemDisk } from './observation.ts';
 
 /** Partitions that every install recreates. They hold no user data. */
 const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
-/** Loop devices carry Talos' own squashfs images. */
+/** Matches virtual block devices, such as the loop devices that hold Talos' own squashfs images. */
 const NOT_A_DISK = /^(loop|ram|zram|dm-)/;
 
 export async function readDisks(session: TalosNodeSession, options: CallOptions): Promise<readonly ObservedDisk[]> {
@@ -31,7 +31,7 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   return disks.map((disk) => diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)));
 }
 
-/** Null when Talos runs from memory. */
+/** Reads which disk Talos is installed on. Null when Talos runs from memory. */
 export async function readSystemDisk(session: TalosNodeSession, options: CallOptions): Promise<SystemDisk | null> {
   const system = await readOne(session, systemDiskKind, undefined, options);
   if (system === undefined || system.devPath === '') return null;

@@ -14,7 +14,7 @@ import { readPartitionLabels } from './disks.ts';
 /** Created by etcd's first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
 const ETCD_DATA = '/var/lib/etcd/member';
 
-/** Used instead of asking Kubernetes: without an etcd leader, every API request would time out. */
+/** Stands in for the Kubernetes facts while etcd has no leader, since every API request would time out. */
 export const NO_QUORUM_FACT: Fact<never> = unread('etcd has lost quorum');
 
 export async function readEtcd(
@@ -132,7 +132,7 @@ function withoutData({ state, events }: ServiceInfo): EtcdObservation {
   };
 }
 
-/** The service reaches Preparing only after "Waiting for volumes". */
+/** True once etcd's volumes are ready. The service reaches the state Preparing only after "Waiting for volumes". */
 function hasVolumes(service: ServiceInfo): boolean {
   return service.state === 'Preparing' || service.events.some((event) => event.state === 'Preparing');
 }

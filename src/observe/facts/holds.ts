@@ -53,7 +53,7 @@ function whyWaveHolds({ limits }: Cluster, observation: Observation, node: strin
 
 type Waves = NonNullable<Cluster['limits']['waves']>;
 
-/** Cached, since a plan needs the result for every node. */
+/** Caches the result of `awayByWave` for each observation, since a plan asks for it once per node. */
 const lastAway = new WeakMap<Observation, { readonly of: Waves; readonly away: readonly (readonly string[])[] }>();
 
 function awayByWave(waves: Waves, observation: Observation): readonly (readonly string[])[] {

@@ -12,8 +12,8 @@ export interface InstallerState {
 }
 
 /**
- * Proving that the installer differs requires an installer record. The config can prove a match but not a difference, since it still names the
- * old installer after an upgrade. Undefined until the facts are read.
+ * Compares the node's installer with the wanted one. Undefined until the facts are read. Only the installer record on the Node can prove a
+ * difference. The machine config can prove just a match, since it still names the old installer after an upgrade.
  */
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;

@@ -79,7 +79,7 @@ export async function readExtensions(session: TalosNodeSession, options: CallOpt
   };
 }
 
-/** Cached: a cluster has few schematics, and every observation of a node reads one. */
+/** Caches parsed schematics. A cluster has only a few, and every observation of a node needs one. */
 const knownArguments = createMemo<Omit<KernelArguments, 'commandLine'>>(64);
 
 export async function readKernelArgs(

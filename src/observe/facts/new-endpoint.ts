@@ -11,7 +11,7 @@ export interface MissingEndpoint {
   holds(difference: ConfigDifference): boolean;
 }
 
-/** Undefined if the endpoint is unchanged, already exists, or is outside the cluster. */
+/** Detects a new endpoint address that no node has yet. Undefined if the endpoint is unchanged, already exists, or is outside the cluster. */
 export function missingEndpoint(cluster: Cluster, observation: Observation): MissingEndpoint | undefined {
   const { host } = cluster.endpoint;
   const differencesOf = (name: string): readonly ConfigDifference[] | undefined => {

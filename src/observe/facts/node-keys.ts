@@ -62,7 +62,10 @@ export async function readNodeKeys(
   };
 }
 
-/** Talos takes taints only from the config (k8s/node_taint_spec.go). A control plane is tainted by default. */
+/**
+ * False if this config cannot give the Node any taint. Talos takes taints only from the config (k8s/node_taint_spec.go), and taints a control
+ * plane by default.
+ */
 function mayHaveTaints(config = ''): boolean {
   return /taints/i.test(config) || !/^\s+type: worker$/m.test(config);
 }

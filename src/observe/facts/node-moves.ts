@@ -58,7 +58,7 @@ export function addressesOf({ facts }: NodeObservation): readonly string[] | und
   return valueOf(facts.addresses)?.map((address) => address.replace(/\/\d+$/, ''));
 }
 
-/** The address that the node gave up during this boot. Its running processes were started with it. */
+/** The address that the node gave up during this boot. Processes that started earlier may still use it. */
 export function formerAddress(observed: NodeObservation): string | undefined {
   const former = valueOf(observed.facts.kubernetesNode)?.formerPlace;
   const bootId = valueOf(observed.facts.bootId);

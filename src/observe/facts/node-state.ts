@@ -101,12 +101,15 @@ export function readyText(observed: NodeObservation): string {
     : `Node ${observed.node} is not Ready: ${node.value.why ?? 'no reason given'}`;
 }
 
-/** The text that follows "waiting for". */
+/** Describes a wait for the node to become Ready. The text completes "waiting for …". */
 export function readyWait(observed: NodeObservation): string {
   return `${observed.node} to be Ready (${readyText(observed)})`;
 }
 
-/** True for a control plane that may have lost only its config. Talos shows EPHEMERAL's contents only once it has a config again. */
+/**
+ * True for a control plane in maintenance mode whose EPHEMERAL partition may still hold etcd data. Talos shows the partition's contents only
+ * once the node has a config again.
+ */
 export function mayHideEtcd({ reached, facts }: NodeObservation): boolean {
   const hasPartition = valueOf(facts.disks)?.some(({ contents }) => contents.includes('EPHEMERAL')) === true;
   return (

@@ -39,7 +39,10 @@ export function groupsOf(cluster: Cluster, observation: Observation): (node: str
   return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_REPAIR : TO_REPAIR);
 }
 
-/** Also checks the kubelet, since Kubernetes marks a Node NotReady almost a minute after the kubelet stops, and the fix may come sooner. */
+/**
+ * True if the worker is NotReady, or its kubelet is not running with the current config. The kubelet is checked too, since Kubernetes takes
+ * almost a minute to mark the Node NotReady, and the user may apply a fix sooner.
+ */
 function isFailingWorker(name: string, observation: Observation): boolean {
   const facts = nodeIn(observation, name)?.facts;
   const isKubeletLate = facts && valueOf(facts.notInEffect)?.some(({ part }) => part === 'kubelet');

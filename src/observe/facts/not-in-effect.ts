@@ -14,7 +14,7 @@ import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { startOf } from './service-start.ts';
 
 export interface LaggingComponent {
-  /** A service or static pod, `sysctl NAME`, or a field that a document overrides: `machine.sysctls.NAME`. */
+  /** The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as `machine.sysctls.NAME`. */
   readonly part: string;
   readonly why: string;
   /** The value itself was rejected, so a restart does not help. */

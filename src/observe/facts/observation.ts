@@ -114,7 +114,7 @@ export interface AwayPhase {
   readonly since: number;
 }
 
-/** Why the etcd of a worker is not read. */
+/** The reason given for a worker's unread `etcd` fact. */
 export const NO_ETCD_HERE = 'workers carry no etcd';
 
 export interface NodeObservation {
@@ -161,9 +161,9 @@ export interface FactValues {
   readonly power: PowerReport;
   /** True while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
   readonly mayFallBack: boolean;
-  /** True in the first boot after an upgrade. Read only while the installer record still awaits proof of that boot. */
+  /** True in the first boot after an upgrade. Read only if the Node's installer record has an image that the node was not yet seen to boot. */
   readonly isUpgradeBoot: boolean;
-  /** META key 10; null when the node has none. */
+  /** The network config stored in the META partition (key 10); null if the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
   /** Changes with each boot: the kernel's boot id, plus Talos' start time in a container. */
   readonly bootId: string;
@@ -171,7 +171,10 @@ export interface FactValues {
     readonly kinds: readonly string[];
     /** The installer's tag in the config. Upgrades do not change it, so it shows the originally installed version. */
     readonly installedWith?: string;
-    /** The defaults of new clusters that this config does not enable (`new-defaults.ts`). Earlier releases wrote neither this nor `etcd`. */
+    /**
+     * Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations from earlier Ichor releases have
+     * neither this field nor `etcd`.
+     */
     readonly lacks?: readonly string[];
     /** Present only if the config sets etcd's arguments or image. */
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
@@ -197,6 +200,7 @@ export interface FactValues {
   readonly apiServer: { readonly isReady: true } | { readonly isReady: false; readonly why: string };
   /** Whether the node's etcd database is well below its quota. Read only during an alarm. */
   readonly hasEtcdRoom: boolean;
+  /** The images and flags of the Kubernetes components on the node. */
   readonly kubernetesParts: readonly KubernetesComponentState[];
   readonly bundleMatch: BundleMatch;
   /** Read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
@@ -341,7 +345,7 @@ export interface ConfigObservation {
   readonly wantedStored?: readonly ConfigDifference[];
   /** Parts of the config that the node's image needs and that are missing; absent when there are none. */
   readonly lacks?: readonly ConfigDifference[];
-  /** Whether the config for the next boot has the parts in `lacks`. Absent if `lacks` is. */
+  /** Whether the config for the next boot has the settings listed in `lacks`. Present only together with `lacks`. */
   readonly isStored?: boolean;
   /** Parts of the config for extensions that the spec no longer names; absent when there are none. */
   readonly leftovers?: readonly Leftover[];
@@ -391,7 +395,7 @@ export interface OtherMachine {
 export interface ServedCluster {
   /** The control plane that serves the cluster; absent for the endpoint. */
   readonly by?: string;
-  /** Milliseconds since the epoch. */
+  /** The cluster's creation time, in milliseconds since the epoch. */
   readonly bornAt: number;
   readonly nodes: readonly string[];
 }

@@ -1,6 +1,6 @@
 /**
- * Marks the reasons for a pending change that clear without user action. `watch --apply` reports these as `waiting`, and all other reasons as
- * `held`.
+ * A pending change has a reason. This module marks the reasons that clear without user action. `watch --apply` reports those changes as
+ * `waiting`, and all others as `held`.
  */
 
 const PREFIX = 'it waits ';
@@ -9,7 +9,7 @@ export function waitingReason(condition: `until ${string}` | `for ${string}`): s
   return `${PREFIX}${condition}`;
 }
 
-/** The reason may follow an introduction that ends with a colon. */
+/** True if `why` was built by `waitingReason`, even if other text and a colon precede it. */
 export function isWaitingReason(why: string): boolean {
   return why.startsWith(PREFIX) || why.includes(`: ${PREFIX}`);
 }

@@ -19,14 +19,14 @@ import { kubernetesNodeOf } from '../facts/kubernetes.ts';
 export interface Binding {
   readonly spec: MachineSpec;
   readonly seen: NodeObservation;
-  /** The etcd member and the Node found by this node's name, or else by its address, unless they belong to another node. */
+  /** This node's etcd member. Like the Node in `registered`, it is matched by name or else by address, unless it belongs to another node. */
   readonly member: EtcdMember | undefined;
   readonly registered: KubernetesNodeObservation | undefined;
   /** True if the machine is in maintenance mode, and the `registered` Node belonged to another machine. */
   readonly replaces: boolean;
   /** True if the `registered` Node's machine now answers as another node. */
   readonly isReused: boolean;
-  /** Another machine that still runs as this node, while the machine in the file does not. */
+  /** Another machine that still runs as this node, in place of the machine that the cluster file specifies. */
   readonly rival: Rival | undefined;
   /** The node's Proxmox VM, and whether Ichor may change it. */
   readonly vm: VmOwnership;

@@ -16,9 +16,9 @@ export interface EtcdInventory {
   readonly voters: readonly { readonly node: string; readonly healthy: boolean }[];
   /** Voters that a working etcd lists, but that were not observed running. */
   readonly missing: readonly EtcdMember[];
-  /** Evidence of a live etcd that a recovery of the observed nodes would not replace, if any. */
+  /** Describes the evidence that a live etcd exists, which recovering the observed nodes would not replace. Undefined if there is none. */
   readonly lives: string | undefined;
-  /** Like `lives`, but etcd data without quorum also counts. */
+  /** Describes the evidence that any etcd exists, even if it is only data without quorum. Undefined if there is none. */
   readonly exists: string | undefined;
   /** The size of this node's etcd cluster, or 0 if the node is not a member. Includes learners, unlike `votersWith`. */
   membersWith(node: string): number;

@@ -13,7 +13,7 @@ export function belongsToOtherMachine(
   );
 }
 
-/** False if the UUID is unknown or not unique. */
+/** True if the Node reports this machine's UUID. False if the UUID is unknown or not unique. */
 export function belongsToMachine({ facts }: NodeObservation, { systemUuid }: KubernetesNodeObservation): boolean {
   const uuid = valueOf(facts.identity)?.uuid?.toLowerCase();
   return uuid !== undefined && whyUuidIsShared(uuid) === undefined && isSameUuid(uuid, systemUuid);

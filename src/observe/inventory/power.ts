@@ -80,7 +80,10 @@ export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation
   return `etcd works, but only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still be needed for quorum`;
 }
 
-/** The strongest evidence decides: the machine's own report, then the cluster file, then its Node in Kubernetes. */
+/**
+ * Explains why the power device controls a different machine, if it does. The node's identity is taken from the machine's own report, else from
+ * the cluster file, else from its Node in Kubernetes.
+ */
 function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: ControlledMachine): string | undefined {
   const uuid = distinct(machine.uuid, whyUuidIsShared);
   const macs = (machine.macs ?? []).filter((mac) => whyMacIsShared(mac) === undefined);

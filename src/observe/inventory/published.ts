@@ -1,4 +1,4 @@
-/** The observation format for files and JSON output. It keeps the version 1 keys for machines outside the cluster file. */
+/** The observation format for files and JSON output. For machines outside the cluster file, it still has the keys of format version 1. */
 import { optional } from '../../base/record.ts';
 import type { EtcdObservation, NodeObservation, Observation, OtherMachine } from '../facts/observation.ts';
 import { separateEtcds, type SeparateEtcd } from './etcd.ts';
@@ -29,7 +29,7 @@ export function published(observation: Observation): PublishedObservation {
   };
 }
 
-/** Earlier releases wrote only the version 1 keys, mostly without addresses. */
+/** Reads a saved observation. Earlier Ichor releases described other machines only with the keys of format version 1, mostly without addresses. */
 export function fromPublished(stored: PublishedObservation): Observation {
   const { etcdElsewhere = [], runningMembers = [], separateEtcds: clusters = [], ...observation } = stored;
   const address = 'an unknown address';

@@ -24,7 +24,7 @@ export interface UnlistedMachine {
 type Nodes = Pick<Fleet, 'nodes'>;
 
 export function unlistedMachines(cluster: Nodes, observation: Observation): readonly UnlistedMachine[] {
-  // A worker at the address of a member is not that member.
+  // Match etcd members only against control plane addresses: a worker that has a member's address is not that member.
   const isPlane = namedIn(cluster, observation, controlPlanes(cluster));
   const isNamed = namedIn(cluster, observation, cluster.nodes);
   const members = listedMembers(observation).filter(
@@ -54,7 +54,7 @@ export function machineNamed(name: string, cluster: Nodes, observation: Observat
   };
 }
 
-/** A spec with which a run can reach the machine. Either all of a cluster's nodes are containers, or none. */
+/** Builds a spec so that a run can reach the unlisted machine. It counts as a container if the other nodes are, since clusters are never mixed. */
 export function specOfUnlisted({ name, member, address }: UnlistedMachine, { nodes }: Nodes): MachineSpec {
   return {
     name,
@@ -70,7 +70,7 @@ function answeringAt(observation: Observation, { name }: MachineSpec): string | 
   return reached?.kind === 'secure' ? reached.address : undefined;
 }
 
-/** Matches by name or by address, since hostnames may differ from the names in the file. */
+/** Returns a test for whether a machine is in the cluster file. It matches by name or by address, since hostnames may differ from node names. */
 function namedIn(
   { nodes }: Nodes,
   observation: Observation,

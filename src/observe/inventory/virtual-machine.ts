@@ -10,7 +10,7 @@ export type VmOwnership =
   | { readonly kind: 'unread'; readonly why: string }
   /** `managed`: the VM has Ichor's mark, and no evidence contradicts it. `adoptable`: it lacks the mark, but has the node's UUID or MAC. */
   | { readonly kind: 'managed' | 'adoptable'; readonly machine: FoundMachine }
-  /** `why` completes "VM 301 …". */
+  /** The VM cannot be confirmed as this node's machine. `why` completes a sentence that starts with the VM, such as "VM 301 …". */
   | { readonly kind: 'other'; readonly machine: FoundMachine; readonly why: string };
 
 export function classifyVm(spec: MachineSpec, seen: NodeObservation): VmOwnership {

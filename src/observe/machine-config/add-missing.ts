@@ -26,7 +26,7 @@ export function withAdditions(running: string, wanted: string, fragments: readon
       documents.push(newDocument(goalOf(name) ?? fragment));
       isChanged = true;
     } else if (fragment['name'] === undefined) {
-      // Only unnamed documents are filled in; an existing named one counts as complete.
+      // Add missing fields only to documents without a `name`. An existing document with a name counts as complete.
       isChanged = fill({ document: present.document, path: [] }, fragment, () => goalOf(name)) || isChanged;
     }
   }

@@ -67,14 +67,14 @@ function differsOnlyIn(value: string, running: string, wanted: string): boolean 
   return rest === '';
 }
 
-/** Finds `part` after at least one character. The last part must end the text. */
+/** The index of `part` in `text`, searching from the second character, or -1. With `isLast`, `part` must be at the end of the text. */
 function nextPart(text: string, part: string, isLast: boolean): number {
   if (!isLast) return text.indexOf(part, 1);
   const at = text.length - part.length;
   return at >= 1 && text.endsWith(part) ? at : -1;
 }
 
-/** The documents by `documentName`. Both forms of etcd's settings give `cluster.etcd`, so they compare as equal. */
+/** Parses a config into documents, keyed by `documentName`. etcd's documents become `cluster.etcd` fields, so both forms compare as equal. */
 export function parseConfig(config: string): Documents {
   const values = configValues(config);
   if (values === undefined) throw notYaml(config);

@@ -21,7 +21,7 @@ export interface ConfigDifference {
   readonly to?: string;
   /** The difference has no effect on the running node. */
   readonly isInert?: true;
-  /** The setting is newer than Ichor's tables, so its values are never shown. */
+  /** The setting comes from a newer Talos than Ichor knows, so its values are never shown. */
   readonly isUnknown?: true;
   /** An unknown setting waits until the node runs the Talos version of the file. */
   readonly awaitsUpgrade?: true;
@@ -37,7 +37,7 @@ export interface ConfigDifference {
   readonly isDefault?: true;
   /** The cluster file does not ask for this change, and the difference already existed at the node's first apply. */
   readonly wasFound?: true;
-  /** The file does not ask for the change, and the record of its earlier settings is unreadable. */
+  /** The cluster file does not ask for this change, and Ichor cannot read the record that tells whether the file once had the setting. */
   readonly isUndecided?: true;
 }
 
@@ -139,7 +139,7 @@ function settingIdsUnder(document: string, steps: readonly string[], value: unkn
   if (isRecord(value) && !isEmptySetting(value))
     return Object.entries(value).flatMap(([key, inner]) => settingIdsUnder(document, [...steps, key], inner));
   const entries = Array.isArray(value) ? value.map((entry) => [entryKey(entry), entry] as const) : [];
-  // Entries that cannot be told apart are one setting.
+  // If a list's entries have no unique keys, the whole list counts as one setting.
   if (entries.length === 0 || new Map(entries).size < entries.length) return [settingId(document, steps)];
   return entries.flatMap(([key, entry]) => {
     const inner = [...steps, `[${key}]`];
@@ -229,7 +229,7 @@ function walkMap(place: SettingPath, sides: Sides, take: AcceptDifference): unkn
   return isChanged ? Object.fromEntries(entries) : sides[0];
 }
 
-/** Undefined for a list whose entries cannot be told apart: it is one setting. */
+/** Diffs two lists entry by entry. Returns undefined if the entries have no unique keys; the whole list then counts as one setting. */
 function walkList(
   place: SettingPath,
   running: readonly unknown[],

@@ -15,7 +15,7 @@ export function inWantedFormat(wanted: WantedConfig, running: string): string {
   return needsRewriting(wanted, (kind) => hasKind(running, kind)) ? rewritten(wanted, running) : running;
 }
 
-/** `runs`: whether the running config has a document of that kind. */
+/** True if the running config must be converted to the documents of Talos 1.14. `runs` tests whether it has a document of a given kind. */
 export function needsRewriting({ config, older }: WantedConfig, runs: (kind: string) => boolean): boolean {
   if (!hasKind(config, 'KubeClusterConfig') || runs('KubeClusterConfig')) return false;
   return runs('KubeNetworkConfig') || older?.().some((form) => !hasKind(form, 'KubeClusterConfig')) === false;
@@ -30,7 +30,7 @@ export function rewrittenIfOlder(wanted: WantedConfig, running: string): string 
   try {
     return isOlder ? rewritten(wanted, running) : undefined;
   } catch (reason) {
-    // A live plan reports the error once an edit needs the conversion.
+    // Ignore a failed conversion here. A plan against the live cluster reports the error once an edit needs the conversion.
     if (reason instanceof IchorError) return undefined;
     throw reason;
   }

@@ -15,14 +15,14 @@ export function withRebuildMark(config: string, scope: RebuildScope): string {
   return `${config}${config.endsWith('\n') ? '' : '\n'}---\n${mark}`;
 }
 
-/** Undefined without a mark. */
+/** Reads the scope from the config's rebuild mark. Undefined if the config has no such mark. */
 export function rebuildScopeIn(config: string): RebuildScope | undefined {
   const mark = config.includes(NAME) ? config.split(SEPARATOR).find(isMark) : undefined;
   if (mark === undefined) return undefined;
   return mark.includes('SCOPE=node') ? 'node' : 'cluster';
 }
 
-/** The other documents keep their exact text. */
+/** Removes the rebuild mark from a config. The other documents keep their exact text. */
 export function withoutRebuildMark(config: string): string {
   if (rebuildScopeIn(config) === undefined) return config;
   return config

@@ -23,7 +23,7 @@ export function redactedDocument(document: Fields): Fields {
 
 const IDENTITY = ['apiVersion', 'kind', 'name'];
 
-/** `hidden`: the paths of unknown settings. */
+/** Redacts possible secrets in a value, recursively. `hidden` lists the paths of settings that Ichor does not know, which are redacted too. */
 function redacted(keys: readonly string[], value: unknown, hidden: readonly string[]): unknown {
   if (Array.isArray(value)) return value.map((item) => redacted(keys, item, hidden));
   if (isRecord(value))

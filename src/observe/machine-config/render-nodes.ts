@@ -107,8 +107,8 @@ function earlierForms(
 }
 
 /**
- * Variants that match another tool's config for Talos 1.12 or later, with links, name servers or time servers as legacy fields. Talos refuses
- * some of those fields next to a patch's document.
+ * Renders config variants with links, name servers or time servers as legacy fields, as other tools write them even for Talos 1.12 or later.
+ * Invalid variants are dropped, since Talos rejects some of those fields if a patch adds the equivalent document.
  */
 function formsWithFields(formInputs: FormInputs, legacyFields: readonly LegacyField[]): readonly string[] {
   const { renderer, node, image } = formInputs;
@@ -117,7 +117,10 @@ function formsWithFields(formInputs: FormInputs, legacyFields: readonly LegacyFi
   return [...own, ...earlierForms(formInputs, legacyFields)].filter((form) => isValid(form, { renderer, node, image }));
 }
 
-/** Variants in which each patched setting is a field or a document, as in the running config. Empty if that changes nothing. */
+/**
+ * Renders config variants in which each patched setting has the same form (field or document) as in the running config. Empty if the result
+ * equals the normal rendering.
+ */
 function runningForms({ renderer, node, image }: FormInputs, running: string): readonly string[] {
   const asDocument = node.patches.length === 0 ? undefined : formsIn(running);
   if (asDocument === undefined) return [];

@@ -94,7 +94,10 @@ export function hasOverlap(config: string, name: SecretName): boolean {
   return slotIn(config, name)?.slot.accepts !== undefined;
 }
 
-/** The last stage also removes the stray CAs that `wanted` lacks. Everything else stays as it is written. */
+/**
+ * Moves the config to this stage of a secret's rotation. The last stage also removes trusted CAs that are in neither the bundle nor `wanted`.
+ * The rest of the config keeps its text.
+ */
 export function withStage(config: string, { name, old, next }: SecretChange, stage: Stage, wanted?: string): string {
   const found = slotIn(config, name);
   if (found === undefined) return config;
@@ -185,7 +188,7 @@ const ENCODED = {
   pem: (item: unknown) => decodePem(textAt(item, 'crt') ?? ''),
 };
 
-/** `{crt, key}` in base64. A worker has no key, and gets none. */
+/** The slot of a CA that is stored as base64 `{crt, key}`. A worker's config has no CA key, and a rotation does not add one. */
 function caField(path: Path, accepted?: Path): Slot {
   return {
     uses: (document, secret) =>

@@ -28,7 +28,7 @@ export function unwantedStored({
   );
 }
 
-/** A staged new document is unwanted even if only part of it differs from the wanted one. */
+/** True if `path` lies below `other`. `isWhole` matches any path: a staged new document is unwanted even if only part of it differs. */
 function isWithin(path: string, other: string, isWhole: boolean): boolean {
   return isWhole || other === '' || path.startsWith(`${other}.`) || path.startsWith(`${other}[`);
 }

@@ -67,8 +67,8 @@ const KUBE_PROXY = {
 } as const;
 
 /**
- * kube-proxy is updated last, so its version shows whether an earlier upgrade finished. With the Talos 1.14 documents it must also have
- * `--config`.
+ * Finds which of Talos' manifests need a sync. kube-proxy is updated last, so its version shows whether an earlier upgrade finished. If the
+ * config uses the documents of Talos 1.14, kube-proxy must also have the flag `--config`.
  */
 async function whatIsBehind(
   session: KubernetesSession,

@@ -97,7 +97,7 @@ export function createObserver(deps: ObserverDeps): LiveObserver {
 
 type Unreachable = Reached & { readonly kind: 'unreachable' };
 
-/** Allows for one lost SYN, resent after a second (RFC 6298), so that it is not mistaken for a firewall. */
+/** Long enough for one lost SYN, which is resent after a second (RFC 6298), so that packet loss is not mistaken for a firewall. */
 const PORT_PROBE_TIMEOUT_MS = 3_000;
 
 function follow(reach: NodeSessions, watch: NodeWatch, nodes: readonly string[]): NodeEventFeed {
@@ -347,7 +347,8 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
         secretChanges: reader.deps.rotation?.changes,
         wanted: request.facts,
       }),
-      // Prefetch into the session's cache, failures included. Otherwise all nodes would be asked at once after the Nodes are read.
+      // Prefetch the node's labels, annotations and taints into the session's cache, which also keeps failures. Otherwise all nodes would be
+      // queried at once after the Kubernetes Nodes are read.
       needsKeys && readNodeKeys(connection.session, { signal: own }).catch(() => undefined),
     ]),
   );

@@ -15,7 +15,7 @@ import { getRecord, RECORDS } from '../../kubernetes/records.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { map } from '../../kubernetes/objects.ts';
 
-/** Marks each such setting with its origin. If the record is unreadable, settings of unknown origin stay for now. */
+/** Marks each setting that the cluster file lacks with its origin. If the record is unreadable, settings of unknown origin are not removed yet. */
 export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationPass {
   return async (seen, { observer, signal }) => {
     if (!seen.nodes.some(hasExtraSettings)) return seen;
@@ -58,7 +58,7 @@ const PRUNED: SettingProvenance = { mayGo: true, isPruned: true };
 const FOUND: SettingProvenance = { wasFound: true };
 export const ADDED_ON_NODE: SettingProvenance = {};
 
-/** Before a rename, the record has the node under its old hostname. */
+/** The node's name in the record of applied settings. Until a rename is applied, that is its old hostname. */
 export function recordedName({ node, facts }: NodeObservation, record: AppliedRecord | undefined): string {
   return record?.applied.has(node) === true ? node : (valueOf(facts.identity)?.hostname ?? node);
 }
@@ -103,8 +103,9 @@ export function isUnasked(difference: ConfigDifference): difference is PlacedDif
 }
 
 /**
- * Adds the setting's history. A manifest removed from the file, or added on the node, is never inert, since Talos would recreate its objects.
- * A pre-existing one may stay inert, since it may describe the file's objects in different text.
+ * Adds the setting's origin to the difference. An inline manifest that was removed from the file, or added on the node, loses `isInert`, since
+ * Talos would recreate its objects. A manifest from before the first apply keeps the flag, since it may describe the file's objects in different
+ * text.
  */
 export function withProvenance(
   difference: ConfigDifference,

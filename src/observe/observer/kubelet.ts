@@ -77,7 +77,7 @@ async function askKubelet(session: TalosNodeSession, options: CallOptions): Prom
   };
 }
 
-/** The log also covers the kubelet's earlier starts, so a new registration resets the result. */
+/** True if the kubelet logs that its Node no longer exists. The log also covers earlier starts, so a later registration resets the result. */
 async function saysNodeIsLost(session: TalosNodeSession, options: CallOptions): Promise<boolean> {
   let isLost = false;
   for await (const line of session.logs({ id: 'kubelet', tailLines: LOG_LINES }, options))

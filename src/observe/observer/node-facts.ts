@@ -71,7 +71,7 @@ export function factsUnread(why: string): NodeFacts {
   });
 }
 
-/** Cached, since every observation of a node starts from these. */
+/** Caches the result of `factsUnread` for each reason, since every observation of a node starts with all facts unread. */
 const unreadBy = createMemo<NodeFacts>(64);
 
 type Source = Reading & FactSource;

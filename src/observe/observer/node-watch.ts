@@ -118,5 +118,5 @@ export class NodeWatch {
   }
 }
 
-/** A fixed reason: without one every abort would create an exception, with its stack. */
+/** A fixed abort reason, which avoids creating an exception with a stack trace on every abort. */
 const REPLACED = 'the node is not followed any more';

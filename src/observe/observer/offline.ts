@@ -82,7 +82,8 @@ async function withConfig(
   const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
-  // Redacted manifests all look alike. A change in their number counts, unless the node's manifests already differed only in text.
+  // Redacted inline manifests all look alike, so only their number can be compared. Ignore even that if the saved observation found that the
+  // manifests differed only in text.
   const countsManifests = !areWhole && !earlier.some((one) => one.isInert === true && isInlineManifestChange(one));
   const all = newer === undefined ? found.differences : annotateRewritten(found.differences, running, (place) => place);
   const differences = all.map(({ formerPlaces = [], ...difference }) => {
@@ -108,7 +109,10 @@ async function withConfig(
   };
 }
 
-/** Compares only up to the first list, since `path` identifies entries by index and `place` by name. */
+/**
+ * True if the setting `place` lies within the difference. Paths are compared only up to the first list, since `path` identifies entries by index
+ * and `place` by name.
+ */
 function isAt(place: string, { document, path }: ConfigDifference): boolean {
   const [own, ...steps] = stepsOf(place);
   return own === document && isWithinPath(steps.join('.').replace(/\.\[.*/s, ''), path.replace(/\[.*/, ''));

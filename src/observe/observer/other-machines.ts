@@ -39,7 +39,7 @@ export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): Obser
       ...(seen.kubernetes.kind === 'read' ? [] : await Promise.all(seen.nodes.map((one) => occupantOf(one, search)))),
     ].flat();
     if (others.length === 0) return seen;
-    // Drop `vipTaken`: the VIP's holder is taken to be one of these machines.
+    // Drop `vipTaken`, on the assumption that one of these machines holds the VIP.
     const { vipTaken: _, ...rest } = seen;
     return { ...rest, others };
   };
@@ -107,7 +107,7 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
   return [];
 }
 
-/** Closes the session. */
+/** Reads the machine's etcd state, closes the session, and returns a description of the machine. */
 async function describe(
   connection: ConnectResult & { readonly kind: 'met' },
   signal: AbortSignal,
@@ -120,7 +120,7 @@ async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promi
   const { host } = session.target;
   try {
     const services = await session.serviceList({ signal });
-    // Workers have no such service.
+    // Workers have no etcd service.
     if (!services.some(({ id }) => id === 'etcd')) return { kind: 'none', service: 'absent' };
     const etcd = await readEtcd(session, services, { signal });
     return etcd.kind === 'read' ? etcd.value : silent(`${host}: ${etcd.why}`);

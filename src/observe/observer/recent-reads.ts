@@ -5,7 +5,7 @@ import type { OpenConnection } from '../discovery/node-connection.ts';
 interface NodeRead {
   /** A connection whose session caches the answers so far, and asks the node for the rest. */
   readonly connection: OpenConnection;
-  /** Every fact was asked for. */
+  /** True if the observation requested all of the node's facts. */
   readonly isWhole: boolean;
 }
 

@@ -12,7 +12,7 @@ type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
  */
 export function suspendedBudgetsPass(): ObservationPass {
   let left: Leftovers = {};
-  /** Stays true until a read succeeds, since the API server may not answer at first. */
+  /** Set by a full observation, and cleared only once a read succeeds, since the API server may not answer at first. */
   let isOwed = false;
   return async (seen, { observer, request, signal }) => {
     const session = observer.kubernetes.session();

@@ -141,7 +141,7 @@ async function askPci(probe: Of<'pci-driver'>, reader: NodeReader): Promise<Prob
   return fails(`the PCI device ${first.address} ${bound}`);
 }
 
-/** `proc.sys.vm.nr_hugepages` for `vm.nr_hugepages`; the keys may be separated by `/` as well. */
+/** True if a Talos resource id (`proc.sys.vm.nr_hugepages`) names this sysctl (`vm.nr_hugepages`). Either may use `/` instead of dots. */
 function sameSysctl(id: string, key: string): boolean {
   return id.replace(/^proc\.sys\./, '').replaceAll('/', '.') === key.replaceAll('/', '.');
 }

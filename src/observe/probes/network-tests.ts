@@ -13,7 +13,7 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
 export type TestResult =
   | { readonly kind: 'passed' }
-  /** `waitingFor` follows "waiting for". */
+  /** The test failed. `waitingFor` completes the message "waiting for …". */
   | { readonly kind: 'failed'; readonly waitingFor: string }
   | { readonly kind: 'untested'; readonly why: string };
 
@@ -92,7 +92,7 @@ async function testResolvers(node: TestedNode, resolvers: readonly string[], now
 
 const HOST_DNS = '127.0.0.53';
 
-/** Always tested, since any network change may cut off the time servers. */
+/** Tests that the node reaches a time server. This test always runs, since any network change may cut off the time servers. */
 async function testTime(node: TestedNode): Promise<TestResult> {
   const { session, options } = node;
   const status = await readOne(session, timeStatusKind, undefined, options);
@@ -131,5 +131,5 @@ async function timeQueryError({ session, options }: Asked, server: string): Prom
   }
 }
 
-/** Go's resolver asks each of three servers twice, for 5 s each. */
+/** The timeout for a DNS lookup by the node. Go's resolver asks each of three servers twice, for 5 s each. */
 const LOOKUP_MS = 35_000;

@@ -70,7 +70,7 @@ export const domain: ReadBack = {
 export const kubeProxy: ReadBack = {
   reads: ['BootstrapManifestsConfigs'],
   expectations: onControlPlanes(({ legacy, has, effective }) =>
-    // Without either form, the default depends on the version.
+    // Skip a config with neither KubeProxyConfig nor `cluster.proxy`, since the default then depends on the Talos version.
     has('KubeProxyConfig') || valueAt(legacy, 'cluster', 'proxy') !== undefined
       ? expectSwitch('kube-proxy', effective.kubernetes.kubeProxy, (live) =>
           valueAt(specOf(live, 'BootstrapManifestsConfigs', 'manifests'), 'proxyEnabled'),
@@ -79,7 +79,7 @@ export const kubeProxy: ReadBack = {
   ),
 };
 
-/** KubePrismStatuses keeps the old port until its health changes (siderolabs/talos k8s/kubeprism.go), so it cannot be used. */
+/** Reads KubePrismConfigs, since KubePrismStatuses keeps the old port until KubePrism's health changes (siderolabs/talos k8s/kubeprism.go). */
 export const kubePrism: ReadBack = {
   reads: ['KubePrismConfigs'],
   expectations({ legacy, one, effective }) {

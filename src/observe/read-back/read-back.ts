@@ -42,7 +42,7 @@ export interface ParsedConfig extends ConfigDocuments {
 
 export interface ReadBack {
   readonly reads: readonly LiveType[];
-  /** The kernel's state can change while the config stays the same. Talos derives the other resources from the config. */
+  /** Set if the resources show kernel state, which can change without a config change. Talos derives all other resources from the config. */
   readonly isKernelState?: true;
   /** Completes "it is not in effect until …". Default: `UNTIL_APPLIED`. */
   readonly until?: string;
@@ -54,7 +54,7 @@ export interface Expectation {
   /** `MTU of eth0` */
   readonly setting: string;
   readonly wanted: string;
-  /** Neither value may be shown. */
+  /** Set if neither the wanted nor the running value may be shown. */
   readonly isSecret?: true;
   /** The live value, in the same format as `wanted`. Undefined if there is none. */
   running(live: LiveState): string | undefined;

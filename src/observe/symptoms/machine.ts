@@ -37,7 +37,7 @@ const TIME_ERROR = /time query error with server "([^"]+)".*"error": ?"((?:[^"\\
 export async function readTimeProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const status = await readOne(source.session, machineStatusKind, undefined, source.options);
   if (status?.unmet.some(({ name }) => name === 'time') !== true) return [];
-  // With several servers the first one is named, so that the text stays the same.
+  // If several time servers fail, report only the first, so that the message stays the same between polls.
   const [, server, why = ''] =
     (await readLog(source, CONTROLLERS)).map((line) => TIME_ERROR.exec(line)).find(Boolean) ?? [];
   const reason = server === undefined ? '' : ` (time server ${server}: ${quoted(unescaped(why))})`;

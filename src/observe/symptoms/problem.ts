@@ -32,7 +32,7 @@ export interface ProblemSource {
 /** A reader makes extra requests only if the usual resources indicate trouble. */
 export type ProblemReader = (source: ProblemSource) => Promise<readonly NodeProblem[]>;
 
-/** Empty if the node has no such log. Talos keeps a megabyte of each. */
+/** Reads one of the node's logs, of which Talos keeps a megabyte each. Empty if the node has no such log. */
 export async function readLog({ session, options }: ProblemSource, request: LogsRequest): Promise<readonly string[]> {
   const lines: string[] = [];
   try {
