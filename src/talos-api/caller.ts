@@ -193,8 +193,8 @@ export class Caller {
   }
 
   /**
-   * Any reply counts, even an error: Talos ≤1.12 does not serve Version in maintenance mode. HTTP/2 pings are avoided because nodes limit
-   * them.
+   * Checks with a Version call that the node is alive. Even an error reply counts, since Talos ≤1.12 does not serve Version in maintenance mode.
+   * HTTP/2 pings are avoided because nodes limit them.
    */
   async #isAlive(timeoutMs: number): Promise<boolean> {
     const deadline = withDeadline(this.#options.clock, timeoutMs);

@@ -241,7 +241,7 @@ async function verifyPeer(
 
 interface ExpectedPeer {
   readonly peer: PeerCheck;
-  /** Undefined accepts either mode. */
+  /** The mode that the node must be in. If undefined, both maintenance and secure mode are accepted. */
   readonly mode: NodeMode | undefined;
 }
 

@@ -10,7 +10,7 @@ export const DEADLINES_MS = {
   bootstrap: 20_000,
   /** The node itself retries for 5 minutes while a member is unhealthy. */
   etcdLeave: 330_000,
-  /** Rewrites the whole database. */
+  /** Long, because a defragmentation rewrites the whole database. */
   etcdDefragment: 120_000,
   etcdRecover: 600_000,
   /** A pull or legacy upgrade may be silent for up to 20 minutes, which is Talos' own pull timeout. */

@@ -169,7 +169,8 @@ const NODE_ERRORS: Readonly<Record<string, TalosErrorCode>> = {
   // The port does not speak TLS.
   ERR_SSL_WRONG_VERSION_NUMBER: 'unreachable',
   ERR_SSL_PACKET_LENGTH_TOO_LONG: 'unreachable',
-  // The node's TLS alerts about the client certificate (06-auth): missing; foreign CA or self-signed; expired; wrong key usage.
+  // The node's TLS alerts for a client certificate that is missing, from a foreign CA or self-signed, expired, or has the wrong key usage.
+  // Recorded in the `06-auth.jsonl` files under test/fixtures/talos-wire.
   ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: 'certificate-required',
   ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: 'certificate-refused',
   ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: 'certificate-expired',
@@ -238,7 +239,7 @@ function fromStatus(status: Code, text: string): TalosErrorCode {
 
 /** gRPC status 14 means either a dead peer or a node component that is not running yet. */
 function fromUnavailable(text: string): TalosErrorCode {
-  // Go's TLS errors (06-auth), as reported by an apid that proxies to another node.
+  // Go's TLS errors, as reported by an apid that proxies to another node. See the `06-auth.jsonl` files under test/fixtures/talos-wire.
   if (text.includes('tls: certificate required')) return 'certificate-required';
   if (text.includes('tls: expired certificate')) return 'certificate-expired';
   if (/tls: (unknown certificate authority|bad certificate)/.test(text)) return 'certificate-refused';

@@ -32,7 +32,7 @@ export interface TalosVersion {
   readonly platformMode: string;
 }
 
-/** A sequence that the node began; its events carry the actor's id. */
+/** A Talos sequence, such as a reboot or reset, that the node has started. Its events carry this `actorId`. */
 export interface StartedSequence {
   readonly actorId: string;
 }
@@ -59,14 +59,14 @@ export interface ClientConfiguration {
   readonly caPem: string;
   readonly certPem: string;
   readonly keyPem: string;
-  /** A ready talosconfig without endpoints. */
+  /** A talosconfig that is complete except for its endpoints. */
   readonly talosconfig: string;
 }
 
 export interface NodeCalls {
   version(options?: CallOptions): Promise<TalosVersion>;
   applyConfiguration(request: ApplyRequest, options?: CallOptions): Promise<ApplyResult>;
-  /** A repeated call may succeed too. `already-exists` means that etcd is already bootstrapped. */
+  /** Bootstraps etcd. A repeated call may succeed too. `already-exists` means that etcd is already bootstrapped. */
   bootstrap(
     request?: { readonly recoverEtcd?: boolean; readonly skipHashCheck?: boolean },
     options?: CallOptions,
@@ -140,7 +140,7 @@ export interface HealthCheckRequest {
 export interface EventsRequest {
   /** The number of past events to replay: -1 for all since boot, 0 (default) for none. */
   readonly tailEvents?: number;
-  /** Everything after this event's id. */
+  /** Replays all events after the event with this id. */
   readonly tailId?: string;
   /** Filters events by actor. The event for a sequence that could not start (`locked`) has no actor, so it is filtered out. */
   readonly actorId?: string;

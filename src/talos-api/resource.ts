@@ -13,7 +13,7 @@ export interface ResourceMetadata {
   readonly namespace: string;
   readonly type: string;
   readonly id: string;
-  /** Compare for equality only. 0n means `undefined`. */
+  /** The resource version; compare it only for equality. 0n if Talos reports a version that is not a number, such as `undefined`. */
   readonly version: bigint;
   /** The controller that owns it; empty for none. */
   readonly owner: string;

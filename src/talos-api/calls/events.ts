@@ -21,7 +21,7 @@ import type { EventPayload, NodeEvent, SequenceError } from '../port-node.ts';
 import { serviceHealth } from './services.ts';
 
 export function decodeNodeEvent(event: Event): NodeEvent {
-  // The hello event has an empty Any rather than a missing one.
+  // The stream's first event ("hello") has a payload with an empty type URL, rather than no payload.
   const data = event.data?.typeUrl === '' ? undefined : event.data;
   const payload: EventPayload = data === undefined ? { kind: 'hello' } : decodePayload(data.typeUrl, data.value);
   return { id: event.id, actorId: event.actorId, payload };

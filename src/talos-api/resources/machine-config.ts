@@ -7,7 +7,7 @@ import type { Resource } from '../resource.ts';
 import type { ResourceKind } from './kind.ts';
 
 export interface MachineConfigText {
-  /** All documents. */
+  /** The whole config as YAML, with all its documents. */
   readonly text: string;
   /** Counts the changes since the boot, from 1. */
   readonly version: bigint;
@@ -51,8 +51,8 @@ export async function readActiveAndStoredConfigs(
 }
 
 /**
- * True if the active config was applied in TRY mode. The node rolls back by itself, or at the next boot if another apply cancelled the timer.
- * Without `persistent`, only tries and their rollbacks have incremented the version, so an even version means an active try.
+ * True if the active config was applied in try mode. The node rolls back by itself, or at the next boot if another apply cancelled the timer.
+ * Without `persistent`, the version has changed only through try-mode applies and their rollbacks, so it is even while one is active.
  */
 export function isInTryMode({ active, persistent }: ActiveAndStoredConfigs): boolean {
   if (persistent === undefined) return active.version % 2n === 0n;

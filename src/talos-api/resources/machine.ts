@@ -1,4 +1,4 @@
-/** The identity of the machine and how it was booted: hardware identity, platform, command line, security, META, boot id. */
+/** The identity of the machine and how it was booted: hardware identity, kernel command line, boot id and start time. */
 import * as z from 'zod';
 import { isTalosError } from '../errors.ts';
 import type { CallOptions, ResourceCalls } from '../port.ts';

@@ -1,4 +1,4 @@
-/** The cluster members known through discovery, and the node's own etcd member id. */
+/** The cluster members that a node knows through discovery. */
 import * as z from 'zod';
 import { defineKind, text, texts, type ResourceKind } from './kind.ts';
 
@@ -13,7 +13,7 @@ export interface Member {
   readonly operatingSystem: string;
 }
 
-/** From the discovery service; none when discovery is disabled. */
+/** The cluster members from the discovery service. There are none if discovery is disabled. */
 export const memberKind: ResourceKind<Member> = defineKind({
   namespace: 'cluster',
   type: 'Members.cluster.talos.dev',

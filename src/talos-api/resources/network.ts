@@ -50,7 +50,7 @@ export interface NodeAddresses {
   readonly addresses: readonly string[];
 }
 
-/** Ids: `default`, `current`, `accumulative`, `routed`, and `<id>-no-k8s`, `<id>-only-k8s`. */
+/** Sets of the node's addresses. The ids are `default`, `current`, `accumulative` and `routed`, plus `<id>-no-k8s` and `<id>-only-k8s`. */
 export const nodeAddressKind: ResourceKind<NodeAddresses> = defineKind({
   namespace: 'network',
   type: 'NodeAddresses.net.talos.dev',

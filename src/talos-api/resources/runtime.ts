@@ -1,4 +1,4 @@
-/** Services, diagnostics, time and the unattended install (1.14) as resources. */
+/** The Talos resources for services, diagnostics and the unattended install (Talos 1.14). */
 import * as z from 'zod';
 import type { ServiceHealth } from '../port.ts';
 import { defineKind, flag, text, texts, enumWithDefault, type ResourceKind } from './kind.ts';
