@@ -121,7 +121,7 @@ function computedArgs(
     throw new IchorError(
       'invalid-input',
       `the image of ${node.name} is specified by its schematic id, so only the factory knows its kernel arguments`,
-      { hint: 'Add --download, which asks the factory.' },
+      { hint: 'Add --download to fetch the arguments from the Image Factory.' },
     );
   return commandLine({ talos, platform, arch, medium: 'pxe', secureboot, extra: kernelArgs });
 }

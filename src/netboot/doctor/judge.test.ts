@@ -125,11 +125,11 @@ describe('the netboot doctor', () => {
     [
       'a DHCP server beside ours',
       { offers: ['10.0.4.1', '10.0.4.2'].map((address) => ({ address, givesAddresses: true })) },
-      'two machines may get the same one',
+      'two machines may get the same address',
       undefined,
     ],
     ['a router that offers a missing file', sendsHere('pxelinux.0'), 'which this server does not have', 'PXE-5'],
-    ['a router that offers only a UEFI file', sendsHere('snponly.efi'), 'including BIOS machines', 'PXE-6'],
+    ['a router that offers only a UEFI file', sendsHere('snponly.efi'), 'BIOS machines get the same offer', 'PXE-6'],
     [
       'a router that offers a URL with the wrong port',
       sendsHere('http://10.0.4.2/boot.ipxe'),

@@ -123,14 +123,14 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
     const problem = problemOfOffer(other, address, http);
     checks.push(
       problem === undefined
-        ? { state: 'right', message: `${other.address} sends machines here, for ${other.bootFile}` }
+        ? { state: 'right', message: `${other.address} directs machines to this server to fetch ${other.bootFile}` }
         : { state: 'wrong', ...problem },
     );
   }
   if (server === 'running' && !offers.some((one) => one.address === address))
     checks.push({
       state: 'unknown',
-      message: 'The boot server did not answer a machine that it does not know',
+      message: 'The boot server did not answer a test request from an unknown machine',
       hint: 'This is expected with `--unknown ignore`. Otherwise UDP port 67 is blocked, or another program uses it.',
       symptom: 'PXE-1',
     });
@@ -147,7 +147,7 @@ function judgeAddresses(
     return [
       {
         state: 'wrong',
-        message: `${message}: two machines may get the same one`,
+        message: `${message}: two machines may get the same address`,
         hint: 'Switch one of the DHCP servers off. `ichor serve netboot` assigns addresses only with --addresses.',
       },
     ];
@@ -191,7 +191,7 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
         {
           state: 'unknown',
           message: `${name} waits: it is not in the cluster file`,
-          hint: '`ichor add` lists such machines, and adds one to the cluster file.',
+          hint: '`ichor add` lists such machines, and can add them to the cluster file.',
         },
       ];
     const stuck = stuckMachine(timeline, now);

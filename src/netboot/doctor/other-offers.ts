@@ -26,7 +26,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
         symptom: from === offer.address ? 'PXE-2' : 'PXE-4',
       };
     const firmware = FIRMWARE.find((one) => one.file === servedPath(file)?.replace(/^ipxe\//, ''));
-    const sends = `${offer.address} sends machines here for ${file}`;
+    const sends = `${offer.address} directs machines to this server to fetch ${file}`;
     if (firmware === undefined)
       return {
         message: `${sends}, which this server does not have: some machines will follow that offer`,
@@ -36,7 +36,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
     // A UEFI client that requests the BIOS binary gets the right one (`tftp/boot-file.ts`). The reverse mistake cannot be detected from a
     // request.
     if (file === biosFile && firmware.name !== 'bios')
-      return { message: `${sends}, including BIOS machines, which cannot run that file`, hint: HINT, symptom: 'PXE-6' };
+      return { message: `${sends}, but BIOS machines get the same offer and cannot run that file`, hint: HINT, symptom: 'PXE-6' };
   }
   return undefined;
 }

@@ -83,7 +83,7 @@ it.each(
   const tree = withBoot(boot);
 
   expect(tree.find(new Map())).toBeUndefined();
-  expect(tree.problems).toEqual([expect.stringContaining('profiles/p.json has a line break')]);
+  expect(tree.problems).toEqual([expect.stringContaining('profiles/p.json is not served: its `boot` section')]);
 });
 
 it.each([`${'['.repeat(200_000)}${']'.repeat(200_000)}`, '{"toString":1}'].map((value, index) => ({ value, index })))(

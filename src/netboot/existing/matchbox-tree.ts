@@ -82,7 +82,7 @@ function profileOf(
   const [initrd, entries] = [list(boot['initrd']), list(boot['args'])];
   if ([kernel, ...initrd, ...entries].some((text) => commandEndIn(text) !== undefined)) {
     problems.push(
-      `${path} has a line break, ;, &&, || or # in boot, where iPXE would end the command: the profile is not served`,
+      `${path} is not served: its \`boot\` section contains a line break, ";", "&&", "||" or "#", which would end the iPXE command`,
     );
     return { kernel: '', initrd: [], args: [] };
   }

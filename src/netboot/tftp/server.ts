@@ -103,8 +103,8 @@ class TftpCore {
       socket.send(errorPacket(code, clientMessage), from.port, from.address);
       this.#options.emit({ kind: 'refused', address: from.address, file, why });
     };
-    if (packet.kind === 'write') return refuse(TFTP_ERROR.denied, 'nothing can be written here');
-    if (packet.mode !== 'octet') return refuse(TFTP_ERROR.illegal, `mode ${packet.mode} is not served, only octet`);
+    if (packet.kind === 'write') return refuse(TFTP_ERROR.denied, 'this TFTP server is read-only');
+    if (packet.mode !== 'octet') return refuse(TFTP_ERROR.illegal, `transfer mode ${packet.mode} is not supported; use octet`);
     const key = `${from.address}:${from.port}`;
     if (this.#running.has(key)) return;
     if (this.#running.size >= MAX_TRANSFERS) return refuse(TFTP_ERROR.undefined, 'too many transfers at once');
@@ -215,7 +215,7 @@ class TftpCore {
       for (const [key, running] of this.#running) {
         if (running === undefined) continue;
         this.#send(key, running, running.transfer.tick(now));
-        if (running.transfer.state === 'silent') this.#break(key, running, 'it does not answer any more');
+        if (running.transfer.state === 'silent') this.#break(key, running, 'the client stopped responding');
       }
       if (this.#running.size > 0) this.#keepTicking();
     });
