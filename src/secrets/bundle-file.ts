@@ -118,7 +118,7 @@ function substituteEnv(env: Readonly<Record<string, string | undefined>>, text: 
       'secret-unavailable',
       `${path} takes its secrets from the environment, and these variables are not set: ${missing.join(', ')}`,
       {
-        hint: 'Run ichor as you run talhelper: `sops exec-env talenv.sops.yaml "ichor plan"`, `op run -- ichor plan`, …',
+        hint: 'Provide the variables as you do for talhelper: `sops exec-env talenv.sops.yaml "ichor plan"`, `op run -- ichor plan`, …',
       },
     );
   return text.replaceAll(/\$\{(\w+)\}/g, (_, name: string) => env[name] ?? '');
@@ -190,7 +190,7 @@ async function encryptBundle(bundle: SecretsBundle, encryption: SopsEncryption, 
       'refused',
       `the encryption rule (${encryption.rule?.key ?? 'default'}) would leave secrets of ${context.file} in the clear`,
       {
-        hint: 'Let the rule in .sops.yaml for this file encrypt everything: remove encrypted_regex and similar options.',
+        hint: 'Remove encrypted_regex and similar options from the matching rule in .sops.yaml, so that every value is encrypted.',
       },
     );
   }

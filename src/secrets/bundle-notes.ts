@@ -45,7 +45,7 @@ export function parseNotes(value: unknown, file: string): BundleNotes | undefine
   if (Number(version) !== VERSION)
     throw new IchorError(
       'unsupported',
-      `${file}: its key "ichor" has format ${String(version)}; this Ichor reads ${VERSION}`,
+      `${file}: the "ichor" section has format ${String(version)}, but this version of Ichor reads only format ${VERSION}`,
       {
         hint: 'A newer Ichor wrote this file: upgrade Ichor.',
       },

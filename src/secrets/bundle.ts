@@ -222,7 +222,7 @@ function refuseForeignKeys(
       const names = Array.isArray(shape) ? shape : Object.keys(shape);
       throw new IchorError('invalid-input', `${source.file}: "${here.join('.')}" is not a key of a secrets bundle`, {
         where: positionOf(source, here),
-        hint: `Bundles hold only the bundle's own keys (here: ${names.join(', ')}); other secrets belong in a separate file.`,
+        hint: `The keys allowed here are: ${names.join(', ')}. Other secrets belong in a separate file.`,
       });
     }
     if (isRecord(child)) refuseForeignKeys(source, child, known, here);

@@ -9,7 +9,7 @@ export function openForMerge(text: string | undefined, file: string): Document.P
     const { document } = readYaml(text, file);
     if (isMap(document.contents)) return document;
     if (document.contents !== null)
-      throw new IchorError('invalid-input', `${file} is not a map of settings`, {
+      throw new IchorError('invalid-input', `${file} is not a YAML map`, {
         hint: 'Choose another path, or move this file away.',
       });
   }

@@ -56,7 +56,7 @@ const PATTERNS: readonly { readonly rule: RuleId; readonly what: string; readonl
   },
   {
     rule: 'plaintext-encryption-secret',
-    what: 'the key that Secrets are encrypted with in etcd',
+    what: 'the encryption key for Kubernetes Secrets',
     pattern: /(?<=(?:secretboxencryptionsecret|aescbcencryptionsecret)["']?:[ \t]*["']?)[A-Za-z0-9+/]{20,}=*/gi,
   },
 ];
@@ -71,7 +71,7 @@ function checkFile({ path, text }: TrackedFile): Finding[] {
     ...keysIn(text),
   ];
   if (isEncryptedByName && !isSopsText(text)) {
-    hits.push({ offset: 0, rule: 'not-encrypted', what: 'content in the clear under the name of an encrypted file' });
+    hits.push({ offset: 0, rule: 'not-encrypted', what: 'content that its file name marks as encrypted, but that is' });
   }
   const whole = describe(text);
   return hits

@@ -82,7 +82,7 @@ export function checkCreationRules(text: string, config: string): readonly Findi
       where: place,
       ...(hint !== undefined && { hint }),
     });
-    if (!isRecord(rule)) return [finding('error', 'this is not a map of settings')];
+    if (!isRecord(rule)) return [finding('error', 'it is not a YAML map')];
     try {
       const pattern = rule['path_regex'];
       if (typeof pattern === 'string') goRegExp(pattern);

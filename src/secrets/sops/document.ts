@@ -272,7 +272,7 @@ function innermost(collections: readonly Collection[], column: number): Collecti
 
 function rootOf(walk: Walk): Collection {
   const [root] = walk.collections;
-  if (root === undefined) throw new IchorError('internal', 'a YAML document without a root');
+  if (root === undefined) throw new IchorError('internal', 'the YAML document has no root node');
   return root;
 }
 

@@ -90,7 +90,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
       'invalid-input',
       `${file}: ${path.join('.')} cannot be added: a list, a map or a flow-style value is in the way`,
       {
-        hint: 'Change the file with an editor: ichor secrets decrypt, then encrypt.',
+        hint: 'Decrypt the file with `ichor secrets decrypt`, edit the result, then encrypt it with `ichor secrets encrypt`.',
       },
     );
   }
@@ -114,7 +114,7 @@ function deepestMap(collections: readonly Collection[], path: readonly string[])
     ({ kind, path: own }) => kind === 'map' && own.length < path.length && isSamePath(own, path.slice(0, own.length)),
   );
   const deepest = maps.toSorted((a, b) => b.path.length - a.path.length)[0];
-  if (deepest === undefined) throw new IchorError('internal', 'a SOPS document without a root');
+  if (deepest === undefined) throw new IchorError('internal', 'the SOPS document has no root map');
   return deepest;
 }
 

@@ -52,7 +52,7 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
   const document = readSopsDocument(text, context.file);
   if (document.metadata !== undefined) {
     throw new IchorError('invalid-input', `${context.file} is already encrypted`, {
-      hint: 'Use the recipients or rotate operations to change its keys.',
+      hint: 'Use `ichor secrets recipients` or `ichor secrets rotate` to change its keys.',
     });
   }
   if (document.collections[0]?.isFlow !== false) {
@@ -171,7 +171,7 @@ export async function rotateSops(
   if (metadata.otherKeys.length > 0) {
     throw new IchorError(
       'invalid-input',
-      `${opened.file} can also be opened by ${metadata.otherKeys.join(', ')}, for which Ichor cannot wrap a new key`,
+      `${opened.file} is also encrypted for ${metadata.otherKeys.join(', ')} keys, and Ichor can re-encrypt only for age keys`,
       {
         hint: 'Use sops rotate, or remove those keys first.',
       },
@@ -198,7 +198,7 @@ export async function changeRecipients(opened: OpenedSops, recipients: readonly 
   if (metadata.otherKeys.length > 0 || document.metadata === undefined) {
     throw new IchorError(
       'invalid-input',
-      `${opened.file} can also be opened by ${metadata.otherKeys.join(', ')}, so Ichor cannot change its keys`,
+      `${opened.file} is also encrypted for ${metadata.otherKeys.join(', ')} keys, so Ichor cannot change its recipients`,
       {
         hint: 'Use sops updatekeys.',
       },
@@ -231,7 +231,7 @@ export function resealSops(
   context: SopsContext,
 ): string {
   const { document, metadata } = opened;
-  if (document.metadata === undefined) throw new IchorError('internal', 'a SOPS file without its block');
+  if (document.metadata === undefined) throw new IchorError('internal', 'the SOPS file has no sops block');
   const { mac, lastModified } = sealed(macOf(leaves, metadata.macOnlyEncrypted), opened.dataKey, context);
   const block = opened.text.slice(document.metadata.start, document.metadata.end);
   const renewed = block
