@@ -310,7 +310,7 @@ describe('ichor power boot --wipe', () => {
     ['a node that answers', [], WIPE('w-1'), 'it answers'],
     ['a dead node without a consent', ['w-1'], 'power boot w-1 --wipe --yes', '--confirm erase:w-1'],
     ['a control plane that may have the last copy of etcd', ['cp-1', 'cp-2'], WIPE('cp-1'), 'may have the last copy'],
-    ['a dead node while no boot server runs', ['w-1'], WIPE('w-1'), 'no `ichor serve netboot`'],
+    ['a dead node while no boot server runs', ['w-1'], WIPE('w-1'), '`ichor serve netboot` is not running'],
   ])('does not touch %s', async (_, dead, line, why) => {
     const { ichor, stop, simulation } = await running();
     for (const name of dead) await stop(name);

@@ -159,7 +159,7 @@ describe('a change that cannot work', () => {
 
     expect(result).toMatchObject({
       exit: 3,
-      message: expect.stringContaining('runs again with its previous settings'),
+      message: expect.stringContaining('was restarted with its previous settings'),
     });
     expect(machine()).toMatchObject({ power: true, definition: { memoryBytes: 4 * GIB } });
     await expectSettled(await edited({}));

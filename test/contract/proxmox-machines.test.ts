@@ -93,7 +93,7 @@ describe('refused in words, and nothing made', () => {
     expect(result).toMatchObject({
       exit: 3,
       message: expect.stringContaining('the storage local (`proxmox.isoStorage`) on atlas does not accept ISO images'),
-      hint: 'Suitable storages: nas. Or run on that host: pvesm set local --content vztmpl,backup,iso',
+      hint: 'Suitable storages: nas. To allow this content on local, run on that host: pvesm set local --content vztmpl,backup,iso',
     });
     expect(world.simulation.faults.calls.get('proxmox create')).toBeUndefined();
   });

@@ -60,7 +60,7 @@ export class NextBoot {
       call.signal,
     );
     if (isTaken || !(wipes || by?.name === 'netboot')) return by;
-    throw new IchorError('refused', 'no `ichor serve netboot` for this cluster runs on this computer', {
+    throw new IchorError('refused', '`ichor serve netboot` is not running for this cluster on this computer', {
       hint: 'The power state was not changed. Start the boot server as the same user, and run this command again.',
     });
   }

@@ -68,7 +68,7 @@ async function awaitDrive(
   throw client.error(
     'failed',
     isInserted ? 'its virtual drive stays empty' : 'its virtual drive does not eject the image',
-    'The BMC itself fetches the image: it needs a route to the server, and often plain HTTP with range requests.',
+    'The BMC fetches the image itself, so it needs a route to the server. Many BMCs also require plain HTTP with range requests.',
   );
 }
 

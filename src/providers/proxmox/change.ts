@@ -57,7 +57,7 @@ export async function changeNetwork(
   const tried = edits.map(({ key, to }) => `${key} ${to}`).join(', ');
   throw new IchorError(
     'failed',
-    `${work.node.name} did not answer with ${tried}; VM ${work.vmid} is back on its previous network`,
+    `${work.node.name} did not answer after the change to ${tried}; VM ${work.vmid} is back on its previous network`,
     {
       hint: `Check that this network carries the node's subnet on ${before.host} and on the switch.`,
     },

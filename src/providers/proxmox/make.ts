@@ -66,9 +66,9 @@ export async function editAndStart(
       undoable.map(({ option }) => option),
     );
     await start(work, before.host);
-    throw new IchorError('failed', `${messageOf(reason)}. VM ${work.vmid} runs again with its previous settings`, {
+    throw new IchorError('failed', `${messageOf(reason)}. VM ${work.vmid} was restarted with its previous settings`, {
       cause: reason,
-      hint: `Correct \`proxmox\` of ${work.node.name} in the cluster file, or fix the cause on ${before.host}.`,
+      hint: `Correct the \`proxmox\` settings of ${work.node.name} in the cluster file, or fix the cause on ${before.host}.`,
     });
   }
 }

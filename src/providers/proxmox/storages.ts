@@ -35,7 +35,7 @@ export async function checkStorages(
       'failed',
       `Proxmox: the storage ${name} (\`proxmox.${key}\`) on ${host} ${problem.why} ${what}`,
       {
-        hint: `${others}.${problem.fixedContent === undefined ? '' : ` Or run on that host: pvesm set ${name} --content ${problem.fixedContent}`}`,
+        hint: `${others}.${problem.fixedContent === undefined ? '' : ` To allow this content on ${name}, run on that host: pvesm set ${name} --content ${problem.fixedContent}`}`,
       },
     );
   }
