@@ -91,7 +91,7 @@ it.each([
   ['talosctl', 'main.tf', /Terraform or OpenTofu project\. If the cluster is running, `ichor import cluster/],
   ['talhelper', 'Chart.yaml', /talm project.*`ichor import cluster/],
   ['topf', 'talconfig.yaml', /Use `ichor import talhelper`/],
-  ['matchbox', 'node.yaml.j2', /project of templates.*`ichor import cluster/],
+  ['matchbox', 'node.yaml.j2', /templated project.*`ichor import cluster/],
   ['talhelper', 'topf.yaml', /Use `ichor import topf`/],
 ])('import %s in a folder with %s points to the way that works', async (importer, name, hint) => {
   writeFiles(folder, { [`other/${name}`]: 'a: b\n' });

@@ -190,7 +190,7 @@ test('a rehearsal decrypts a Secret with the bundle in the backup, and says that
   expect(stdout).toContain(
     "The key key2 in the backup's secrets.yaml decrypts the Secret kube-system/bootstrap-token-",
   );
-  expect(stdout).toContain('No etcd was started');
+  expect(stdout).toContain('The backup was not loaded into etcd');
 });
 
 test('a restore brings back a lost bundle, and sets the running cluster back only with its own consent', async () => {

@@ -327,7 +327,7 @@ test('a CNI of an inline manifest stays there, and a rebuild does not miss it', 
   const { cni, report, world } = await imported(before);
 
   expect(cni).toBe('none');
-  expect(report).toContain('a manifest in the patches installs it');
+  expect(report).toContain('it is installed by a manifest');
   expect(await rebuildWarnings(world)).toEqual({});
 });
 

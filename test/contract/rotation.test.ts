@@ -229,7 +229,7 @@ test('an old Secrets key stays as long as a backup of its time, and an import ke
 
   expect(keysOnNode()).toEqual(['key4', 'key3']);
   expect((await lab.ichor(rotate('secrets-key --drop-old', 'forget:key3'), 4)).text).toMatch(
-    /the backup .* needs an old Secrets key/,
+    /the backup .* needs an old Secrets encryption key/,
   );
   expect(at(await lab.witness.get(SECRET), 'data')).toEqual(KEPT.data);
   expect((await lab.ichor('plan')).text).toContain('Nothing to do');

@@ -20,7 +20,7 @@ test('production gets a change only when staging has it and is healthy', async (
   await fleet.clock.until(() => watch.logged('apply-waiting', 'production').length > 0);
   await watch.looks('production', 5);
 
-  expect(watch.logged('apply-waiting', 'production')[0].msg).toContain('staging goes first');
+  expect(watch.logged('apply-waiting', 'production')[0].msg).toContain('staging must be updated first');
   expect(await watch.metrics()).toContain('ichor_apply_state{cluster="production",state="waiting"} 1');
   expect(events()).not.toContain('production apply-running');
   expect(watch.logged('apply-waiting', 'production')[0].fix).toBeUndefined();

@@ -139,7 +139,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     expect(given.slice(-2)).toEqual(['wipe', 'talos']);
     expect(events('served', 'w-1')).toHaveLength(3);
     expect(server.output()).toContain('w-1 is installed. To install it again, type `reinstall w-1`');
-    expect(server.output()).toContain('controlplane1 is a control plane, and its disk holds a member of etcd');
+    expect(server.output()).toContain('controlplane1 is a control plane, and its disk holds an etcd member');
     const again = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
     expect(again.code, again.stderr).toBe(0);
   });

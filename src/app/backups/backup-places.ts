@@ -146,7 +146,7 @@ async function credential(host: Host, cluster: Cluster | undefined, key: keyof t
     return (await createSecretResolver({ ...sources, folder: host.cwd }).resolve(reference)).trim();
   }
   if (host.env['AWS_SESSION_TOKEN'])
-    throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, and Ichor cannot use temporary credentials', {
+    throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, but Ichor cannot use temporary credentials', {
       hint: 'Use an access key, or copy the backup with `aws s3 cp`.',
     });
   const value = host.env[VARIABLES[key]];

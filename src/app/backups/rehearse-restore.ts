@@ -34,9 +34,9 @@ export async function rehearseRestore(
   const used = secretKeys.map((key) => withServedSample(key, served));
   const keys = await chooseKeys(host, { path: file.path, archive: inspection.archive, used }, cluster);
   const notChecked = [
-    ...(served === undefined ? ['No etcd was started: there is none on the PATH.'] : []),
+    ...(served === undefined ? ['The backup was not loaded into etcd: `etcd` is not on the PATH.'] : []),
     ...(keys === undefined ? ['No Secret was decrypted: neither the backup nor a cluster file has a bundle.'] : []),
-    ...(secretKeys.length === 0 ? ['No Secret was decrypted: the snapshot has no encrypted one.'] : []),
+    ...(secretKeys.length === 0 ? ['No Secret was decrypted: the snapshot contains no encrypted Secrets.'] : []),
   ];
   const decrypted: Rehearsal['decrypted'][number][] = [];
   if (keys === undefined) return { servedBy: served?.version, objects, decrypted, notChecked };
@@ -45,7 +45,7 @@ export async function rehearseRestore(
     if ((await tryKey(key, keys)) === 'decrypts') decrypted.push({ secret, key: key.name, bundle: keys.name });
     else
       notChecked.push(
-        `The Secrets of the ${key.provider === 'kms' ? 'KMS' : 'referenced key'} ${key.name} were not decrypted.`,
+        `The Secrets encrypted with the ${key.provider === 'kms' ? 'KMS' : 'referenced key'} ${key.name} were not decrypted.`,
       );
   }
   return { servedBy: served?.version, objects, decrypted, notChecked };

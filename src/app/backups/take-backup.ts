@@ -49,7 +49,7 @@ export async function takeBackup(
   if (!plaintext && recipients.length === 0)
     throw new IchorError(
       'refused',
-      `a backup holds the cluster's secrets, and ${cluster.secrets} has no age recipients to encrypt it for`,
+      `a backup holds the cluster's secrets, but cannot be encrypted: ${cluster.secrets} has no age recipients`,
       {
         hint: `Set \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
       },

@@ -53,7 +53,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
           'refused',
           `${cluster.secrets} is outdated, or belongs to another cluster: its ${api} CA does not give access to ${failure.endpoint}${lost === undefined ? '' : `, but the credential in ${path} does`}`,
           {
-            hint: `${path} was not changed. Pull the current bundle. If the bundle is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` reads it back with a talosconfig that works. For a second cluster, choose another file with --to.`,
+            hint: `${path} was not changed. Pull the current bundle. If the bundle is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` recovers it from a node, using a working talosconfig. For a second cluster, choose another file with --to.`,
           },
         );
       if (!works) host.say(`warning: the ${api} API does not answer, so the new credential was not verified`);

@@ -118,7 +118,7 @@ async function droppableKeys(
   if (free.length > 0) return retirementsOf(bundle).filter(({ id }) => free.includes(id));
   throw new IchorError(
     'refused',
-    `the backup ${oldest.location} of ${timeText(oldest.takenAt)} needs an old Secrets key`,
+    `the backup ${oldest.location} from ${timeText(oldest.takenAt)} still needs an old Secrets encryption key`,
     {
       hint: 'Nothing was changed. Run this again once the backups from before the rotation are deleted, by `ichor backup prune` or by hand.',
     },

@@ -27,7 +27,7 @@ export async function examine(
     name: `ichor-probe-${Buffer.from(host.random.bytes(4)).toString('hex')}`,
     image: podImages(cluster).test,
     onLeftover: (reason: unknown) =>
-      host.say(`The probe's pods could not be removed, and expire in five minutes: ${messageOf(reason)}`),
+      host.say(`The probe's pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
   };
   const options = { clock, findings, secrets: secretValuesOf(bundle), ...(isProbing && { probe }) };
   const session = {

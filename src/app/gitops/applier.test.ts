@@ -75,7 +75,7 @@ test('production waits until another replica has seen staging healthy at the sam
 
   for (const happen of [async () => {}, () => other('staging', 'a2'), () => other('staging', 'a2', [], unwell)]) {
     await happen();
-    expect((await one('production', 'a2'))?.message).toContain('staging goes first');
+    expect((await one('production', 'a2'))?.message).toContain('staging must be updated first');
   }
   expect(await other('staging', 'a2', [])).toMatchObject({ state: 'applied', hasRun: true });
   await one('production', 'a2');
@@ -93,7 +93,7 @@ test('a commit that fails on staging is never retried or applied to production, 
     message: expect.stringContaining('w-1 broke'),
   });
   expect((await replica()('production', 'a1', [UNCORDON, CHANGE]))?.message).toContain(
-    'staging goes first, and has failed',
+    'staging must be updated first, but its update has failed',
   );
   expect(world.runs).toEqual(['staging a1 all', 'production a1 leftovers']);
 });

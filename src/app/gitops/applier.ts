@@ -108,7 +108,7 @@ class Decision {
     const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
     if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
     if (await branch.includes(revision, record.revision, this.#turn.host.signal)) return undefined;
-    const message = `the cluster already received commit ${shortCommit(record.revision)}, which this one does not include`;
+    const message = `the cluster already received commit ${shortCommit(record.revision)}, which is not an ancestor of this commit`;
     return { state: 'held', message, fix: rewrittenHint(revision, record.revision) };
   }
 
@@ -137,7 +137,7 @@ class Decision {
     const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#currentRecord?.unfinished];
     const starts = before?.steps === steps ? before.starts + 1 : 1;
     if (starts > MAX_STARTS) {
-      const message = `${MAX_STARTS} runs in a row were interrupted without progress; perhaps \`ichor watch\` can run only on the node that it drains`;
+      const message = `${MAX_STARTS} runs in a row were interrupted without progress; \`ichor watch\` may be draining the only node that it can run on`;
       return this.#conclude({ kind: 'failed', message });
     }
     await this.#write('begun', { steps, starts });
@@ -150,12 +150,12 @@ class Decision {
 
   async #conclude(result: Attempt): Promise<boolean> {
     if (result.kind === 'interrupted') {
-      this.#turn.host.say("The run was interrupted. The cluster's next watcher finishes it.");
+      this.#turn.host.say("The run was interrupted. The next `ichor watch` that takes over this cluster will finish it.");
       return false;
     }
     if (result.kind !== 'failed') await this.#write('begun');
     if (result.kind === 'superseded') {
-      this.#turn.host.say('The run was stopped, because newer files change this cluster. They are planned next.');
+      this.#turn.host.say('The run was stopped, because newer files change this cluster. The next plan will use those files.');
       return true;
     }
     if (result.kind === 'ended') {

@@ -23,7 +23,7 @@ export function refuseUnknownNames({ first }: Order, states: readonly ClusterSta
   // The unknown name may belong to a file that failed to load. Later clusters then wait for it.
   if (unknown === undefined || states.some(({ spec }) => spec === undefined)) return;
   throw new IchorError('invalid-input', `--order names ${unknown}, which is not a watched cluster`, {
-    hint: `There are: ${states.map(({ name }) => name).join(', ')}.`,
+    hint: `The watched clusters are: ${states.map(({ name }) => name).join(', ')}.`,
   });
 }
 
@@ -43,11 +43,11 @@ export async function rolloutWaitReason(
   )) {
     const state = states.find((one) => one.name === name);
     if (state?.spec === undefined || state.fileError !== undefined)
-      return `${name} goes first, and its file is missing or has errors`;
+      return `${name} must be updated first, but its file is missing or has errors`;
     const record = await readApplyRecord(records, name);
     const isCurrent = record?.revision === (own.revision ?? digestOfSpec(state.spec));
     if (isCurrent && record.state === 'applied') continue;
-    return `${name} goes first, and ${isCurrent && record.state === 'failed' ? 'has failed' : 'is not yet healthy and up to date'}`;
+    return `${name} must be updated first, but ${isCurrent && record.state === 'failed' ? 'its update has failed' : 'is not yet healthy and up to date'}`;
   }
   return undefined;
 }

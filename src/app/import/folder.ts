@@ -36,7 +36,7 @@ export function readConfigsFolder(
         ? `there is no machine config in ${named}`
         : `${first.file} is not a machine config: ${first.why}`;
     throw new IchorError(first === undefined ? 'not-found' : 'invalid-input', message, {
-      hint: otherWay ?? `A complete config has \`machine.type\` and the endpoint. ${FROM_NODES}`,
+      hint: otherWay ?? `A complete config has \`machine.type\` and the cluster endpoint. ${FROM_NODES}`,
     });
   }
   const schematics = files.filter(
@@ -51,7 +51,7 @@ export function readConfigsFolder(
     notes: [
       ...others
         .filter((name) => !schematics.some(({ file }) => file === name))
-        .map((file) => lost(file, 'it holds neither a machine config nor a part of one')),
+        .map((file) => lost(file, 'the file is neither a machine config nor a config patch')),
       ...unreadable.map(({ file, why }) => lost(file, `it is not YAML: ${why}`)),
     ],
   };
@@ -75,7 +75,7 @@ const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; re
   { file: /^controlplane\.ya?ml$/, importer: 'talosctl', what: 'a folder of machine configs' },
   { file: /^Chart\.yaml$/, what: 'a talm project, whose templates need talm' },
   { file: /\.tf$/, what: 'a Terraform or OpenTofu project' },
-  { file: /\.(j2|tmpl|tpl|tftpl)$/, what: 'a project of templates, which only its own tools can fill in' },
+  { file: /\.(j2|tmpl|tpl|tftpl)$/, what: 'a templated project, which only its own tools can render' },
 ];
 
 /** Suggests another way to import a folder that `importer` cannot read. Undefined if the project type is unknown. */

@@ -69,7 +69,7 @@ export function pinnedNotes(
         .map((key) => `\`${key}\``)
         .join(', ') || 'content';
     const extensions = systemExtensions?.officialExtensions?.join(', ') || 'none';
-    const reason = `the keys of \`image\` cannot express its ${parts}, so the cluster file uses its id. Its extensions: ${extensions}. To change them, submit a new schematic and use the new id`;
+    const reason = `the keys of \`image\` cannot express this schematic's ${parts}, so the cluster file uses the schematic id. Its extensions: ${extensions}. To change them, submit a new schematic and use the new id`;
     return [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }];
   });
 }

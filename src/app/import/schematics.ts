@@ -53,7 +53,7 @@ async function querySchematic(
   if (read === undefined) return { why: 'no Image Factory was queried' };
   try {
     const text = await read(factory, id);
-    return text === undefined ? { why: `${factory} does not know it` } : { text };
+    return text === undefined ? { why: `${factory} does not know this schematic` } : { text };
   } catch (reason) {
     if (reason instanceof IchorError) return { why: reason.message };
     throw reason;

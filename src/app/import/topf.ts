@@ -162,7 +162,7 @@ async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: 
   try {
     if (hasValsReferences(readTextFile(file, secretsPath)))
       return {
-        ...(await sample(path, 'it is used as it is: each command that needs the secrets runs `vals`')),
+        ...(await sample(path, 'the bundle is used unchanged: each command that needs the secrets runs `vals`')),
         isEncrypted: false,
       };
     const loaded = await loadBundle({ path: file, identities: request.identities });

@@ -27,8 +27,8 @@ export async function withVirtualMachines(
       return { ...config, facts: { ...facts, values: { ...facts.values, proxmox: { node: vm.host, vmid: vm.vmid } } } };
     const reason =
       matches.flat().length > 0
-        ? 'several running VMs have its UUID or MAC: set `proxmox.vmid` and `proxmox.node` yourself'
-        : 'no running VM has its UUID or MAC. If it is a VM, give the token VM.Audit for it';
+        ? 'several running VMs have the UUID or MAC of this node: set `proxmox.vmid` and `proxmox.node` yourself'
+        : 'no running VM has the UUID or MAC of this node. If the node is a VM, grant the token VM.Audit on that VM';
     notes.push({ kind: 'check', place: config.file, what: 'no VM on Proxmox', reason });
     return config;
   });

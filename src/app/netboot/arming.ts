@@ -39,7 +39,7 @@ export async function armAtStart(
       host.inform(
         servedAt === undefined
           ? `${node} is still armed, until ${new Date(until).toLocaleTimeString('en-GB')}`
-          : `${node} already received its config in the current window; type \`arm ${node}\` here to serve it again`,
+          : `${node} already received its config since it was last armed; type \`arm ${node}\` here to serve the config again`,
       );
   }
 }

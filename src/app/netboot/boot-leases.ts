@@ -162,7 +162,7 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
           ? `--addresses ${text} names two ranges in ${subnet}`
           : `--addresses ${part.trim()} is not a range of addresses in ${subnet}`,
         {
-          hint: 'Specify the first and last address: 10.0.4.50-10.0.4.99. For a network behind a relay add its prefix, after a comma: 10.0.9.50-10.0.9.99/24.',
+          hint: 'Specify the first and last address: 10.0.4.50-10.0.4.99. For a network behind a DHCP relay, add a comma and a range with its prefix length: 10.0.9.50-10.0.9.99/24.',
         },
       );
     ranges.set(subnet, { from: ipv4ToNumber(first), to: ipv4ToNumber(last) });

@@ -52,7 +52,7 @@ function refuseToWipe({ name, role, image }: NodeSpec): void {
   if (role === 'controlplane')
     throw new IchorError(
       'refused',
-      `${name} is a control plane, and its disk holds a member of etcd. \`ichor reset ${name} system-disk\` removes the member first; then type \`boot ${name}\``,
+      `${name} is a control plane, and its disk holds an etcd member's data. Run \`ichor reset ${name} system-disk\`, which removes the member before the wipe, then type \`boot ${name}\``,
     );
   if (image.secureboot)
     throw new IchorError(

@@ -21,7 +21,7 @@ export function proposalText(proposal: ClusterProposal): string {
   const workers = nodes.filter(({ role }) => role === 'worker');
   const endpointNote =
     vip === undefined && planes.length > 1
-      ? ' # the first control plane; set `network.vip` and use it here to survive its loss'
+      ? ' # the first control plane; set `network.vip` and use it here, so that the API stays reachable if that node fails'
       : '';
   const isDefectFixed = !stallsWithIsolation(talos) || nodes.some(({ machine }) => machine.platform !== 'container');
   return [

@@ -70,7 +70,7 @@ function talosOf(nodes: Group, observation: Observation | undefined): Component 
     running: [...new Set(running)].toSorted(compareVersions),
     feed: { kind: 'factory', url: image.factory ?? 'https://factory.talos.dev' },
     releases: RELEASES.map(({ patch, latest = patch }) => ({ version: latest })),
-    unwritable: pinned && `the installer of ${pinned.name} pins the version, so change both by hand`,
+    unwritable: pinned && `the installer image of ${pinned.name} pins the version, so change the image and the version by hand`,
   };
 }
 
@@ -110,7 +110,7 @@ function addonOf(cluster: Cluster, recipe: Recipe, observation: Observation | un
     fallback: feed && (recipe.version ?? recipe.latest),
     feed,
     releases: feed === undefined ? [] : builtInVersions(cluster, recipe).map((version) => ({ version })),
-    unwritable: foreign === undefined ? ownFiles : `it belongs to ${foreign.owner}, so change it there`,
+    unwritable: foreign === undefined ? ownFiles : `it is managed by ${foreign.owner}, so change its version there`,
   };
 }
 

@@ -80,7 +80,7 @@ export async function withPublishedReleases(
 
 async function ask(host: Host, { fetchImages, simulated }: Environment, feed: Feed): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
-    throw new Error('the simulator has no such list');
+    throw new Error('the simulator has no release list for this component');
   const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
   try {
     return await readFeed(feed, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));

@@ -97,7 +97,7 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
   if (name === 'talos' && file !== undefined)
     return runsKubernetes(file, kubernetes)
       ? undefined
-      : `Talos ${file} runs at most Kubernetes ${kubernetesRange(file).newest}`;
+      : `Talos ${file} supports Kubernetes only up to ${kubernetesRange(file).newest}`;
   const [version] = versionsOf(other);
   if (other.nodes !== undefined || version === undefined) return undefined;
   const tested = minorOf(ciliumFor(kubernetes));
@@ -112,7 +112,7 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
 function skippedMinorObstacle(component: Component, { version: to }: Release): string | undefined {
   const [from = ''] = versionsOf(component);
   const next = tryParseVersion(from) && tryParseVersion(to) && skippedMinor(component.name, { from, to });
-  return next && `it upgrades one minor version at a time, so apply ${next} first`;
+  return next && `it must be upgraded one minor version at a time, so apply ${next} first`;
 }
 
 function rangeObstacle(name: string, { version, kubeVersion }: Release, kubernetes: string): string | undefined {

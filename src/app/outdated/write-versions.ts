@@ -60,7 +60,7 @@ export async function writeVersions(
 function changeAt(cluster: Cluster, path: readonly string[], keys: readonly string[], value: string): ValueChange {
   const where = cluster.originOf(path)?.where;
   if (where !== undefined) return { where, keys, value };
-  if (path.length === 0) throw new IchorError('internal', `${keys.join('.')} has no place in ${cluster.file}`);
+  if (path.length === 0) throw new IchorError('internal', `no position to write ${keys.join('.')} was found in ${cluster.file}`);
   return changeAt(cluster, path.slice(0, -1), [...path.slice(-1), ...keys], value);
 }
 
@@ -78,9 +78,9 @@ async function verify(
   const found = cluster === undefined || hasErrors(findings) ? findings : await verifyCluster(host, cluster);
   const error = found.find(({ severity }) => severity === 'error');
   if (cluster === undefined || error !== undefined)
-    throw new IchorError('refused', `with the new versions ${before.file} would have an error: ${error?.message}`, {
+    throw new IchorError('refused', `with the new versions, ${before.file} would have an error: ${error?.message}`, {
       ...(error?.where && { where: error.where }),
-      hint: 'Nothing was written. Correct that first, add --patch, or name the components to write.',
+      hint: 'Nothing was written. Fix that error first, add --patch to write only patch releases, or specify which components to update.',
     });
   // A YAML alias can make two components share one value.
   const expected = new Map(componentsOf(before).map(({ path, file }) => [path.join('.'), file]));

@@ -46,7 +46,7 @@ function problemOf(
   return {
     why: `${program} is not on the PATH`,
     hint: isBeside
-      ? `Write ./${program} for the file beside the cluster file.`
+      ? `Write ./${program} to run the program in the cluster file's folder.`
       : 'Install the program, or specify its path.',
   };
 }

@@ -85,6 +85,6 @@ function submitElsewhereHint(file: string, nodes: readonly string[], factory: st
     `No machine was touched. On a computer that reaches the factory, run \`ichor image submit --file ${shellWord(file)}\`. If Ichor is not installed there:`,
     ...texts.map((text) => `  here:  ${text}`),
     ...posts.map((text) => `  there: ${text}`),
-    'Then run this again with --no-submit. Machines without the internet need a factory or bundle of your own: `image: {factory: URL}` (docs/guide/netboot.md).',
+    'Then run this again with --no-submit. Machines without internet access need your own Image Factory or image bundle: `image: {factory: URL}` (docs/guide/netboot.md).',
   ].join('\n');
 }

@@ -28,7 +28,7 @@ export function addonRows({ platform }: Observation): readonly AddonRow[] {
       name,
       version,
       owner,
-      state: "the file's values have no effect",
+      state: "the cluster file's values have no effect",
       tone: 'idle',
     })),
   ];

@@ -5,7 +5,7 @@ export const BOOT_TEXTS: Readonly<Record<BootStep, string>> = {
   asked: 'asked what to boot',
   'has-address': 'has an address',
   'has-ipxe': 'has iPXE',
-  waits: 'waits: it is not in the file',
+  waits: 'waits: it is not in the cluster file',
   'told-talos': 'was told to boot Talos',
   'told-wipe': 'was told to wipe its disk',
   'told-disk': 'boots from its disk',

@@ -37,7 +37,7 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
     note(
       'check',
       others.map(objectName).join(', '),
-      'the cluster file has only the credentials of the root repository; list these under `keep.secrets` unless Git holds them',
+      'the cluster file has only the credentials of the root repository; list these Secrets under `keep.secrets` unless they are in Git',
     );
   const marks = (kind: string) =>
     publicValues(
@@ -62,7 +62,7 @@ async function readSource(reading: AddonReading, controller: LiveObject): Promis
     reading.note(
       'lost',
       'the settings of Argo CD',
-      'no Helm release holds them; specify your own `values` or `manifests`',
+      'there is no Helm release to read them from; specify your own `values` or `manifests`',
     );
   const running = imageVersion(controller);
   if (chart === undefined && version === undefined && running !== undefined)
@@ -91,7 +91,7 @@ function rootApplication({ installations, note }: AddonReading): LiveObject | un
   );
   const [root] = [roots, parents].find(({ length }) => length === 1) ?? [];
   if (root === undefined && all.length > 0)
-    note('lost', 'the repository', 'no single Application with one Git folder is the root; set `repo` and `path`');
+    note('lost', 'the repository', 'Ichor could not identify a single root Application that syncs one Git folder; set `repo` and `path`');
   return root;
 }
 
@@ -148,13 +148,13 @@ async function readSync(reading: AddonReading, { root, login, controller }: Sync
     note(
       'lost',
       `${[...lost].join(', ')} of ${objectName(root)}`,
-      'the cluster file has no such key, so a rebuild renders the folder without it',
+      'the cluster file has no key for this setting, so a rebuild renders the Git folder without it',
     );
   if (ownerOf(root).kind !== 'ichor')
     note(
       'changed',
       objectName(root),
-      'a rebuild names it `cluster`, in the project `default`; it syncs into `argocd` automatically, without pruning',
+      'a rebuild recreates this Application as `cluster`, in the project `default`; it then syncs into `argocd` automatically, without pruning',
     );
   const [, host] = /^(?:ssh:\/\/)?(?:[^@/]+@)?([\w.-]+)/.exec(repo) ?? [];
   const { ssh_known_hosts: hosts = '' } = await readData(

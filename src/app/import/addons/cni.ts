@@ -42,7 +42,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     valueAt(values, 'encryption', 'enabled') === true &&
     (textAt(values, 'encryption', 'type') ?? 'ipsec') === 'ipsec'
   )
-    note('check', 'IPsec', 'the agents of a new cluster need the Secret with its keys: list it under `keep.secrets`');
+    note('check', 'IPsec', 'after a rebuild, Cilium needs the Secret with the IPsec keys: list that Secret under `keep.secrets`');
   noteRenamedRelease(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
   await noteOwnObjects(reading, 'cilium.io', [
     'ciliumloadbalancerippools',
@@ -64,7 +64,7 @@ async function derivedValues(reading: AddonReading, agent: LiveObject): Promise<
   reading.note(
     'check',
     "Cilium's values",
-    'not all of them could be read, so the main network settings come from the ConfigMap cilium-config. Set `values` to your own values file',
+    'some values could not be read, so the main network settings come from the ConfigMap cilium-config. Set `values` to your own values file',
   );
   const deployments = (await reading.list('apps', 'deployments')).filter(
     ({ metadata }) => metadata.namespace === agent.metadata.namespace,
@@ -116,7 +116,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
     reading.note(
       'lost',
       product,
-      'the cluster does not record its source. Set `manifests` or `chart`, or a rebuild has no pod network',
+      'the cluster does not record where this CNI was installed from. Set `manifests` or `chart`; otherwise a rebuild has no pod network',
     );
     return undefined;
   }

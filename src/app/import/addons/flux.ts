@@ -33,7 +33,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
     note(
       'changed',
       'Flux',
-      `a rebuild installs its published manifest in ${NAME}, without the settings of your chart or operator`,
+      `a rebuild installs Flux's published manifest in ${NAME}, without the settings of your chart or operator`,
     );
   const roots = reading.installations.map(({ object }) => object).filter(({ kind }) => kind === 'Kustomization');
   const root = roots.length === 1 ? roots[0] : roots.find(({ metadata }) => metadata.name === NAME);
@@ -80,7 +80,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
       note(
         'lost',
         `${lost.join(', ')} of ${objectName(object)}`,
-        'a rebuild restores this only if Git holds that object',
+        'a rebuild restores these fields only if the object is in Git',
       );
     if (object.metadata.name !== NAME) note('changed', objectName(object), `a rebuild names it ${NAME}`);
   }
@@ -123,6 +123,6 @@ function noteOtherSecret({ note }: AddonReading, name: string | undefined, own: 
     note(
       'changed',
       `the Secret ${name}`,
-      `a rebuild names it ${own}. If Git refers to the old name, list it under \`keep.secrets\``,
+      `a rebuild names it ${own}. If Git refers to the old name, list that Secret under \`keep.secrets\``,
     );
 }

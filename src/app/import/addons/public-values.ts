@@ -37,7 +37,7 @@ export function publicValues(
       'these values are or may be secret. Put them into a Secret that the values refer to, and list it under `keep.secrets`',
     );
   if (nulls.length > 0)
-    note('lost', nulls.join(', '), 'these values are null, which only a values file can pass to Helm');
+    note('lost', nulls.join(', '), 'these values are null, and null can be passed to Helm only in a values file');
   return Object.keys(kept).length === 0 ? undefined : kept;
 }
 

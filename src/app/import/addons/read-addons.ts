@@ -53,7 +53,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
   const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
   if (first === undefined) {
     if (kind === 'none')
-      reading.note('check', 'none', 'no known CNI is running; specify yours here, or a rebuild installs none');
+      reading.note('check', 'none', 'no known CNI is running; set `network.cni`, or a rebuilt cluster will have no CNI');
     return undefined;
   }
   if (kind === 'none' && second === undefined) return unlessInstalledByTalos(reading, first);
@@ -75,6 +75,6 @@ function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | und
 
 function unlessInstalledByTalos({ kubernetes, note }: AddonReading, found: Found): Found | undefined {
   if (!manifestsInstall(kubernetes.manifests, found.product)) return found;
-  note('check', found.product, 'a manifest in the patches installs it, so a rebuild gets the version of that manifest');
+  note('check', found.product, 'it is installed by a manifest in the machine config patches, so a rebuild installs the version in that manifest');
   return undefined;
 }

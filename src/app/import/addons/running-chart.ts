@@ -84,7 +84,7 @@ async function fromRelease(
     note(
       'check',
       `Helm release ${namespace}/${release}`,
-      `its last revision is ${newest?.status}; the file has revision ${found.revision}`,
+      `its last revision has the status ${newest?.status}; revision ${found.revision} was imported`,
     );
   const secrets = ofFlux && { secrets: await fluxSecrets(reading, ofFlux) };
   // An umbrella chart often has the name of its dependency.
@@ -168,5 +168,5 @@ export function mirrorKeys(location: ChartLocation | undefined, published: strin
 /** Notes that a rebuild would use Ichor's fixed release name and namespace instead of the current ones. */
 export function noteRenamedRelease({ note }: AddonReading, workload: LiveObject, release: string, own: string): void {
   const place = `${workload.metadata.namespace}/${release}`;
-  if (place !== own) note('changed', `the release ${place}`, `a rebuild from the file's values installs it as ${own}`);
+  if (place !== own) note('changed', `the release ${place}`, `a rebuild installs this release as ${own}, with the values in the cluster file`);
 }
