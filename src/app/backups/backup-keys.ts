@@ -23,7 +23,7 @@ export interface KeySource {
   readonly cluster: Cluster | undefined;
 }
 
-/** Names the first key that the source lacks: `secretbox key key3`. */
+/** Returns the first encryption key that the snapshot uses but `source` lacks, for example `secretbox key key3`. */
 export async function findMissingKey(used: readonly UsedKey[], source: KeySource): Promise<string | undefined> {
   for (const key of used) {
     const fit = await tryKey(key, source);
@@ -78,7 +78,7 @@ export async function findMissingKeyInBackup(
   }
 }
 
-/** Returns undefined if the backup has no bundle. `cluster` is used to locate the user's age keys. */
+/** Opens the bundle and cluster file inside a backup. Undefined if the backup has no bundle. `cluster` is used to locate the user's age keys. */
 export async function openArchivedKeys(
   host: Host,
   { manifest, files }: Archive,

@@ -74,14 +74,14 @@ export function durableBackupLocation(cluster: Cluster, environment: BackupEnvir
   return named;
 }
 
-/** The destination of a pod's automatic copies. A relative folder does not qualify, because it is inside the pod. */
+/** Where Ichor stores automatic etcd copies when it runs in a pod. A relative folder is not used, because it would be inside the pod. */
 function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): string | undefined {
   const to = simulated === undefined ? cluster.backup?.to : undefined;
   if (to === undefined || (parseS3Address(to) === undefined && !isAbsolute(to))) return undefined;
   return `${to.replace(/\/+$/, '')}/snapshots/${toPathSegment(cluster.name)}`;
 }
 
-/** The error message includes the fix, because steps quote the message. */
+/** The error for a backup that would be lost with the pod. The fix is in the message, not a hint, because steps quote the message. */
 function lostWithPod({ name }: Cluster): IchorError {
   return new IchorError(
     'refused',

@@ -13,7 +13,7 @@ import { beside, parseSecretReference } from '../../spec/secret-reference.ts';
 import { pathFinding } from '../project/confinement.ts';
 import type { Host } from '../environment/host.ts';
 
-/** Unless `withSecrets` is set, omits the bundle and the targets of `{file: …}` references, which may hold plaintext secrets. */
+/** Collects the files to back up. Without `withSecrets`, omits the bundle and files referenced by `{file: …}`, which may be plaintext secrets. */
 export async function collectProject(host: Host, used: Cluster, withSecrets: boolean): Promise<Project> {
   const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
   const { cluster, named } = await loadAgain(folder, file);
@@ -126,7 +126,7 @@ function expandVersionPlaceholder(folder: string, path: string): readonly string
     );
 }
 
-/** A bundle from talhelper may take its secrets from the environment. */
+/** Finds the `${NAME}` placeholders in a bundle file. talhelper bundles use them to read secrets from environment variables. */
 function placeholdersIn(bundle: string): readonly SecretReference[] {
   const names = [...(readTextFileIfThere(bundle) ?? '').matchAll(/\$\{(\w+)\}/g)];
   return names.map(([, name = '']) => ({ kind: 'env', name }));

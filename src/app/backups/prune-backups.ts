@@ -1,4 +1,4 @@
-/** Deletes the backups that the file's retention does not keep. */
+/** Deletes old backups according to `backup.retention` in the cluster file. */
 import { openStoredDatabase, requireIntactDatabase } from '../../backup/database-file.ts';
 import { markMissingKey, missingKeyText, removeBackup } from '../../backup/missing-key.ts';
 import { backupsIn, goodBackups, newestFirst, type ListedBackup } from '../../backup/names.ts';
@@ -67,7 +67,10 @@ export async function pruneBackups(
   return [...ahead, ...pruned.toSorted(newestFirst)];
 }
 
-/** `backups[0]` must be good. A backup with a missing key expires normally, but never takes a good backup's retention slot. */
+/**
+ * Decides which backups to keep. `backups[0]` must be restorable. A backup whose bundle lacks an encryption key expires normally, but never
+ * takes the retention slot of a restorable backup.
+ */
 function applyRetention(
   backups: readonly ListedBackup[],
   retention: Retention,
@@ -81,7 +84,10 @@ function applyRetention(
   });
 }
 
-/** Returns the backups that are newer than the newest good backup. Marks any whose key is missing, so that listings show the same result. */
+/**
+ * Returns the unusable backups that are newer than the newest restorable one. Marks those that lack an encryption key, so that backup listings
+ * show them as unusable too.
+ */
 async function leadingBadBackups(
   host: Host,
   cluster: Cluster,

@@ -15,7 +15,7 @@ export interface Rehearsal {
   /** The version of etcd that served the backup. Undefined if `etcd` is not on the PATH. */
   readonly servedBy: string | undefined;
   readonly objects: Readonly<Record<string, number>>;
-  /** One Secret for each key in use, as NAMESPACE/NAME. */
+  /** The Secrets that were decrypted as a test, one for each encryption key in use. `secret` is NAMESPACE/NAME. */
   readonly decrypted: readonly { readonly secret: string; readonly key: string; readonly bundle: string }[];
   /** One sentence for each check that was skipped. */
   readonly notChecked: readonly string[];
@@ -51,7 +51,10 @@ export async function rehearseRestore(
   return { servedBy: served?.version, objects, decrypted, notChecked };
 }
 
-/** Replaces the key's sample with the value that etcd served, unless that Secret has since been deleted or encrypted with another key. */
+/**
+ * Each encryption key is tested on a sample Secret. This replaces the sample with the value that the local etcd returned, unless that Secret was
+ * deleted or is now encrypted with another key.
+ */
 function withServedSample(used: UsedKey, served: Served | undefined): UsedKey {
   const value = served?.values.get(used.sample.key);
   const isSame = value?.includes(`:${used.name}:`) === true;

@@ -111,7 +111,7 @@ async function droppableKeys(
   const retired = bundle.ichor?.retired ?? [];
   const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, environment)).at(-1);
   if (oldest === undefined) return retirementsOf(bundle);
-  // Allow one second: backup names have whole seconds, and a rotation takes a backup right after it retires a key.
+  // Add a second of tolerance: backup names are accurate only to the second, and a rotation takes a backup right after it retires a key.
   const free = retired
     .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt + 1_000)
     .map(({ name }) => name);

@@ -67,7 +67,7 @@ export function identitiesOf(host: Host, cluster: Cluster | undefined): Database
     .identities;
 }
 
-/** Snapshots are opened with the keys that open the bundle. */
+/** The keys for encrypting and decrypting etcd snapshots. Decryption uses the same age keys as the secrets bundle. */
 export function snapshotKeys(host: Host, cluster: Cluster): DatabaseKeys {
   return { encryptor: () => createSnapshotEncryptor(host, cluster), identities: sourcesOf(host, cluster).identities };
 }

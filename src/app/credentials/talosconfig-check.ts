@@ -14,7 +14,7 @@ import type { Host } from '../environment/host.ts';
 export interface TalosconfigCheck {
   /** The path to show to the user. */
   readonly path: string;
-  /** Undefined: there is no such file. */
+  /** The parsed talosconfig, or undefined if the file does not exist. */
   readonly config: Talosconfig | undefined;
   readonly cluster: Cluster;
   /** The cluster's Talos CA, as PEM. Undefined if the cluster has no secrets yet. */

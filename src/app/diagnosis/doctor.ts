@@ -1,4 +1,4 @@
-/** Gathers the doctor's evidence about a cluster, for the command line and the library. */
+/** Collects the cluster data that `ichor doctor` diagnoses. Used by both the CLI and the library. */
 import { podImages } from '../../addons/pod-images.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { Evidence } from '../../health/evidence.ts';

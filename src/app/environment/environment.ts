@@ -21,19 +21,19 @@ import { networkDialer } from '../../base/proxy-routes.ts';
 export interface Environment {
   readonly clock: Clock;
   readonly dialer: Dialer;
-  /** Reaches Image Factories; undefined in a simulation that has none. */
+  /** The fetch function for Image Factory requests. Undefined in a simulation without an Image Factory. */
   readonly fetchImages: Fetch | undefined;
   /** Holds locks, journals, notes, the boot server's records, and the state that replicas share. */
   readonly store: Store;
   /** Holds etcd snapshots. Also holds the store, unless a different store is configured. */
   readonly stateFolder: string;
-  /** Holds the etcd snapshots in place of `stateFolder`. Replicas share it. */
+  /** The path of a volume that replicas share. If set, etcd snapshots are stored there instead of in `stateFolder`. */
   readonly volume?: string;
-  /** The process runs in a pod, and has no `volume`. */
+  /** True if Ichor runs in a pod without a `volume`, so that local files are lost when the pod is deleted. */
   readonly isStateLostWithPod?: boolean;
   /** Holds downloaded images. */
   readonly imageFolder: string;
-  /** The world file, when the machines are simulated. */
+  /** The path of the simulator's world file. Set only if the machines are simulated. */
   readonly simulated?: string;
   /** Connectors that replace sockets when the simulation runs in this process. */
   readonly ports?: {
@@ -71,7 +71,7 @@ export function simulatedEnvironment(worldFile: string, clock: Clock): Environme
     fetchImages: createFactoryFetch(worldFile),
     store: createFileStore(stateFolder),
     stateFolder,
-    // `_images` cannot collide with a cluster's folder name: see `segmentOf`.
+    // `_images` cannot collide with a cluster's folder name: see `toPathSegment`.
     imageFolder: join(stateFolder, '_images'),
     simulated: worldFile,
   };

@@ -3,7 +3,7 @@ import type { Random } from '../../base/system.ts';
 
 export interface Host {
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Relative paths start here. */
+  /** The directory against which relative paths are resolved. */
   readonly cwd: string;
   readonly homeDir: string;
   readonly random: Random;
@@ -16,8 +16,8 @@ export interface Host {
 }
 
 export interface Confinement {
-  /** `--allow-exec` */
+  /** True if `--allow-exec` was passed, which lets cluster files from Git run commands. */
   readonly allowsExec: boolean;
-  /** `--allow-path`: absolute folders outside the checkout that its files may name. */
+  /** The `--allow-path` folders: absolute paths outside the Git checkout that cluster files may refer to. */
   readonly paths: readonly string[];
 }

@@ -160,7 +160,7 @@ class Decision {
     }
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
-      // A change triggers an immediate observation, which reports the result.
+      // If the run changed the cluster, the watch polls again at once, and that poll reports the status.
       return result.hasChanged || this.#report(this.#remainderStatus(result.plan ?? this.#allowed));
     }
     const { kind, message, hint } = result;

@@ -10,17 +10,17 @@ import { troubleOf } from '../watch/state.ts';
 export type Attempt =
   /** All permitted steps have run. `plan` holds the remaining steps. */
   | { readonly kind: 'ended'; readonly plan: Plan | undefined; readonly hasChanged: boolean }
-  /** The cluster's next watcher resumes the run. */
+  /** The run was interrupted. The next `ichor watch` that takes over the cluster resumes it. */
   | { readonly kind: 'interrupted' }
   /** The run was stopped because newer files arrived. The next run finishes any work that is still needed. */
   | { readonly kind: 'superseded' }
   /** `busy`: another run holds the cluster. `refused`: no step started, and the cause may be temporary. Both are retried; `failed` is not. */
   | { readonly kind: 'busy' | 'refused' | 'failed'; readonly message: string; readonly hint?: string | undefined };
 
-/** Never rejects. */
+/** Performs one unattended run. Errors are returned as part of the result, never thrown. */
 export async function attempt(turn: ActorContext, work: 'all' | 'leftovers'): Promise<Attempt> {
   const { host, superseded } = turn;
-  // Newer files do not abort a cleanup.
+  // A newer version of the cluster files aborts a full run, but not a run that only cleans up.
   const signal = work === 'all' ? AbortSignal.any([host.signal, superseded]) : host.signal;
   const result = await runUnattended({ ...turn, host: { ...host, signal } }, work);
   return result.kind === 'interrupted' && !host.signal.aborted && signal.aborted ? { kind: 'superseded' } : result;
@@ -65,7 +65,7 @@ export function classifyRunResult(
   if (failure !== undefined) return { kind: 'failed', message: failure.message, hint: failure.hint };
   if (exit === 130) return { kind: 'interrupted' };
   if (error !== undefined) return classifyRunError(error, hasBegun);
-  // Every step is done, and the cluster is not healthy.
+  // Exit code 3 means that every step is done, but the cluster is not healthy.
   if (exit === 3) return { kind: hasBegun ? 'failed' : 'refused', message, hint };
   return { kind: 'ended', plan, hasChanged: outcomes.some(({ kind }) => kind === 'done') };
 }

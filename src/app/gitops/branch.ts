@@ -18,7 +18,7 @@ import { shortCommit, troubleOf, type Trouble } from '../watch/state.ts';
 import { Clone, type Remote } from './clone.ts';
 
 export interface BranchOptions extends Remote {
-  /** Relative to the root of the repository. Default: its `cluster.yaml`. */
+  /** The cluster files or folders to watch, relative to the repository root. Defaults to `cluster.yaml` in the root. */
   readonly paths: readonly string[];
   /** Accept only this commit and its descendants, and forget the previously followed commit. */
   readonly fromCommit?: string | undefined;
@@ -27,7 +27,7 @@ export interface BranchOptions extends Remote {
 }
 
 export class Branch implements FileSource {
-  /** A hash of the URL, branch and `fromCommit`. Two commits are compared only if they have the same `line`. */
+  /** Identifies the history being followed: a hash of the URL, branch and `fromCommit`. Commits are compared only within the same history. */
   readonly line: string;
   readonly #host: Host;
   readonly #options: BranchOptions;

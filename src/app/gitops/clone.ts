@@ -24,7 +24,7 @@ export interface Remote {
 const LS_REMOTE_TIMEOUT_MS = 60_000;
 const FETCH_TIMEOUT_MS = 30 * 60_000;
 
-/** No hook and no background job runs, whatever the user's configuration says. */
+/** Git settings that disable hooks and background jobs, overriding the user's Git config. */
 const SETTINGS = [`core.hooksPath=${devNull}`, 'core.fsmonitor=false', 'gc.auto=0', 'maintenance.auto=false'];
 /** Overrides the repository's `.gitattributes`, which could name a filter program. Files are checked out exactly as committed. */
 const ATTRIBUTES = '* -filter -ident -text -working-tree-encoding\n';
@@ -72,7 +72,7 @@ export class Clone {
     return tip;
   }
 
-  /** The last commit recorded for `line`, possibly by an earlier process. */
+  /** Returns the last commit recorded for the history `line` (see `Branch.line`), possibly by an earlier process. */
   async followed(line: string): Promise<string | undefined> {
     if (!existsSync(this.#folder)) return undefined;
     return (await this.#git(['rev-parse', '--verify', '--quiet', `refs/heads/${line}`]).catch(() => undefined))?.trim();
@@ -149,7 +149,7 @@ export class Clone {
   }
 }
 
-/** Rereads the password file each time, because a mounted token may be renewed. */
+/** Builds the environment that passes credentials to Git. Rereads the password file each time, because a mounted token may be renewed. */
 function loginOf(env: Host['env']): Host['env'] {
   const file = env['ICHOR_GIT_PASSWORD_FILE'];
   const password = file ? readTextFile(file).trim() : env['ICHOR_GIT_PASSWORD'];

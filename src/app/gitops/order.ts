@@ -8,11 +8,11 @@ import { readApplyRecord } from './record.ts';
 export interface Order {
   /** The clusters named in `--order`. They are updated first, one at a time. */
   readonly first: readonly string[];
-  /** True if files were listed individually, which orders the remaining clusters too. Clusters from a folder are updated in parallel. */
+  /** True if the cluster files were listed individually. Clusters not in `first` are then updated in that order, instead of in parallel. */
   readonly isByFiles: boolean;
 }
 
-/** `all` lists the cluster names in file order. */
+/** Returns the clusters that must be updated before `name`. `all` lists every cluster name, in file order. */
 export function clustersBefore(name: string, all: readonly string[], { first, isByFiles }: Order): readonly string[] {
   const ordered = [...new Set([...first, ...(isByFiles ? all : [])])];
   return ordered.includes(name) ? ordered.slice(0, ordered.indexOf(name)) : ordered;

@@ -11,7 +11,7 @@ const NAME = 'unattended';
 export interface ApplyRecord {
   readonly v: 1;
   readonly revision: string;
-  /** The `Branch.line` of the revision, if it is a commit. */
+  /** The id of the Git history that the commit belongs to (see `Branch.line`). Absent if the revision is not a commit. */
   readonly line?: string | undefined;
   /** `begun`: a run has started. `applied`: the cluster is healthy and matches the file. `drifted`: it was applied, but that no longer holds. */
   readonly state: 'begun' | 'applied' | 'drifted' | 'failed';

@@ -15,7 +15,7 @@ import {
 import { isWaitingReason } from '../../observe/facts/waiting-reason.ts';
 
 export interface Remainder {
-  /** `held` needs a person. `waiting` continues automatically. */
+  /** `held`: a person must act before the work continues. `waiting`: the work continues automatically. */
   readonly state: 'held' | 'waiting';
   readonly message: string;
   /** The `--confirm` values that let `ichor apply` do the work now. */
@@ -47,7 +47,10 @@ export function remainderOf(plan: Plan): Remainder | undefined {
   };
 }
 
-/** Omits `override` consents. The plan lists `publish` even if the factory already has the schematic, so that consent does not block a run. */
+/**
+ * Returns the consents that block a run. Those marked `override` do not: for example, the plan lists `publish` even if the Image Factory already
+ * has the schematic.
+ */
 function neededConsents({ consents = [] }: Plan): NonNullable<Plan['consents']> {
   return consents.filter(({ need }) => need !== 'override');
 }
@@ -82,7 +85,7 @@ function windowTexts(held: NonNullable<Plan['held']>): readonly string[] {
   });
 }
 
-/** `world`: the world file of simulated machines. */
+/** Builds the `ichor apply` command line to suggest to the user. `world` is the simulator's world file, if the machines are simulated. */
 export function applyCommand(file: string, confirm: readonly string[], world: string | undefined): string {
   return [
     `ichor apply --file ${shellWord(file)}`,

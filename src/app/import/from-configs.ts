@@ -55,7 +55,7 @@ import { withoutNegatedLabel } from '../../spec/import/negated-labels.ts';
 
 export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
   readonly random: Random;
-  /** The cluster file is written, not printed, so long patches can go into files beside it. */
+  /** True if the cluster file is written to disk instead of printed. Long patches can then go into separate files beside it. */
   readonly writesFiles?: boolean;
   /** If absent, no Image Factory is queried. */
   readonly readSchematic?: ReadSchematic | undefined;
@@ -63,9 +63,12 @@ export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
 
 export interface ConfigsInput {
   readonly configs: readonly MachineConfig[];
-  /** Ends the sentence "Imported from …". */
+  /** Where the configs came from, worded to complete the sentence "Imported from …". */
   readonly source: string;
-  /** Paths as written in the cluster file. Without `variables`, secrets outside the bundle come from the environment. */
+  /**
+   * The paths of the secrets files, as written in the cluster file. `variables` is the file for secrets that are not part of the bundle; without
+   * it, they are read from environment variables.
+   */
   readonly paths: {
     readonly bundle: string;
     readonly variables?: string | undefined;
@@ -73,7 +76,7 @@ export interface ConfigsInput {
   };
   /** Patch files found beside the configs. They may already have been applied. */
   readonly patchFiles?: readonly PatchFile[];
-  /** Texts that may be schematics. */
+  /** The contents of project files that may be Image Factory schematics. They are matched to installer images by hash. */
   readonly schematicTexts?: readonly string[];
   /** The schematics that nodes report for their images, keyed by id. */
   readonly schematics?: ReadonlyMap<string, Schematic>;
@@ -84,7 +87,7 @@ export interface ConfigsInput {
   /** Set only when importing a running cluster. */
   readonly addons?: RunningAddons;
   readonly notes?: readonly ImportNote[];
-  /** Secrets in the files beside the configs. */
+  /** Secret values found in the project's other files. */
   readonly secrets?: readonly string[];
 }
 
@@ -238,7 +241,7 @@ async function draftWithoutConflictingKeys(
   }
 }
 
-/** The keys to drop from the draft. Only `links` can cause a render error. */
+/** Returns the cluster file keys whose effect a patch would have to undo. After a render error, returns `links`, the only possible cause. */
 function keysToDrop(remainder: readonly Change[] | IchorError): readonly string[] {
   if (remainder instanceof IchorError) return ['links'];
   const undone = remainder.filter(({ kind }) => kind === 'delete');

@@ -35,7 +35,7 @@ export function importedImageKeys(
         kernelArgs: nonEmpty(kernelArgs),
       });
   const address = factory === undefined ? undefined : `https://${factory.host}`;
-  // The guest agent implies a VM. `hardware: [qemu]` expresses both.
+  // The QEMU guest agent extension implies a VM, so write `hardware: [qemu]`, which includes that extension.
   const extensions = textList(valueAt(content, 'extensions'));
   const isGuest = extensions.includes(GUEST_AGENT);
   const image = without({

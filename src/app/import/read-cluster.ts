@@ -210,7 +210,7 @@ async function reach(
   return reasons[0] ?? 'it has no address';
 }
 
-/** Empty if discovery is disabled. */
+/** Lists the nodes known to Talos cluster discovery. Empty if discovery is disabled. */
 async function members(session: TalosNodeSession, access: ClusterAccess): Promise<readonly ListedNode[]> {
   const all = await readAll(session, memberKind, access);
   return all.map(({ hostname, addresses }) => ({ name: hostname.split('.')[0] ?? hostname, addresses }));

@@ -24,7 +24,7 @@ export function isIdentified({ identity: { macs, uuid, serial } }: NodeSpec): bo
   return macs.length > 0 || uuid !== undefined || serial !== undefined;
 }
 
-/** Arms the nodes at startup. A window that is still open is not extended, because a restart grants no new permission. */
+/** Arms the nodes at startup. A node whose arming period has not ended is not armed again, so a restart never extends that period. */
 export async function armAtStart(
   host: ServerHost,
   { server, deliveries }: Pick<RunningConfigServer, 'server' | 'deliveries'>,

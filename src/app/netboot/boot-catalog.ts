@@ -16,7 +16,7 @@ import type { MatchboxFolder } from './matchbox-folder.ts';
 
 export interface BootCatalog {
   readonly directory: BootDirectory;
-  /** Keyed by path below the server's root. */
+  /** The image files to serve, keyed by their path relative to the server's root. */
   readonly files: ReadonlyMap<string, ServedFile>;
   /** Nodes that cannot be served because they have no MAC, UUID or serial. */
   readonly left: readonly string[];

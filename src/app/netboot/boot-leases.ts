@@ -11,7 +11,7 @@ import type { Interface } from './interface.ts';
 import type { ServerHost } from './host.ts';
 
 export interface LeaseOptions {
-  /** `--addresses 10.0.4.50-10.0.4.99` */
+  /** The value of `--addresses`, such as `10.0.4.50-10.0.4.99`. */
   readonly range: string;
   readonly own: Interface;
   readonly clock: Clock;
@@ -56,7 +56,7 @@ export async function openLeases(host: ServerHost, options: LeaseOptions): Promi
 }
 
 interface LeaseJournal {
-  /** MAC and address, the oldest first. */
+  /** The leases read from the journal, as [MAC, address] pairs, oldest first. */
   readonly kept: readonly (readonly [string, string])[];
   keep(mac: string, address: string): void;
 }

@@ -12,7 +12,7 @@ import type { FetchImage } from './host.ts';
 
 export interface TargetWithFiles {
   readonly target: BootTarget;
-  /** Keyed by path below the server's root. */
+  /** The downloaded image files, keyed by their path relative to the server's root. */
   readonly files: ReadonlyMap<string, CachedAsset>;
 }
 

@@ -21,7 +21,7 @@ export interface BootWatchDeps {
   diskOf(node: string): DiskState;
   /** True if any disk state or order was ever recorded for the node. */
   isRecorded(node: string): boolean;
-  /** True if an order is pending for the node's next boot. Seeing the node running does not cancel the order. */
+  /** True if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
   isOrdered(node: string): boolean;
   /** The latest boot of each node, from any of the cluster's boot servers. */
   startsOf(): ReadonlyMap<string, Start>;
@@ -79,7 +79,7 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
       // Periodically check other nodes too: a server on another computer may have installed them.
       const isSweep = monotonic(clock) - sweptAt >= SWEEP_MS;
       const isFirst = sweptAt === -Infinity;
-      // Later sweeps skip recorded nodes, since a running node may have been ordered to netboot.
+      // After the first check, skip nodes that have a recorded disk state: the user may have asked for a running node to netboot.
       const shouldPoll = (name: string): boolean =>
         isFirst ? deps.diskOf(name) === 'from-network' && !deps.isOrdered(name) : !deps.isRecorded(name);
       if (isSweep) sweptAt = monotonic(clock);

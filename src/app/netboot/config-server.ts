@@ -23,7 +23,7 @@ export interface ConfigServerRequest {
   readonly listen: ListenAddress;
   /** The names and addresses that machines use to reach the server. */
   readonly hosts: readonly string[];
-  /** Plain HTTP. */
+  /** If true, the server uses plain HTTP instead of HTTPS. */
   readonly isInsecure: boolean;
   /** True if the caller detects installed machines and notifies the server. */
   readonly tracksInstalls?: boolean;

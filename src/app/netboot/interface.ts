@@ -6,9 +6,9 @@ import { wantedIp, type Cluster } from '../../spec/model.ts';
 
 export interface Interface {
   readonly name: string;
-  /** IPv4 */
+  /** The interface's IPv4 address. */
   readonly address: string;
-  /** `10.0.4.2/24` */
+  /** The address with its prefix length, such as `10.0.4.2/24`. */
   readonly cidr: string;
   readonly mac: string;
 }

@@ -69,7 +69,7 @@ export interface NetbootSummary {
 
 export interface RunningNetboot {
   readonly summary: NetbootSummary;
-  /** Runs only if a node was armed at the start. */
+  /** The config server. Undefined unless a node was armed at startup. */
   readonly configServer: ConfigServer | undefined;
   readonly orders: BootOrders;
   /** The version of the cluster that is currently served. */

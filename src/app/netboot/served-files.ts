@@ -5,7 +5,7 @@ import { replaceFile } from '../../base/written-file.ts';
 import { MADE_BY } from '../../netboot/ipxe/script.ts';
 
 export interface ServedFiles {
-  /** Paths in the folder. */
+  /** The paths of the files that were written, relative to the served folder. */
   readonly written: readonly string[];
   readonly removed: readonly string[];
 }

@@ -8,8 +8,9 @@ import type { Host } from '../environment/host.ts';
 import { openAccess, type AccessRequest } from './access.ts';
 
 export interface NodeAnswers<T> {
-  /** In the order of `nodes`. */
+  /** The results from the nodes that responded, in the order in which the nodes were passed. */
   readonly answers: readonly T[];
+  /** The nodes that could not be queried, each with the reason. */
   readonly silent: readonly { readonly node: string; readonly why: string }[];
 }
 

@@ -67,7 +67,7 @@ export interface NodePods {
   readonly unready: readonly TroubledPod[];
 }
 
-/** Asks the API server, so it works for a node that is off. */
+/** Reads a node's pods from the Kubernetes API server, so this works even if the node is off. */
 export async function readNodePods(
   host: Host,
   { cluster, bundle, environment }: AccessRequest,

@@ -76,7 +76,7 @@ export function nodeFields(
 /** Kernel arguments that apply only to the boot medium, and must not reach the installed system. */
 const BOOT_ONLY = /^(ip=|talos\.(config|halt_if_installed|platform|hostname|experimental\.wipe|environment))/;
 
-/** The installed system keeps what the machine needed to boot: a board's overlay, drivers and kernel arguments. */
+/** Builds the node's `image` settings from the booted image, so that the install keeps its board overlay, drivers and kernel arguments. */
 function imageFields({ arch, isSecureBoot, image }: Survey, talos: string): Fields {
   const schematic = readableSchematic(image.schematic);
   const official = schematic?.customization?.systemExtensions?.officialExtensions;

@@ -12,7 +12,7 @@ export interface NodeProposal {
   readonly name: string;
   readonly role: NodeSpec['role'];
   readonly address: string;
-  /** Undefined for a container, or if no disk is safe to use without asking. */
+  /** The proposed install disk. Undefined for a container, or if no disk is safe to use without asking. */
   readonly disk: DiskOption | undefined;
   readonly hardware: readonly string[];
 }

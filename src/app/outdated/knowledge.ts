@@ -15,7 +15,7 @@ import { feedName, readFeed, releaseList, type Feed, type Release } from './feed
 
 export interface ReleaseProvenance {
   readonly from: 'live' | 'cache' | 'built-in';
-  /** ISO 8601. */
+  /** When the release list was fetched, in ISO 8601 format. */
   readonly asOf: string;
   readonly source?: string;
   /** Why the source was not read. */

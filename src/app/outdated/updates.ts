@@ -12,7 +12,7 @@ import { FLUX_OLDEST_KUBERNETES, OLDER_FLUX } from '../../spec/gitops.ts';
 import type { Component } from './components.ts';
 import type { Release } from './feeds.ts';
 
-/** These versions are never older than the configured or running version. All are undefined if no release is known. */
+/** The versions that a component can be updated to. None is older than its current version. All are undefined if no release is known. */
 export interface Update {
   readonly patch: string | undefined;
   readonly compatible: string | undefined;
@@ -46,7 +46,7 @@ export function isExact(version: string): boolean {
   return /^v?\d+(\.\d+){2,3}([-+][\w.+-]+)?$/.test(version);
 }
 
-/** Also orders the four-part tags of AMD's device plugin. */
+/** Compares two versions. Also handles non-semver tags, such as the four-part tags of AMD's device plugin. */
 export function compare(left: string, right: string): number {
   const [one, other] = [tryParseVersion(left), tryParseVersion(right)];
   return one && other
@@ -116,7 +116,7 @@ function skippedMinorObstacle(component: Component, { version: to }: Release): s
 }
 
 function rangeObstacle(name: string, { version, kubeVersion }: Release, kubernetes: string): string | undefined {
-  // Helm also separates conditions by commas.
+  // Helm allows commas between the conditions of a version range, but the semver library needs spaces.
   const range = name === 'flux' ? fluxRange(version) : kubeVersion?.replaceAll(/\s*,\s*/g, ' ');
   if (range === undefined || validRange(range) === null || satisfies(kubernetes, range, { includePrerelease: true }))
     return undefined;

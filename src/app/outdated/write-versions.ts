@@ -82,7 +82,7 @@ async function verify(
       ...(error?.where && { where: error.where }),
       hint: 'Nothing was written. Fix that error first, add --patch to write only patch releases, or specify which components to update.',
     });
-  // A YAML alias can make two components share one value.
+  // Check that no other version changed: through a YAML alias, two components can share one value.
   const expected = new Map(componentsOf(before).map(({ path, file }) => [path.join('.'), file]));
   for (const { component, version } of versions) expected.set(component.path.join('.'), version);
   const odd = componentsOf(cluster).find(({ path, file }) => expected.get(path.join('.')) !== file);

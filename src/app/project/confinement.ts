@@ -42,7 +42,7 @@ export function refuseFinding(finding: Finding | undefined): void {
   if (finding !== undefined) throw new IchorError('refused', finding.message, { hint: finding.hint ?? '' });
 }
 
-/** `path`: absolute, or relative to the checkout. */
+/** Returns a finding if `path` is outside both the checkout and the allowed folders. A relative path is relative to the checkout. */
 export function pathFinding({ paths }: Confinement, path: string): Finding | undefined {
   const isAllowed = isAbsolute(path)
     ? !path.split(/[/\\]/).includes('..') && paths.some((folder) => staysInside(relative(folder, path)))
@@ -80,7 +80,7 @@ export function chartFinding(
 
 function repositoryFinding(limits: Confinement, { checkout, repo }: RepositoryWants): Finding | undefined {
   if (checkout !== undefined) return pathFinding(limits, checkout);
-  // The last form is `git@host:path`.
+  // Allow remote repositories: HTTP(S), SSH and Git URLs, and the scp-style `git@host:path`.
   if (repo === undefined || /^(?:(?:https?|ssh|git):\/\/|\w[\w.@-]*:(?!:|\/\/))/.test(repo)) return undefined;
   const helper = /^(?!file:)[^/]*?(?:::|:\/\/)/.exec(repo)?.[0];
   if (helper !== undefined) return execFinding(limits, `a Git helper for ${helper}`);

@@ -25,7 +25,7 @@ export interface OpenedFeatures {
   readonly ephemeral: readonly string[];
 }
 
-/** Only commands that send or write configs fetch short-lived secrets: each fetch may create a new one. */
+/** Fetching a short-lived secret may create a new one, so only commands that send or write configs set `fetchesEphemeral`. */
 export interface OpenFeaturesOptions {
   readonly fetchesEphemeral: boolean;
 }
@@ -58,7 +58,7 @@ export async function openFeatures(
   return { features, secrets: [...resolver.values(), ...values.values()], ephemeral };
 }
 
-/** Sample values, for simulated machines. */
+/** Returns the cluster's features with sample values in place of their secrets, for simulated machines. */
 export function sampleFeatures(host: Host, cluster: Cluster): OpenedFeatures {
   const secrets = secretsOf(cluster);
   const names = [...new Set(secrets.map(nameOf))];

@@ -13,7 +13,7 @@ import { findingAt, type Problem } from '../../spec/lint/rule.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 
-/** Encrypted manifests are not opened. */
+/** Checks the cluster's local manifest files for errors. Skips SOPS-encrypted manifests. */
 export function manifestFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): readonly Finding[] {
   return localManifests(cluster).flatMap(({ place, path }) => {
     const text = readTextFileIfThere(resolve(cwd, place), place);

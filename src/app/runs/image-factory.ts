@@ -13,7 +13,7 @@ import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 
 export interface FactoryAccess {
-  /** Undefined in a simulation without factories: its machines have every image. */
+  /** The fetch function for Image Factory requests. Undefined in a simulation without a factory, where machines already have every image. */
   readonly fetch: Fetch | undefined;
   /** The `--confirm` values, which may include hosts of public factories. */
   readonly confirmed?: readonly string[] | undefined;

@@ -16,7 +16,7 @@ export type ClusterTarget = Omit<SessionRequest, 'bundle' | 'command' | 'configs
 export interface OperateRequest extends Omit<RunRequest, 'prepare' | 'onNote'>, Pick<FactoryAccess, 'ask'> {
   /** How the secrets of a new cluster are stored. */
   readonly protection?: BundleProtection | undefined;
-  /** False: no schematic is submitted to a factory. */
+  /** If false, no schematic is submitted to an Image Factory. */
   readonly submit?: boolean | undefined;
 }
 

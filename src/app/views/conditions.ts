@@ -1,9 +1,9 @@
-/** Health conditions sorted for a reader: causes, their symptoms, and counts of the rest. */
+/** Groups health checks for display into failures, the symptoms of those failures, and counts of the remaining checks. */
 import { isNotAsked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause } from '../../health/diagnose.ts';
 
-/** Neutral labels for conditions. A title states the healthy case, so it would contradict a failure message. */
+/** Neutral labels for health checks. A check's title describes the healthy state, so it would be misleading next to a failure message. */
 const SUBJECTS: Readonly<Record<string, string>> = {
   'talos-api': 'Talos API',
   'etcd-healthy': 'etcd',
@@ -36,10 +36,11 @@ const SUBJECTS: Readonly<Record<string, string>> = {
   'image-content': 'extensions',
 };
 
-/** Conditions that are only symptoms if the node's diagnostics explain the failure. */
+/** Checks whose failure is shown as a symptom, not a cause, when the node's diagnostics already explain it. */
 const SYMPTOMS: ReadonlySet<string> = new Set(['etcd-healthy', 'kubelet-healthy', 'boot-finished', 'static-pods']);
 
 export interface SortedConditions {
+  /** The failed and waiting checks, except symptoms and those that a cause already reports. */
   readonly wrong: readonly Condition[];
   /** Conditions that fail as a consequence of a diagnosed problem. */
   readonly symptoms: readonly Condition[];
@@ -72,7 +73,7 @@ export function sortConditions(conditions: readonly Condition[], causes: readonl
   };
 }
 
-/** `memory: w-1: 900 MiB of memory; a worker needs 1024 MiB` */
+/** Formats a health check as one line, such as `memory: w-1: 900 MiB of memory; a worker needs 1024 MiB`. */
 export function conditionText(condition: Condition): string {
   return [subjectOf(condition), condition.message].filter((part) => part !== '').join(': ');
 }

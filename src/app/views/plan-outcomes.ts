@@ -23,11 +23,11 @@ type Change = NonNullable<Outcome['change']>;
 export interface OutcomeRow {
   /** Absent if nothing changes, or if the row continues the previous one. */
   readonly change?: Change;
-  /** Empty in a row that continues the one above. */
+  /** The names that the row applies to. Empty if the row continues the previous one. */
   readonly names: string;
   readonly text: string;
   readonly note?: string | undefined;
-  /** True for the row that reports omitted rows. */
+  /** True for the "and N more settings" row that ends a truncated list. */
   readonly isAside?: true;
 }
 
@@ -189,7 +189,7 @@ export function effectOf({ effect }: ConfigDifference): string | undefined {
   return notes[effect?.kind ?? ''];
 }
 
-/** Rules that contradict "every node matches the file". `NOT_OBSERVED` lists the rules that make it uncertain. */
+/** Finding rules that mean part of the cluster file is not in effect. The rules in `NOT_OBSERVED` mean that this could not be checked. */
 const NOT_IN_EFFECT: ReadonlySet<string> = new Set([
   'not-in-effect',
   'image-content',

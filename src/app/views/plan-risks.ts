@@ -94,7 +94,10 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
   });
 }
 
-/** The step's erase consents. Excludes consents with the same `--confirm` value but a different loss, such as losing the only voter. */
+/**
+ * Returns the consents for the data that a step erases. Excludes consents that share the `--confirm` value but cover a different loss, such as
+ * losing the only etcd voter.
+ */
 function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): readonly PlannedConsent[] {
   const { destroys: losses = [], confirm = [] } = traitsOf(step).destroys ?? {};
   const subjects = [confirm].flat();
@@ -130,7 +133,10 @@ function flagOf(planned: readonly PlannedConsent[]): string {
   return `--confirm ${(words.length <= MAX_LISTED_CONSENTS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
 }
 
-/** Omits optional consents: a missing one appears beside the change it blocks, and a given one appears as a step. */
+/**
+ * Builds the rows for either the given or the missing consents. Optional consents are shown elsewhere: a missing one beside the change that it
+ * blocks, and a given one as a step.
+ */
 function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = input;
   const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(input, step)), ...erasuresWithoutStep(input)]);

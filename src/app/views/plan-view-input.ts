@@ -46,7 +46,7 @@ export function withNodes(
   );
 }
 
-/** `1 step, about 20 s` */
+/** Formats a plan's step count and estimated duration, such as `1 step, about 20 s`. */
 export function sizeOf({ steps, estimateMs }: Pick<Plan, 'steps' | 'estimateMs'>): string {
   return `${counted(steps.length, 'step')}, about ${renderDuration(estimateMs)}`;
 }

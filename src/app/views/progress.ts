@@ -83,7 +83,7 @@ export function advance(progress: Progress, event: RunEvent): Progress {
   }
 }
 
-/** Conditions that were not checked yet do not count. */
+/** True if the health check has failed or is waiting. False if it has not run yet. */
 function isTrouble({ state }: Condition): boolean {
   return state === 'failed' || state === 'waiting';
 }

@@ -7,7 +7,7 @@ export interface Bound {
   readonly clock: Clock;
   readonly ms: number;
   readonly signal: AbortSignal;
-  /** The subject of `… did not finish within 2 min`. */
+  /** The name of the work, which starts the timeout message "… did not finish within 2 min". */
   readonly what: string;
 }
 
@@ -39,7 +39,7 @@ export class InterruptibleSleep {
     this.#end?.();
   }
 
-  /** Also resolves when the signal aborts. */
+  /** Waits for `ms`, or until `wake` is called or the signal aborts. */
   async wait(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
     if (!this.#isWoken && !signal.aborted)
       await new Promise<void>((resolve) => {

@@ -67,7 +67,7 @@ export function deploymentObjects(options: DeploymentOptions): readonly Manifest
       apiVersion: 'policy/v1',
       kind: 'PodDisruptionBudget',
       metadata,
-      // The budget must never block, since Ichor may be draining its own pod's node.
+      // The PodDisruptionBudget must never block a drain, since Ichor may be draining the node of its own pod.
       spec: { selector, maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
     },
     {
@@ -156,7 +156,7 @@ function containerOf(options: DeploymentOptions): object {
     args: ['watch', '--listen', `0.0.0.0:${PORT}`, ...words.map((word) => word.replaceAll('$', '$$$$'))],
     workingDir: mountsFiles ? FILES : HOME,
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
-    // Required: a pod that started before the Secret exists would run without its key.
+    // The Secret is not marked optional, or the pod could start before the Secret exists and run without its key.
     envFrom: [{ secretRef: { name: ENVIRONMENT_SECRET } }],
     ports: [{ name: 'http', containerPort: PORT }],
     // The server listens only after reading the files, which may require a Git clone.

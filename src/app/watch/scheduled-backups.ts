@@ -36,7 +36,8 @@ export function isBackupDue(backups: readonly ListedBackup[], periodMs: number, 
 
 function inPresentPeriod(backups: readonly ListedBackup[], periodMs: number, now: number): readonly ListedBackup[] {
   const periodOf = (time: number): number => Math.floor((time - MONDAY) / periodMs);
-  // The clock of another replica may be a little ahead. A date far ahead is a mistake, and must not stop all backups until then.
+  // Count backups dated slightly in the future, since another replica's clock may be ahead. Ignore those dated far in the future, which would
+  // otherwise suppress all backups until that date.
   return backups.filter(
     ({ source, takenAt }) => source === 'ichor' && periodOf(takenAt) >= periodOf(now) && takenAt <= now + periodMs,
   );

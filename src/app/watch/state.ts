@@ -41,7 +41,7 @@ export interface ClusterState {
 
 /** The rollout status of a revision. */
 export interface ApplyStatus {
-  /** `waiting` continues automatically. `held` and `failed` need a person. */
+  /** A `waiting` rollout continues automatically. A `held` or `failed` rollout needs a person to act. */
   readonly state: 'applied' | 'running' | 'waiting' | 'held' | 'failed';
   /** The commit, or a digest of the file. */
   readonly revision: string;
@@ -66,7 +66,7 @@ export interface PollResult {
   readonly evidence: Evidence;
   readonly causes: readonly Cause[];
   readonly certificates: readonly Expiry[];
-  /** Newest first. */
+  /** The cluster's backups, newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
   readonly run?: ActiveRun | undefined;
   /** Redacts the cluster's secrets. Machine messages in the other fields may contain them. */
@@ -80,7 +80,7 @@ export interface Problem {
   readonly node?: string | undefined;
   readonly subject?: string | undefined;
   readonly severity: 'critical' | 'warning';
-  /** A whole sentence. */
+  /** Describes the problem in a complete sentence. */
   readonly summary: string;
   /** The suggested fix, as a command or a sentence. */
   readonly fix?: string | undefined;

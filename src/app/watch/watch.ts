@@ -76,7 +76,7 @@ export class Watch {
     return this.#loops.get(name)?.isActing === true;
   }
 
-  /** Undefined before the first poll. */
+  /** Returns the cluster's spec, secrets and environment, for queries outside a poll. Undefined before the first poll. */
   opened(name: string): Opened | undefined {
     return this.#loops.get(name)?.opened;
   }

@@ -10,7 +10,7 @@ import { controlPlanes, type Cluster } from '../../../spec/model.ts';
 import { ImportedSecret } from './reading.ts';
 
 export interface RunningAddons {
-  /** The keys may hold `undefined` and instances of `ImportedSecret`. */
+  /** The settings for `network.cni`. Values here and in `gitops` may be `undefined` or an `ImportedSecret`. */
   readonly cni?: Fields | undefined;
   readonly gitops?: Fields | undefined;
   readonly installations: readonly Installation[];

@@ -12,13 +12,13 @@ export interface AddonReading {
   readonly signal: AbortSignal;
   readonly list: ListKind;
   readonly installations: readonly Installation[];
-  /** The settings of a control plane. */
+  /** The Kubernetes settings from a control plane's machine config. */
   readonly kubernetes: EffectiveKubernetes;
   /** Adds a note about this add-on to the report. */
   note(kind: ImportNote['kind'], what: string, reason: string): void;
 }
 
-/** A secret in the keys of an add-on. The cluster file gets a reference in its place. */
+/** A secret value found in an add-on's settings. The cluster file gets a reference instead of the value. */
 export class ImportedSecret {
   readonly name: string;
   readonly #value: string;

@@ -55,7 +55,7 @@ function fromApplication(application: LiveObject, name: string): RunningChart | 
   );
   if (held === undefined) return undefined;
   const { source, unknown, version = '' } = held;
-  // `targetRevision` may be a range.
+  // Argo CD's `targetRevision` may be a version range, so use it only if it is an exact version.
   return {
     release: source.release,
     version: /^v?\d+\.\d+\.\d+\S*$/.test(version) ? version : undefined,
@@ -87,7 +87,7 @@ async function fromRelease(
       `its last revision has the status ${newest?.status}; revision ${found.revision} was imported`,
     );
   const secrets = ofFlux && { secrets: await fluxSecrets(reading, ofFlux) };
-  // An umbrella chart often has the name of its dependency.
+  // Check the dependencies too: an umbrella chart often has the same name as the chart that it wraps.
   const dependencies = listAt(found.record, 'chart', 'metadata', 'dependencies');
   const dependency = dependencies.find((one) => textAt(one, 'name') === name);
   const all = merge(mapAt(found.record, 'chart', 'values'), found.values);
@@ -100,7 +100,7 @@ async function fromRelease(
     };
   return {
     release,
-    // Flux appends the digest of an OCI artifact.
+    // Strip the `+digest` suffix that Flux appends to the version of an OCI chart.
     version: found.version.replace(/\+.*/, ''),
     values: found.values,
     isIchors: isIchorsRevision(found),
