@@ -9,7 +9,7 @@ import { isTrustedRoot } from './http/kernel-arguments.ts';
 import { commandEndIn } from './ipxe/words.ts';
 
 export interface NetbootImage {
-  /** Built from the version, schematic and platform. Each id has one folder and one profile. */
+  /** An id derived from the Talos version, schematic and platform. Each id has its own folder and matchbox profile. */
   readonly id: string;
   readonly title: string;
   readonly talos: string;
@@ -175,7 +175,7 @@ export function imagesOf(targets: readonly BootTarget[]): readonly NetbootImage[
   return [...new Map(targets.map(({ image }) => [profileKey(image), image])).values()];
 }
 
-/** Two nodes may share the files of an image and have different kernel arguments. */
+/** Identifies a boot profile by image and kernel arguments, since two nodes may boot the same image with different arguments. */
 export function profileKey({ id, args }: NetbootImage): string {
   return `${id}\0${args.join(' ')}`;
 }

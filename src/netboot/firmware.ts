@@ -15,7 +15,7 @@ export interface FirmwareKind {
   readonly arch: 'amd64' | 'arm64';
 }
 
-/** IA32 UEFI is left out: it cannot run the x64 binaries that other servers hand it. */
+/** The supported PXE firmware types. 32-bit x86 UEFI is omitted: other boot servers offer it x64 binaries, which it cannot run. */
 export const FIRMWARE: readonly FirmwareKind[] = [
   { name: 'bios', title: 'BIOS', types: [0], dnsmasq: ['x86PC'], file: 'undionly.kpxe', arch: 'amd64' },
   {

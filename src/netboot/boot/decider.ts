@@ -29,7 +29,7 @@ export interface BootDeciderOptions {
   hasFile(path: string): boolean;
   /** How to treat machines that are not in the cluster file. */
   readonly unknown: 'hold' | 'ignore';
-  /** `http://10.0.4.2:8080` */
+  /** The boot server's base URL, such as `http://10.0.4.2:8080`. */
   readonly server: string;
   now(): number;
 }
@@ -44,13 +44,13 @@ export interface BootScript {
 
 export interface BootDecider {
   planFor(client: BootClient): BootPlan;
-  /** `labels`: everything that the machine reports about itself. */
+  /** Returns the iPXE script for a machine. `labels` holds everything that the machine reports about itself, for matching matchbox groups. */
   scriptFor(machine: BootingMachine, labels?: ReadonlyMap<string, string>): BootScript;
   /** The first script that every machine gets, which chains to the machine's own script. Set `isOffline` for `autoexec.ipxe`. */
   leadScript(isOffline?: boolean): string;
 }
 
-/** Long enough to add a machine to the cluster file. After this time, an unknown machine boots from its disk. */
+/** How long an unknown machine is kept waiting, so that the user can add it to the cluster file. It then boots from its disk. */
 const HOLD_MS = 10 * 60_000;
 /** A machine's hold timer restarts after it has been silent for this long. */
 const FORGET_MS = 60 * 60_000;
@@ -167,7 +167,7 @@ function createScriptWriter(server: string): (order: BootInstruction, profile: M
   return (order, profile) => {
     if (!('target' in order)) return order.gives === 'disk' ? diskScript(order.why) : holdScript(order.why, server);
     const { gives, target, args, isInstalled = false } = order;
-    // A wipe never uses the profile, because its progress is tracked by the names of our own files.
+    // A wipe never boots the matchbox profile, because the server tracks a wipe by the downloads of Ichor's own image files.
     if (profile !== undefined && gives !== 'wipe' && !isInstalled) return profileScript(profile, args, server);
     const ofTarget = written.get(target) ?? new Map<string, string>();
     const key = `${isInstalled} ${args.join(' ')}`;

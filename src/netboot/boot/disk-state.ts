@@ -29,10 +29,10 @@ export interface DiskStateStore {
   order(node: string, state: DiskState): Promise<void>;
   setImages(node: string, images: DiskImages): Promise<void>;
   setStart(node: string, address: string): Promise<void>;
-  /** The machine has fetched the image that wipes its disk. */
+  /** Records that the machine has fetched the image that wipes its disk. */
   wiped(node: string): Promise<void>;
   wipesOf(node: string): number;
-  /** A command's one-time boot order. It overrides the node's state until it is served, ended, or `until` has passed. */
+  /** Returns the node's pending one-time boot request. It overrides the disk state until it is served, cancelled or expires. */
   singleBootOf(node: string): SingleBoot | undefined;
   orderSingleBoot(node: string, state: DiskState, until: number): Promise<void>;
   endSingleBoot(node: string): Promise<void>;
@@ -45,6 +45,7 @@ export interface DiskStateStore {
 export interface SingleBoot {
   readonly state: DiskState;
   readonly until: number;
+  /** True once a boot server has acknowledged the request. */
   readonly isTaken: boolean;
 }
 
@@ -53,13 +54,13 @@ export interface Start {
   readonly time: number;
 }
 
-/** One file for all boot servers of a cluster. */
+/** A fixed run id, so that all boot servers of a cluster share one journal file. */
 const RUN_ID = 'netboot';
 
 const about = { cluster: z.string(), node: z.string(), time: z.number() };
 const record = z.discriminatedUnion('kind', [
   z.object({ ...about, kind: z.enum(DISK_STATES), isOrdered: z.boolean().optional(), isWiped: z.boolean().optional() }),
-  // Older servers skip the three single-boot records, so they never serve such an order.
+  // Boot servers of older Ichor versions skip the three `single-boot` record kinds, so they ignore one-time boot requests.
   z.object({ ...about, kind: z.literal('single-boot'), state: z.enum(DISK_STATES), until: z.number() }),
   z.object({ ...about, kind: z.literal('single-boot-taken'), until: z.number() }),
   z.object({ ...about, kind: z.literal('single-boot-ended') }),
@@ -222,7 +223,7 @@ function changesFromRecord(kept: DiskStateRecord, { single, wipes = 0 }: NodeBoo
       return {
         state: kept.kind,
         isOrdered: kept.isOrdered === true,
-        // A later order replaces the single boot. A pending wipe is also dropped, since a node observed running is not dead.
+        // A state set by the user cancels the one-time boot. An observed state cancels a one-time wipe, since a running node is not dead.
         single: kept.isOrdered === true || single?.state === 'wipe' ? undefined : single,
         wipes: wipes + (kept.isWiped === true ? 1 : 0),
       };

@@ -5,7 +5,7 @@ import { openDiskStateStore, type DiskState, type DiskStateStore, type DiskState
 type Boot = 'talos' | 'wipe' | 'disk';
 
 const STATES: Readonly<Record<Boot, DiskState>> = { talos: 'from-network', wipe: 'wipe', disk: 'installed' };
-/** A server reads the records every five seconds. */
+/** How long to wait for a boot server to acknowledge the request. Servers read the records every five seconds. */
 const PICKUP_TIMEOUT_MS = 15_000;
 
 export function createBootOrderer(options: Omit<DiskStateStoreOptions, 'now'>, clock: Clock, node: string) {

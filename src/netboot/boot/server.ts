@@ -42,7 +42,7 @@ export interface BootServerOptions {
   deferredTarget(node: BootNode): BootTarget | undefined;
   /** Kernel arguments that point the node to its config. If empty, the node waits in maintenance mode. */
   configArguments(node: string): readonly string[];
-  /** The node's machine has been told to start Talos. */
+  /** Called when the node's machine has been told to boot Talos. */
   onTalos(node: string, address: string): void;
   /** Called once the node has downloaded the whole wipe image. */
   onWipe(node: string): void;
@@ -119,7 +119,7 @@ function createFinder({ images, binaries, otherFile }: BootServerOptions): FindF
   const served = new Map(
     binaries.map((binary) => [binary.name, { ...binary, tag: `${binary.sizeBytes}-${Math.round(binary.changedAt)}` }]),
   );
-  // dnsmasq adds `.0` to names in its menus.
+  // Strip the `.0` suffix that dnsmasq appends to the file names in its PXE menus.
   return (path) =>
     images().get(path) ?? served.get(path.replace(/^ipxe\//, '').replace(/\.0$/, '')) ?? otherFile?.(path);
 }

@@ -10,7 +10,7 @@ import {
   type Timelines,
 } from './timeline.ts';
 
-/** One file for all boot servers of a cluster. */
+/** A fixed run id, so that all boot servers of a cluster share one journal file. */
 const RUN_ID = 'netboot-machines';
 
 export interface TimelineJournal {

@@ -21,7 +21,7 @@ export const BOOT_STEPS = [
   'told-wipe',
   'told-disk',
   'has-kernel',
-  /** Nothing is left to fetch. */
+  /** The machine has fetched the whole Talos image. */
   'has-image',
   'maintenance',
   'has-config',

@@ -25,9 +25,9 @@ export type BootPlan =
   | { readonly kind: 'ignore'; readonly why: string };
 
 export interface BootServer {
-  /** IPv4, as the machines see it. */
+  /** The IPv4 address at which machines reach the boot server. */
   readonly address: string;
-  /** `http://10.0.4.2:8080` */
+  /** The boot server's base URL, such as `http://10.0.4.2:8080`. */
   readonly http: string;
 }
 
@@ -98,7 +98,7 @@ export function answerDhcp(query: DhcpQuery): Answer {
 
 interface Choice {
   readonly file: string;
-  /** Overrides the plan's reason. */
+  /** The reason to log instead of the boot plan's `why`. */
   readonly note?: string;
 }
 

@@ -13,7 +13,7 @@ export interface BootClient {
 }
 
 export interface IpxeClient {
-  /** Some vendors' ROMs are built without HTTP support. */
+  /** Whether this iPXE build supports HTTP. Some vendors' NIC ROMs do not. */
   readonly hasHttp: boolean;
 }
 
@@ -24,7 +24,7 @@ export type ClientReading =
   /** A network boot client that this server does not support. */
   | { readonly kind: 'foreign'; readonly mac: string | undefined; readonly why: string };
 
-/** Feature of iPXE's option 175 (iPXE `include/ipxe/features.h`). */
+/** The code within DHCP option 175 by which iPXE announces HTTP support (iPXE `include/ipxe/features.h`). */
 const FEATURE_HTTP = 0x13;
 
 export function readBootClient(message: DhcpMessage): ClientReading {

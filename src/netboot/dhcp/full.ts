@@ -108,10 +108,11 @@ function answerRequest(query: LeaseQuery, mac: string, asked: string | undefined
   const isRenewal = message.ciaddr !== NO_ADDRESS;
   const address = isRenewal ? message.ciaddr : asked;
   if (address === undefined) return SILENT;
-  // A reply would remove the client's default gateway. The client retries through the relay before the lease ends.
+  // Ignore a direct renewal from another subnet whose gateway is unknown: a reply would remove the client's default gateway. The client retries
+  // through the DHCP relay before the lease ends.
   if (isRenewal && gatewayFor(message, network) === undefined && !isInside(server.address, network.subnet))
     return SILENT;
-  // An unknown client that requests its previous address may have leased it from another server.
+  // Ignore an unknown client that requests its previous address: it may have leased that address from another server.
   if (chosen === undefined && !isRenewal && !book.isKnown(mac)) return SILENT;
   if (!book.take(mac, address)) return refuse(query);
   return { ...reply(query, MESSAGE_TYPE.ack, address), leased: { mac, address } };

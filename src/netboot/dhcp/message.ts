@@ -61,12 +61,12 @@ export const MESSAGE_TYPE = {
 } as const;
 
 export const NO_ADDRESS = '0.0.0.0';
-/** The client has no address yet and cannot be sent anything but broadcasts. */
+/** The flag by which a client without an address asks for replies to be broadcast. */
 export const BROADCAST_FLAG = 0x80_00;
 
 const MAGIC = 0x63_82_53_63;
 const OPTIONS_AT = 240;
-/** Old clients and relays drop anything shorter (RFC 1542 §2.1). */
+/** Minimum message size in bytes. Old clients and relays drop shorter messages (RFC 1542 §2.1). */
 const SHORTEST = 300;
 /** Maximum message size, far above what firmware and relays send. */
 const LONGEST = 4_096;
@@ -134,7 +134,7 @@ export function messageTypeOf({ options }: Pick<DhcpMessage, 'options'>): number
   return options.get(OPTION.messageType)?.[0];
 }
 
-/** `00:23:24:00:00:01`; undefined for anything but Ethernet. */
+/** Returns the client's MAC, such as `00:23:24:00:00:01`, or undefined if its hardware type is not Ethernet. */
 export function macOf({ hardwareType, chaddr }: Pick<DhcpMessage, 'hardwareType' | 'chaddr'>): string | undefined {
   if (hardwareType !== 1 || chaddr.length !== 6) return undefined;
   return [...chaddr].map((byte) => byte.toString(16).padStart(2, '0')).join(':');

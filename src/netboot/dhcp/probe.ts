@@ -41,9 +41,9 @@ export interface ProbeOptions {
   onSilence?(): void;
 }
 
-/** Allows for servers that spend three seconds checking whether an address is free. */
+/** How long to wait for offers normally. Some DHCP servers spend three seconds checking whether an address is free. */
 const USUAL_MS = 4_000;
-/** As long as iPXE waits for an offer: 1, 2, 4 and 8 seconds (config/dhcp.h). */
+/** The maximum wait for an offer. It matches iPXE, whose attempts wait 1, 2, 4 and 8 seconds (config/dhcp.h). */
 export const LONGEST_PROBE_MS = 15_000;
 const POLL_MS = 500;
 
@@ -133,7 +133,7 @@ function serverIn(message: DhcpMessage | undefined, xids: ReadonlyMap<number, nu
   };
 }
 
-/** Some servers reply twice: once with an address, and once with a boot file. */
+/** Merges two replies from one server. Some servers send the address and the boot file in separate replies. */
 function merged(before: FoundDhcpServer | undefined, now: FoundDhcpServer): FoundDhcpServer {
   const both = now.biosFile === undefined ? { ...before, ...now } : { ...now, ...before };
   return { ...both, givesAddresses: now.givesAddresses || before?.givesAddresses === true };

@@ -130,7 +130,7 @@ class DhcpCore implements DhcpServer {
     await bind(socket, port, place);
     this.#sockets.push(socket);
     socket.on('message', (bytes, from) => {
-      // Nothing can be sent to port 0: Node.js throws.
+      // Ignore packets from source port 0, because Node.js would throw when replying to that port.
       if (from.port !== 0) this.#receive(socket, port, bytes, from);
     });
     socket.on('error', (reason) => this.#options.emit({ kind: 'problem', why: messageOf(reason) }));
@@ -225,7 +225,7 @@ class DhcpCore implements DhcpServer {
 }
 
 interface ListenAddress {
-  /** Absent: all addresses of this computer. */
+  /** The address to listen on. If absent, the socket listens on all addresses. */
   readonly address?: string;
   /** The file descriptor of an already bound socket. */
   readonly descriptor?: number | undefined;

@@ -8,14 +8,14 @@ import { describeRemote, type RemoteNetwork } from './remote-networks.ts';
 export interface NetbootEvidence {
   /** IPv4 address at which machines find the boot server. */
   readonly address: string;
-  /** `http://10.0.4.2:8080` */
+  /** The boot server's base URL, such as `http://10.0.4.2:8080`. */
   readonly http: string;
   /** Which program answers on the boot server's HTTP port. */
   readonly server: 'running' | 'other' | 'none';
   /** The problems that the running server reports. */
   readonly problems: readonly string[];
   readonly remote: readonly RemoteNetwork[];
-  /** False: all nodes are in `remote`. */
+  /** True if at least one node is in the boot server's own network. */
   readonly hasLocalNodes: boolean;
   /** The machines' progress, as recorded by the boot servers on this computer. */
   readonly timelines: Timelines;
@@ -179,7 +179,7 @@ function judgeRemote({ remote, timelines, address }: NetbootEvidence): readonly 
   });
 }
 
-/** Older records say nothing about the server as it runs now. */
+/** Boot records older than this are ignored, since they may not reflect the server's current setup. */
 const RECENT_MS = 30 * 60_000;
 
 function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootCheck[] {

@@ -3,7 +3,7 @@ import { networkOf, parseCidr } from '../../spec/ip.ts';
 import { MADE_BY } from '../ipxe/script.ts';
 import { firmwareFor, httpFirmwareFor, withoutMac, type DhcpRequest } from './request.ts';
 
-/** Kea accepts `//` comments in JSON, also in its `-t` check. */
+/** Renders the Kea config as JSON with leading `//` comments, which Kea accepts, including in its `-t` config test. */
 export function keaDhcp4(request: DhcpRequest): string {
   const comment = `// For Kea: copy client-classes, option-def and the reservations into your kea-dhcp4.conf; ${MADE_BY}.`;
   const comments = [comment, ...withoutMac(request).map((line) => `// ${line}`)];
@@ -24,7 +24,7 @@ function dhcp4(request: DhcpRequest): unknown {
   };
 }
 
-/** Kea evaluates classes that test KNOWN after the reservation lookup, so other machines are unaffected. */
+/** Builds the client classes. Each tests Kea's KNOWN class, which is set after the reservation lookup, so other machines are unaffected. */
 function classesOf(request: DhcpRequest): readonly unknown[] {
   const { script, server, tftp } = request;
   const isIpxe = "substring(option[77].hex,0,4) == 'iPXE' or option[175].exists";

@@ -53,7 +53,7 @@ const KEYS: readonly Pattern[] = [
 
 const PEM_KEY = /-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn]){1,200}[\w+/:, -]{16}/;
 
-/** Talos and Kubernetes keep PEM in base64. */
+/** True if the text contains a base64-encoded PEM private key, the form that Talos and Kubernetes use. */
 function hasEncodedKey(text: string): boolean {
   for (const [start] of text.matchAll(/LS0tLS1CRUdJTi[A-Za-z0-9+/]{38}/g))
     if (Buffer.from(start, 'base64').includes('PRIVATE KEY')) return true;
@@ -64,7 +64,7 @@ function hasKey(text: string, names: string): boolean {
   return new RegExp(`(?:^|[\\s{,])["']?(?:${names})["']?[ \\t]*:`, 'im').test(text);
 }
 
-/** Charts also hold empty Secrets, which their controllers fill. */
+/** True for a Kubernetes Secret that has data. Helm charts also contain empty Secrets, which controllers fill in later. */
 function isFilledSecret(document: string): boolean {
   return (
     /(?:^|[{,] ?|\n *(?="))"?kind"?: ?"?Secret\b/m.test(document) &&
@@ -72,7 +72,7 @@ function isFilledSecret(document: string): boolean {
   );
 }
 
-/** PowerShell's `>` writes UTF-16. */
+/** Decodes a file for searching. Handles UTF-16 too, since PowerShell's `>` redirection writes that encoding. */
 function decode(bytes: Buffer): string {
   const isUtf16 = ['fffe', 'feff'].includes(bytes.toString('hex', 0, 2));
   return isUtf16 ? bytes.toString('latin1', 2).replaceAll('\0', '') : bytes.toString('latin1').replace(/^ï»¿/, '');

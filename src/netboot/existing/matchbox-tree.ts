@@ -129,7 +129,7 @@ function normalized(labels: ReadonlyMap<string, string>): ReadonlyMap<string, st
   ]);
 }
 
-/** `String` throws on a map with the key `toString`. */
+/** Converts a JSON value to text. Avoids `String()`, which throws for an object that has a `toString` key. */
 function scalar(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -52,7 +52,7 @@ export function withoutMac({ targets }: Pick<DhcpRequest, 'targets'>): readonly 
   );
 }
 
-/** `00:07`, as ISC's server writes option 93. */
+/** Formats a client architecture number (DHCP option 93) as ISC dhcpd writes it, such as `00:07`. */
 export function typeBytes(type: number): string {
   const hex = type.toString(16).padStart(4, '0');
   return `${hex.slice(0, 2)}:${hex.slice(2)}`;

@@ -5,7 +5,7 @@ export interface SharedMachine {
   /** The file of the existing group. */
   readonly old: string;
   readonly exported: string;
-  /** `mac 00:23:24:00:00:01` */
+  /** The selector that both groups share, such as `mac 00:23:24:00:00:01`. */
   readonly by: string;
 }
 

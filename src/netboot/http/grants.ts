@@ -6,13 +6,13 @@ import { secretText } from './requests.ts';
 export interface Grant {
   readonly machine: AskingMachine;
   readonly config: string;
-  /** Absent if the grant is for the maintenance document. */
+  /** The node whose config is granted. Absent if the machine only gets the document that puts it in maintenance mode. */
   readonly node?: string;
-  /** Whether the node was armed, or a person typed in the machine's code. */
+  /** How the grant was approved: `window` if the node was armed, `code` if a person typed the code that the machine shows. */
   readonly by: 'window' | 'code';
 }
 
-/** A machine fetches its config at once; an unused grant is forgotten, and the machine asks again. */
+/** How long an unused grant stays valid. Machines normally use it at once, and request a new one if it has expired. */
 const LIFETIME_MS = 5 * 60_000;
 
 export class Grants {

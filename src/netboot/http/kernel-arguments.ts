@@ -10,7 +10,7 @@ export function configArguments(url: string, authority?: string): readonly strin
     `talos.config=${url}/config`,
     'talos.config.oauth.client_id=ichor',
     ...IDENTITY_VARIABLES.map((name) => `talos.config.oauth.extra_variable=${name}`),
-    // Since Talos 1.11; read before `talos.config` is fetched.
+    // Talos 1.11 and later read `talos.config.early` before fetching `talos.config`, so the CA is trusted for that download.
     ...(authority === undefined ? [] : [`talos.config.early=${inlineConfig(trustedRoot(authority))}`]),
   ];
 }

@@ -15,7 +15,7 @@ export interface ListenerOptions {
   readonly onProblem: (reason: unknown) => void;
 }
 
-/** Talos sends only a few hundred bytes. */
+/** The size limit for a request's form body. Talos sends only a few hundred bytes. */
 const LONGEST_FORM = 8_192;
 
 /** Creates the server. The caller must call `listen`. */

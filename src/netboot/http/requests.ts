@@ -16,12 +16,12 @@ export interface DeviceRequest {
   reportedReason?: string;
 }
 
-/** Half an hour, as in the RFC's example; then Talos shows another code. */
+/** A request expires after half an hour, as in the example in RFC 8628. Talos then shows a new code. */
 export const REQUEST_LIFETIME_MS = 30 * 60_000;
-/** More than will ever boot at once. Further requests are noise or an attack. */
+/** The limit on pending requests. It exceeds the number of machines that would boot at once, so any excess is noise or an attack. */
 const MAX_OPEN_REQUESTS = 1_024;
 
-/** Without vowels, so that the codes form no words (RFC 8628 §6.1). */
+/** The alphabet for user codes. It has no vowels, so that codes cannot spell words (RFC 8628 §6.1). */
 const LETTERS = 'BCDFGHJKLMNPQRSTVWXZ';
 
 export class DeviceRequests {

@@ -14,7 +14,7 @@ export interface ServedFile {
 
 interface Range {
   readonly from: number;
-  /** Inclusive. */
+  /** The offset of the last byte in the range. */
   readonly to: number;
 }
 

@@ -3,7 +3,7 @@
  * request, because DHCP from another VLAN may never arrive here. Pure.
  */
 
-/** Files under this folder are never replaced by the script. It serves iPXE ROMs that cannot run the script. */
+/** A request with this path prefix always gets the binary, never the iPXE script. It is meant for iPXE ROMs that cannot run the script. */
 export const BINARY_FOLDER = 'chain/';
 
 export type BootFile = { readonly kind: 'script' } | { readonly kind: 'file'; readonly path: string };
@@ -12,7 +12,8 @@ export type BootFile = { readonly kind: 'script' } | { readonly kind: 'file'; re
 export function bootFileFor(path: string, options: ReadonlyMap<string, string>): BootFile {
   if (path.startsWith(BINARY_FOLDER)) return { kind: 'file', path: path.slice(BINARY_FOLDER.length) };
   if (path.startsWith('assets/')) return { kind: 'file', path };
-  // iPXE's request is the same in the builds of 2019 and 2026 (net/udp/tftp.c); EDK2 asks for `tsize` first, and for larger blocks.
+  // Recognise iPXE by its TFTP options, which are the same in its 2019 and 2026 builds (net/udp/tftp.c). UEFI firmware (EDK2) sends `tsize`
+  // first, and asks for larger blocks.
   if ([...options].join(' ') === 'blksize,1432 tsize,0') return { kind: 'script' };
   // Serve the UEFI binary if the client requests `windowsize` (RFC 7440, 2015), which we assume no BIOS ROM does. EDK2 requests it, and runs a
   // file regardless of its name.

@@ -59,7 +59,7 @@ export async function startTftpServer(options: TftpServerOptions): Promise<TftpS
   const core = new TftpCore(options);
   const socket = createSocket({ type: 'udp4', recvBufferSize: 4 * 2 ** 20 });
   socket.on('message', (bytes, from) => {
-    // Nothing can be sent to port 0: Node.js throws.
+    // Ignore packets from source port 0, because Node.js would throw when replying to that port.
     if (from.port !== 0) core.receive(socket, bytes, from);
   });
   // Subscribe first: with a descriptor, the event fires synchronously inside `bind`.
