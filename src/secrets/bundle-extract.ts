@@ -202,7 +202,7 @@ function takeDocument(kind: string, document: Document, put: Put): void {
   }
 }
 
-/** After `ichor rotate secrets-key` the key has another name, and older keys follow it. */
+/** Recovers the state that `ichor rotate secrets-key` leaves in a config: the current encryption key's name, and the retired keys. */
 function rotatedKeys(documents: readonly Document[]): Pick<SecretsBundle, 'ichor'> {
   const [first, ...others] = secretsKeysIn(documents);
   if (first?.provider !== 'secretbox' || !/^key([3-9]|\d{2,})$/.test(first.name)) return {};

@@ -109,7 +109,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
   return { bundle, path, origin: 'loaded', isEncrypted: false, warnings };
 }
 
-/** talhelper takes `${NAME}` in its secrets from the environment, where a password manager puts them for one run. */
+/** Replaces `${NAME}` placeholders with environment variables, as talhelper does. A password manager can then supply them for one run. */
 function substituteEnv(env: Readonly<Record<string, string | undefined>>, text: string, path: string): string {
   const names = [...new Set([...text.matchAll(/\$\{(\w+)\}/g)].map(([, name = '']) => name))];
   const missing = names.filter((name) => (env[name] ?? '') === '');
@@ -126,7 +126,7 @@ function substituteEnv(env: Readonly<Record<string, string | undefined>>, text: 
 
 /** A bundle that is not yet written to disk, so that an unused bundle leaves no stray key file. */
 export interface BundleDraft {
-  /** `whole` rejects if the bundle cannot be encrypted as requested. */
+  /** The bundle being generated. Its `whole` promise rejects if the bundle cannot be encrypted as requested. */
   readonly bundle: PendingBundle;
   /** Writes the bundle. Throws `refused` if the file exists by now. */
   readonly keep: () => Promise<LoadedBundle>;

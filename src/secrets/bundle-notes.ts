@@ -33,7 +33,7 @@ function certificatePath(name: SecretName): readonly string[] {
   return [...SECRET_PATHS[name].slice(0, -1), 'crt'];
 }
 
-/** `tree` has the shape of a bundle. */
+/** Returns the named secret from `tree`, an object with the same structure as a secrets bundle. */
 export function secretIn(tree: unknown, name: SecretName): SecretValue | undefined {
   const key = textAt(tree, ...SECRET_PATHS[name]);
   return key === undefined ? undefined : { key, ...optional('crt', textAt(tree, ...certificatePath(name))) };

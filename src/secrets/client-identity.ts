@@ -18,7 +18,7 @@ export interface ClientIdentity {
 export interface IdentityOptions {
   readonly now: Date;
   readonly random: Random;
-  /** Default one year. */
+  /** The client certificate's lifetime. Defaults to one year. */
   readonly ttlMs?: number;
 }
 

@@ -36,7 +36,7 @@ export interface KubeconfigOptions {
   readonly endpoint: string;
   readonly now: Date;
   readonly random: Random;
-  /** Default one year. */
+  /** The client certificate's lifetime. Defaults to one year. */
   readonly ttlMs?: number;
   /** CAs to trust in addition to the bundle's, as PEM, for example during a CA rotation. */
   readonly acceptedAuthorities?: readonly string[];

@@ -3,7 +3,7 @@ import { isMap, parseDocument, type Document } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { readYaml } from './yaml-source.ts';
 
-/** An empty or missing text is an empty map. */
+/** Parses the YAML file to merge into. An empty or missing file is treated as an empty map. */
 export function openForMerge(text: string | undefined, file: string): Document.Parsed {
   if (text !== undefined && text.trim() !== '') {
     const { document } = readYaml(text, file);

@@ -73,7 +73,7 @@ function formsOf(value: string): readonly string[] {
   ]);
 }
 
-/** The secret half of a `id.secret` token is enough to use it. */
+/** Returns the parts of a value that must also be redacted on their own: the secret half of an `id.secret` token, or each long line. */
 function tokenPieces(value: string): readonly string[] {
   return /^[a-z0-9]{6}\.[a-z0-9]{16}$/.test(value)
     ? [value.slice(7)]

@@ -39,7 +39,7 @@ export interface TalosContextOptions {
   readonly random: Random;
   /** Default `os:admin`. */
   readonly roles?: readonly string[];
-  /** Default one year. */
+  /** The client certificate's lifetime. Defaults to one year. */
   readonly ttlMs?: number;
   readonly endpoints?: readonly string[];
   readonly nodes?: readonly string[];
@@ -216,7 +216,7 @@ function readContext(context: Readonly<Record<string, unknown>>): TalosContext |
   };
 }
 
-/** In talosctl's own files `context` is the first key. */
+/** Sets the current context. A new `context` key goes at the top of the file, where talosctl writes it. */
 function setCurrentContext(document: ReturnType<typeof openForMerge>, name: string): void {
   const isNew = !document.has('context');
   document.set('context', name);

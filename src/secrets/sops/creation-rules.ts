@@ -34,7 +34,7 @@ export async function findCreationRule(
   return undefined;
 }
 
-/** Undefined when the file has no creation_rules at all. */
+/** Finds the creation rule for `path` in the text of a `.sops.yaml`. Undefined if that text has no `creation_rules`. */
 function creationRuleFor(text: string, config: string, path: string): CreationRule | undefined {
   const source = readYaml(text, config);
   const value: unknown = source.document.toJS();

@@ -98,7 +98,7 @@ export async function openSops(text: string, file: string, identities: Identitie
   return opened;
 }
 
-/** Each document repeats the file's sops block, whose MAC covers the values of all documents. */
+/** Decrypts the YAML documents of one file. Each has a copy of the same sops block, whose MAC covers the values of all documents. */
 async function openDocuments(
   texts: readonly string[],
   file: string,

@@ -60,7 +60,7 @@ export function plainScalar(value: SopsValue, place: ScalarContext): string {
   }
 }
 
-/** SOPS writes 2.0 as `2`, which must not come back as an integer. */
+/** Formats a float for YAML. SOPS stores 2.0 as `2`, so `.0` is added to keep it from being parsed as an integer. */
 function floatText(text: string): string {
   if (text === '+Inf') return '.inf';
   if (text === '-Inf') return '-.inf';
