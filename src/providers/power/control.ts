@@ -27,11 +27,11 @@ export interface SurveyedMethod {
   readonly seen: MethodReport;
 }
 
-/** iLO and XCC take up to a minute to show a new state. */
+/** How long to wait for a command to take effect. Some BMCs (HPE iLO, Lenovo XCC) take up to a minute to report a new state. */
 const READ_BACK_MS = 2 * 60_000;
 /** A shutdown is slow, because Talos stops its pods first. */
 const SHUTDOWN_MS = 10 * 60_000;
-/** After its power returns, a BMC boots for minutes. */
+/** How long to wait for a BMC to boot after its power is restored, which can take minutes. */
 const BMC_START_MS = 4 * 60_000;
 
 const PROGRESS_TEXTS: Readonly<Record<PowerVerb, string>> = {
@@ -55,12 +55,12 @@ export class PowerControl {
     this.#offMs = offMs;
   }
 
-  /** Rejects only when aborted. A method's failure is part of its report. */
+  /** Reads the state through every power method. A method's failure appears in its report; the call rejects only when aborted. */
   read(signal: AbortSignal): Promise<readonly MethodReport[]> {
     return Promise.all(this.#methods.map((method) => this.#report(method, signal)));
   }
 
-  /** Succeeds if the machine is already on. */
+  /** Powers the machine on. Succeeds if it is already on. */
   async on(call: PowerCall): Promise<boolean> {
     let all = await this.survey(call);
     if (stateOf(all) === 'on') return true;
@@ -83,7 +83,7 @@ export class PowerControl {
     return by !== undefined;
   }
 
-  /** Succeeds if the machine is already off. */
+  /** Powers the machine off. Succeeds if it is already off. */
   async off(verb: 'off' | 'shutDown', call: PowerCall): Promise<boolean> {
     const all = await this.survey(call);
     if (stateOf(all) === 'off') return true;
@@ -116,7 +116,7 @@ export class PowerControl {
     return (await this.on(call)) ? undefined : 'on';
   }
 
-  /** Reads all methods, and verifies the machine. */
+  /** Reads the state through every power method, and throws if one of them controls the wrong machine. */
   async survey(call: PowerCall): Promise<readonly SurveyedMethod[]> {
     const reports = await this.read(call.signal);
     call.verify(reports);
@@ -181,7 +181,7 @@ export class PowerControl {
     call.report(`switching the outlet off for ${this.#offMs / 1000} s by ${METHOD_TITLES[method.name]}`);
     const send = async (signal: AbortSignal): Promise<void> => method.outlet?.cycle(this.#offMs, signal);
     await this.perform(method, call, { send, isDone: ({ isCut }) => isCut === true, ms: this.#offMs });
-    // Each read would shorten the time that a Tasmota plug stays off.
+    // Sleep instead of polling, because each read shortens the time that a Tasmota plug stays off.
     await sleep(this.#clock, this.#offMs, call.signal);
     await this.perform(method, call, { isDone: ({ isCut }) => isCut !== true, ms: this.#offMs + READ_BACK_MS });
   }

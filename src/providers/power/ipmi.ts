@@ -16,7 +16,7 @@ const DEVICES: readonly (readonly [BootSource, string, number])[] = [
   ['disk', 'disk', 2],
   ['bios', 'bios', 6],
   ['usb', 'floppy', 15],
-  // Supermicro's UEFI disk.
+  // Supermicro uses selector 9 for a UEFI disk boot.
   ['disk', 'disk', 9],
 ];
 const SUPERMICRO = /^Manufacturer ID\s*: (10876|47488)\b/m;

@@ -23,11 +23,11 @@ export interface PowerDependencies {
   readonly clock: Clock;
   readonly wire: PowerTransport;
   readonly secret: (reference: SecretReference) => Promise<string>;
-  /** The text of a `ca` file. */
+  /** Reads the CA certificate file named in a device's `ca` setting. */
   readonly authority: (path: string) => Promise<string>;
   readonly bootServer: (node: string) => BootServer;
   readonly machines?: NodeMachines | undefined;
-  /** Replaces every login in the cluster file. */
+  /** If set, this login is used for every device instead of the credentials in the cluster file. */
   readonly sampleLogin?: Login | undefined;
 }
 

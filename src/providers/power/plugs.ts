@@ -47,7 +47,10 @@ const LONGEST_DELAY_MS = 360_000;
 const DELAY_COUNT = 20;
 const COMMANDS_OF_A_READ = 3;
 
-/** Any command from any client ends the current `Delay`. So the wait is split into short delays, with extra ones for Ichor's own read-back. */
+/**
+ * Builds Tasmota `Delay` commands that last at least `ms`. Tasmota ends the current delay whenever it receives a command, so the wait is split
+ * into short delays, with extra ones to make up for Ichor's own status read.
+ */
 function delaysOf(ms: number): readonly string[] {
   const eachMs = Math.min(LONGEST_DELAY_MS, Math.max(200, Math.ceil(ms / DELAY_COUNT / 100) * 100));
   return Array.from({ length: Math.ceil(ms / eachMs) + COMMANDS_OF_A_READ }, () => `Delay ${eachMs / 100}`);
@@ -115,12 +118,12 @@ function createPlugMethod({ name, plug, device, offMs }: PlugOptions, outlet: Ou
     const state = plug.minWatts === undefined ? 'unknown' : watts >= plug.minWatts ? 'on' : 'off';
     return { state, detail: `outlet on, ${watts} W` };
   };
-  // Zero would mean "no timer" to the plug.
+  // Use at least one second, because the plug treats a delay of zero as "no timer".
   const cycle = (ms: number, signal: AbortSignal): Promise<void> => outlet.set(false, signal, Math.max(1_000, ms));
   return {
     name,
     read,
-    // A machine that has shut down starts only when its power returns.
+    // Power on by cycling the outlet: a machine that has shut down starts again only when power is cut and restored.
     on: plug.acRestore ? (signal) => cycle(offMs, signal) : undefined,
     off: (signal) => outlet.set(false, signal),
     outlet: { restore: (signal) => outlet.set(true, signal), cycle },

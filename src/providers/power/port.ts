@@ -82,7 +82,9 @@ export type PowerVerb = 'on' | 'off' | 'shutDown';
 /** One method's current capabilities and reading, as plain data. */
 export interface MethodReport {
   readonly method: MethodName;
+  /** The power actions that this method can perform now. */
   readonly can: readonly PowerVerb[];
+  /** The boot sources that this method can select. */
   readonly boots: readonly BootSource[];
   readonly reading?: PowerReading;
   readonly failure?: { readonly code: IchorErrorCode; readonly message: string; readonly hint?: string };
@@ -91,11 +93,11 @@ export interface MethodReport {
 export interface PowerReport {
   /** The methods in order of preference. Empty if the machine can only be switched by hand. */
   readonly methods: readonly MethodReport[];
-  /** How often the boot server has served the machine a wiping boot. */
+  /** The number of times that the boot server has served this machine the image that wipes its disk. */
   readonly wipes: number;
 }
 
-/** One machine's view of `ichor serve netboot`. */
+/** Controls what `ichor serve netboot` serves to one machine. */
 export interface BootServer {
   /** Orders one boot; the order expires after `forMs`. Resolves with false if no server accepts it. */
   order(boot: 'talos' | 'wipe' | 'disk', forMs: number, signal: AbortSignal): Promise<boolean>;

@@ -77,7 +77,7 @@ async function findDrive({ client, system, signal }: VirtualMediaContext): Promi
   for (const path of [system.path, ...managers]) {
     const { fields } = path === system.path ? system : await client.get(path, signal);
     const drives = (await client.members(linkOf(fields['VirtualMedia']), signal)).filter(
-      // Lenovo's RDOC slots take uploads only.
+      // Skip Lenovo's RDOC virtual drives, which accept only uploaded images.
       (drive) =>
         listField(drive.fields, 'MediaTypes').some((type) => type === 'CD' || type === 'DVD') &&
         !drive.path.includes('RDOC'),

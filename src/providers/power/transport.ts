@@ -4,7 +4,7 @@ import type { Clock } from '../../base/system.ts';
 export interface PowerTransport {
   /** Rejects with `identity-mismatch` before it sends anything to a server that is not trusted. */
   http(request: HttpRequest, signal: AbortSignal): Promise<HttpReply>;
-  /** `env` adds to the environment. */
+  /** Runs a program, with the variables in `env` added to its environment. */
   run(command: readonly string[], env: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ProgramResult>;
   /** Sends a UDP packet to port 9 of the address, and broadcasts it on the local network that contains the address. */
   broadcast(packet: Uint8Array, address: string | undefined): Promise<void>;
@@ -13,7 +13,7 @@ export interface PowerTransport {
 export interface HttpRequest {
   readonly host: string;
   readonly port: number;
-  /** Absent: plain HTTP. */
+  /** How to verify the server's TLS certificate. If absent, the request uses plain HTTP. */
   readonly tls?: Trust | undefined;
   readonly method: string;
   readonly path: string;
@@ -26,13 +26,13 @@ export interface Trust {
   readonly fingerprint?: string | undefined;
   readonly caPem?: string | undefined;
   readonly isInsecure?: boolean | undefined;
-  /** Old Intel AMT has neither secure renegotiation nor TLS 1.2. */
+  /** If true, allows outdated TLS. Old Intel AMT firmware supports neither secure renegotiation nor TLS 1.2. */
   readonly isLegacy?: boolean;
 }
 
 export interface HttpReply {
   readonly status: number;
-  /** Names in lower case. */
+  /** The response headers, keyed by lower-case name. */
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
 }

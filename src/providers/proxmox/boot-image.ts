@@ -12,12 +12,12 @@ export interface ImageRequest {
   readonly url: string;
 }
 
-/** The factory may have to build the image first. */
+/** The download timeout. It is long, because the Image Factory may have to build the image first. */
 const DOWNLOAD_MS = 30 * 60_000;
 /** Talos ISOs are at least 100 MB, whereas an error page saved as an image is tiny. */
 const LEAST_BYTES = 50_000_000;
 
-/** The volume's id, `local:iso/ichor-….iso`. */
+/** Downloads the image to the storage if it is missing, and returns its volume id, such as `local:iso/ichor-….iso`. */
 export async function provideImage(
   deps: { readonly session: ProxmoxSession; readonly clock: Clock; readonly report: (message: string) => void },
   request: ImageRequest,
@@ -47,7 +47,7 @@ export async function provideImage(
   const loaded = await find();
   if (loaded === undefined)
     throw failure ?? new IchorError('failed', `Proxmox: ${fileName} was downloaded, but is not on ${storage}`);
-  // Keep the minimum size, in case the factory reports the size of a bad download.
+  // Still enforce the minimum size, since the size that the factory reports may itself be that of a bad response.
   return checked(loaded, Math.max(LEAST_BYTES, await sizeOf(deps, request, signal)));
 }
 
@@ -57,7 +57,7 @@ function imageName(url: string): string {
   return `ichor-talos-${version}-${schematic.slice(0, 12)}-${file}`;
 }
 
-/** Returns the image size that the factory reports, falling back to `LEAST_BYTES`. */
+/** Returns the image size that the factory reports, falling back to the minimum image size. */
 async function sizeOf(
   { session, report }: { readonly session: ProxmoxSession; readonly report: (message: string) => void },
   { host, url }: ImageRequest,

@@ -18,7 +18,7 @@ export async function follow(
   if (task !== undefined) await followTask({ session, clock, what, deadlineMs: TASK_MS }, task, signal);
 }
 
-/** Succeeds if the VM runs already. */
+/** Starts the VM. Succeeds if it is already running. */
 export async function start(work: VmContext, host: string): Promise<void> {
   const { session, vmid, signal } = work;
   work.report(`starting VM ${vmid} on ${host}`);
@@ -31,7 +31,7 @@ export async function start(work: VmContext, host: string): Promise<void> {
   await awaitPower(work, host, true);
 }
 
-/** `isGraceful`: the guest is asked to shut down. */
+/** Stops the VM. If `isGraceful` is set, asks the guest to shut down instead of cutting the power. */
 export async function stop(work: VmContext, host: string, isGraceful = false): Promise<void> {
   const { session, vmid, signal } = work;
   work.report(`${host} ${isGraceful ? 'shuts down' : 'stops'} VM ${vmid}`);
@@ -93,7 +93,7 @@ export async function edit(
   const edits = reading.edits.filter((one) => one.change !== 'replace' && isChosen(one));
   if (edits.length === 0) return reading;
   work.report(`VM ${vmid}: ${edits.map(({ key, from, to }) => `${key} ${from} -> ${to}`).join(', ')}`);
-  // A pending volume exists already, and the next start attaches it.
+  // Do not allocate a volume again if it is among the VM's pending changes: it already exists, and the next start attaches it.
   const isWaiting = ({ action, change, key }: HardwareEdit): boolean =>
     action === 'allocate' && change === 'cold' && (key !== 'tpm' || 'tpmstate0' in reading.pending);
   const of = (...actions: readonly HardwareEdit['action'][]): readonly HardwareEdit[] =>

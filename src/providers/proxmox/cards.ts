@@ -8,9 +8,9 @@ import { DEFAULTS } from './vm-options.ts';
 /** Cards are identified by their Proxmox option, such as `net1`. */
 export interface MatchedCards {
   readonly first: string;
-  /** One for each entry of `nics`; undefined where the VM lacks the card. */
+  /** The VM's additional NICs, one for each entry of `nics` in the cluster file. An entry is undefined if the VM lacks that NIC. */
   readonly further: readonly (string | undefined)[];
-  /** Empty when the file has no `nics`. */
+  /** The VM's additional NICs that `nics` does not list. Always empty if the cluster file has no `nics` key. */
   readonly unlisted: string[];
 }
 

@@ -48,7 +48,7 @@ export async function changeNetwork(
   try {
     await edit(work, before, (one) => edits.includes(one));
   } catch (reason) {
-    // A failed hot-plug leaves its value pending.
+    // Undo a failed hot-plug, because Proxmox keeps the new value as a pending change.
     if (reason instanceof IchorError && reason.code === 'failed') await undo();
     throw reason;
   }

@@ -15,7 +15,7 @@ export function pciOption({ mapping, options }: VmPciDevice): string {
   return renderProperties(`mapping=${mapping}`, options);
 }
 
-/** Proxmox accepts any mapping in a config, and fails only when the VM starts. */
+/** Checks the VM's resource mappings up front. Proxmox accepts any mapping in a config, and fails only when the VM starts. */
 export async function checkMappings(
   session: ProxmoxSession,
   { host, vm }: { readonly host: string; readonly vm: VirtualMachine },

@@ -4,7 +4,7 @@ import type { PendingOptions, VmOptions } from './port.ts';
 import { parseProperties } from './property-string.ts';
 
 export interface VmDisk {
-  /** `scsi1`, `unused0` */
+  /** The disk's key in the VM config, such as `scsi1` or `unused0`. */
   readonly key: string;
   /** `local-lvm:vm-301-disk-1` */
   readonly volume: string;
@@ -22,7 +22,7 @@ export interface VmDisk {
 const DRIVE = /^(scsi|virtio|sata|ide|efidisk|tpmstate|unused)\d+$/;
 const UNITS = ['', 'K', 'M', 'G', 'T'];
 
-/** Pending disks are included: a destroy deletes them too. */
+/** Lists a VM's disks. Includes those in its pending changes, since destroying the VM deletes them too. */
 export function disksOf(vmid: number, config: VmOptions, pending: PendingOptions = {}): readonly VmDisk[] {
   const drives = [...Object.entries(config), ...Object.entries(pending)]
     .flatMap(([key, value]) => (DRIVE.test(key) && value !== null ? { key, ...driveOf(String(value)) } : []))

@@ -4,7 +4,7 @@ import { DeadlineExceeded } from '../../base/system.ts';
 import type { ProxmoxReply } from './transport.ts';
 
 export interface ProxmoxCall {
-  /** `atlas:8006` */
+  /** The host and port of the API server, such as `atlas:8006`. */
   readonly server: string;
   /** `POST /nodes/atlas/qemu` */
   readonly call: string;

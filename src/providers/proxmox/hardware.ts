@@ -12,7 +12,7 @@ import { dataDisk, describeCard, gibibytes, mebibytes, networkCard, tpmState } f
 import { dataDiskSlot, dataDiskWwn } from '../../spec/data-disk.ts';
 
 export interface HardwareDifference {
-  /** As in the file: `memory`, `disks.data1`. */
+  /** The setting's name in the cluster file, such as `memory` or `disks.data1`. */
   readonly key: string;
   readonly from: string;
   readonly to: string;
@@ -24,7 +24,7 @@ export interface HardwareDifference {
 }
 
 export interface HardwareEdit extends HardwareDifference {
-  /** Proxmox' name: `net0`. */
+  /** The option's name in the Proxmox VM config, such as `net0`. */
   readonly option: string;
   /** For `allocate`, setting `value` creates a volume. For `grow`, `value` is the size in GiB. */
   readonly action: 'set' | 'allocate' | 'delete' | 'revert' | 'grow';
@@ -95,7 +95,7 @@ function editIfDifferent(
 function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
   const cpu = parseProperties(textOf(config, 'cpu', 'kvm64'));
   const { first, keys } = parseProperties(textOf(config, 'memory', '512'));
-  // `8192`, or `current=8192` since 8.1.
+  // The memory option looks like `8192`, or like `current=8192` since Proxmox VE 8.1.
   const memory = keys['current'] ?? first ?? '';
   const size = (key: string, from: string, bytes: bigint | undefined): readonly HardwareEdit[] =>
     bytes === undefined
@@ -172,7 +172,7 @@ function cardSettingEdits(
   ];
 }
 
-/** The values to send. A card is always sent whole: without its MAC address it would get a random one. */
+/** Builds the option values to send to Proxmox. A NIC's option is sent in full, because omitting its MAC would assign a random one. */
 export function editedOptions(edits: readonly HardwareEdit[], config: VmOptions): VmOptions {
   const options: Record<string, string> = {};
   for (const { option, property, value } of edits)
@@ -238,7 +238,7 @@ function booleanEdits(
   return editIfDifferent(key, [onOff(isOn(from)), onOff(to)], change, { value: String(Number(to)) });
 }
 
-/** `3` is short for `order=3`. */
+/** Normalises Proxmox's `startup` option for comparison. A bare `3` is short for `order=3`. */
 function startupOf(text: string): string {
   return text
     .replace(/(^|,)(\d+)(?=,|$)/, '$1order=$2')
@@ -325,7 +325,7 @@ function deviceEdits(
   ];
 }
 
-/** An absent flag is off, except `rombar`. */
+/** True if the property string has all the `wanted` values. A missing flag counts as off, except `rombar`, which is on by default. */
 function hasProperties(text: string, wanted: string): boolean {
   const { keys } = parseProperties(text);
   return Object.entries(parseProperties(wanted).keys).every(

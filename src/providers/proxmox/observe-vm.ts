@@ -93,7 +93,7 @@ export async function observeVm(work: VmContext): Promise<VmObservation> {
   return { ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine), ...optional('load', load) };
 }
 
-/** `hidden`: the id belongs to a guest that the token may not see. */
+/** Reads the VM from whichever host has it. Returns `hidden` if the id belongs to a guest that the API token may not see. */
 export async function read(work: VmContext): Promise<VmReading | 'absent' | 'hidden'> {
   const { session, host, vmid, signal } = work;
   const here = await readAt(work, host).catch((reason: unknown) => readAfterFailover(work, reason));
@@ -116,7 +116,10 @@ async function readAfterFailover(work: VmContext, failure: unknown): Promise<VmR
   return moved;
 }
 
-/** A pool-scoped token is denied access to a VM that is outside the pool or does not exist yet. */
+/**
+ * Reads the VM's config, or returns undefined if access is denied. A token that is limited to a pool is denied access to a VM that is outside
+ * the pool or does not exist yet.
+ */
 async function configIfSeen({ session, vmid, signal }: VmContext, host: string): Promise<VmOptions | undefined> {
   try {
     return await session.config(host, vmid, { signal, timeoutMs: READ_TIMEOUT_MS });

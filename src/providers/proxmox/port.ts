@@ -21,7 +21,7 @@ export interface ProxmoxConnector {
 
 export interface ProxmoxCallOptions {
   readonly signal?: AbortSignal;
-  /** Milliseconds of the connector's clock; 30 s by default. */
+  /** The call's timeout, measured on the connector's clock. Defaults to 30 s. */
   readonly timeoutMs?: number;
 }
 
@@ -35,7 +35,7 @@ export interface ProxmoxSession {
   /** The privileges that the token has at a path such as `/vms/301`, `VM.Allocate` … */
   rights(path: string, options?: ProxmoxCallOptions): Promise<readonly string[]>;
   version(options?: ProxmoxCallOptions): Promise<{ readonly major: number; readonly minor: number }>;
-  /** Undefined when the token may not see the host's memory. Up to 10 s old. */
+  /** Reads the host's memory and running guests. Undefined if the token may not see the host's memory. The data may be up to 10 s old. */
   load(host: string, options?: ProxmoxCallOptions): Promise<HostLoad | undefined>;
   /** The resource mappings that the token has permissions for. */
   mappings(kind: 'pci' | 'usb', host: string, options?: ProxmoxCallOptions): Promise<readonly Mapping[]>;
@@ -63,9 +63,12 @@ export interface ProxmoxSession {
   stop(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
   /** Asks the guest to shut down, and waits up to `seconds` for it. */
   shutdown(host: string, vmid: number, seconds: number, options?: ProxmoxCallOptions): Promise<TaskId>;
-  /** The reset button. Pending values stay pending. */
+  /** Resets the VM, like pressing its reset button. Pending config changes are not applied. */
   reset(host: string, vmid: number, options?: ProxmoxCallOptions): Promise<TaskId>;
-  /** Not atomic, and `STORAGE:SIZE` allocates a volume on every call. Undefined if the update finished without a task. */
+  /**
+   * Updates the VM's config. The update is not atomic, and a `STORAGE:SIZE` value allocates a new volume on every call. Returns undefined if the
+   * update finished without a task.
+   */
   update(host: string, vmid: number, update: VmUpdate, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
   /** Grows a disk to an absolute size, so the call is idempotent. Undefined if it finished without a task. */
   grow(host: string, vmid: number, growth: DiskGrowth, options?: ProxmoxCallOptions): Promise<TaskId | undefined>;
@@ -80,7 +83,7 @@ export interface ProxmoxSession {
   task(task: TaskId, options?: ProxmoxCallOptions): Promise<TaskState>;
 }
 
-/** Proxmox' UPID, which names the host that it runs on. */
+/** A Proxmox task id (UPID). It includes the name of the host that runs the task. */
 export type TaskId = string;
 
 export type TaskState =
@@ -97,7 +100,7 @@ export interface VmStatus {
   readonly isRunning: boolean;
   /** The operation that has locked the VM: `create`, `backup` … */
   readonly lock?: string;
-  /** HA restarts such a VM if it powers itself off. */
+  /** True if Proxmox HA manages the VM. HA restarts the VM if it powers itself off. */
   readonly isHaManaged?: true;
 }
 
@@ -107,7 +110,7 @@ export interface VmUpdate {
   /** The digest of the config that the update is based on. Proxmox refuses the update if the config has changed. */
   readonly digest: string;
   readonly set?: VmOptions;
-  /** Deleting an `unusedN` destroys its volume. */
+  /** The options to delete. Deleting an `unusedN` option (a detached disk) destroys its volume. */
   readonly delete?: readonly string[];
   /** Options whose pending values are dropped. */
   readonly revert?: readonly string[];

@@ -63,7 +63,7 @@ async function missingRights(
     ...[...disks].map((name) => ({ path: `/storage/${name}`, rights: ['Datastore.AllocateSpace'] })),
     { path: isoStorage, rights: ['Datastore.AllocateTemplate'] },
     ...mappingsOf(vm).map(({ kind, id }) => ({ path: `/mapping/${kind}/${id}`, rights: ['Mapping.Use'] })),
-    // The start order counts as a setting of the host.
+    // Proxmox treats a VM's `startup` order as a host setting, so setting it requires Sys.Modify.
     ...(vm.startup === undefined ? [] : [{ path: '/', rights: ['Sys.Modify'] }]),
   ];
   const lacks = await Promise.all([

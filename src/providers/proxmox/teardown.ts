@@ -16,7 +16,7 @@ import { withReplaced } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { systemDisk } from './vm-options.ts';
 
-/** Cuts the power. */
+/** Stops the VM after checking that it still matches the plan. Cuts the power unless `isGraceful` is set. */
 export async function stopPlanned(work: VmContext, planned: PlannedVm, isGraceful = false): Promise<VmOutcome> {
   const reading = await readPlanned(work, planned);
   if (!reading.machine.isRunning) return ACCEPTED;

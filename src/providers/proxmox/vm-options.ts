@@ -56,7 +56,7 @@ export function vmOptions(desired: DesiredVm): VmOptions {
     ...(vm.tpm === true && { tpmstate0: tpmState(vm) }),
     ...Object.fromEntries((vm.hostpci ?? []).map((device, index) => [`hostpci${index}`, pciOption(device)])),
     ...Object.fromEntries((vm.usb ?? []).map((mapping, index) => [`usb${index}`, `mapping=${mapping}`])),
-    // q35 has one device on each IDE channel: 0 and 2 work on every version.
+    // The q35 machine type allows one device per IDE channel, so use `ide0` and `ide2`, which work on every version.
     ...(vm.source !== 'qcow2' && { ide0: renderProperties(iso, { media: 'cdrom' }) }),
     ...(Object.keys(address).length > 0 && { ide2: `${storage}:cloudinit`, ...address }),
     net0: networkCard(node.identity.macs[0] ?? '', vm),
@@ -100,7 +100,7 @@ function diskOptions({ scsihw }: VirtualMachine, key: string): Readonly<Record<s
   };
 }
 
-/** Proxmox' default is version 1.2, which Talos cannot use. */
+/** Allocates the state volume for a TPM 2.0. Proxmox defaults to TPM 1.2, which Talos cannot use. */
 export function tpmState({ storage = DEFAULTS.storage }: VirtualMachine): string {
   return `${storage}:1,version=v2.0`;
 }
@@ -154,7 +154,7 @@ export function networkCard(mac: string, { bridge = DEFAULTS.bridge, vlan, firew
   });
 }
 
-/** `vmbr1 VLAN 40 MTU 9000` */
+/** Describes a NIC for display, such as `vmbr1 VLAN 40 MTU 9000`. */
 export function describeCard({ bridge = DEFAULTS.bridge, vlan = 0, mtu = 1 }: CardSettings): string {
   return `${bridge}${vlan === 0 ? '' : ` VLAN ${vlan}`}${mtu === 1 ? '' : ` MTU ${mtu}`}`;
 }
