@@ -79,7 +79,7 @@ const OID = {
   rsaSha256: '1.2.840.113549.1.1.11',
 } as const;
 
-/** Ed25519 hashes by itself; the others use SHA-256. */
+/** The digest to sign with: none for Ed25519, which hashes internally, and SHA-256 for other key types. */
 function digestFor(key: KeyObject): string | null {
   return key.asymmetricKeyType === 'ed25519' ? null : 'sha256';
 }
@@ -149,7 +149,7 @@ function extensionsOf(asn1: Asn1, content: CertificateContent): Extension[] {
   return extensions;
 }
 
-/** RFC 5280 §4.2.1.6: with an empty subject the alternative names are critical. */
+/** True if the subject is empty, in which case the subjectAltName extension must be marked critical (RFC 5280 §4.2.1.6). */
 function isEmpty(subject: Subject): boolean {
   return (subject.organization ?? []).length === 0 && subject.commonName === undefined;
 }

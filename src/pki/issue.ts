@@ -51,12 +51,12 @@ export async function issueTalosClientCertificate(authority: PemPair, options: T
 }
 
 export interface KubernetesClientOptions extends IssueOptions {
-  /** Default `admin` in `system:masters`, as Talos' admin kubeconfig has it. */
+  /** Defaults to `admin`, and `organization` defaults to `system:masters`, as in Talos' admin kubeconfig. */
   readonly commonName?: string;
   readonly organization?: readonly string[];
 }
 
-/** Backdated by ten seconds to tolerate clock skew, as Talos does. */
+/** Issues a Kubernetes client certificate. Like Talos, backdates it by ten seconds to tolerate clock skew. */
 export async function issueKubernetesClientCertificate(
   authority: PemPair,
   options: KubernetesClientOptions,
@@ -74,7 +74,7 @@ export interface ServerOptions extends IssueOptions {
   readonly subject?: Subject;
   readonly dnsNames: readonly string[];
   readonly ipAddresses: readonly string[];
-  /** Default `serverAuth` alone. */
+  /** The extended key usages. Defaults to just `serverAuth`. */
   readonly purposes?: readonly KeyPurpose[];
 }
 

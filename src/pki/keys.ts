@@ -15,8 +15,8 @@ const generate = promisify(generateKeyPair);
 const publicKeyEncoding = { type: 'spki', format: 'der' } as const;
 
 /**
- * Only RSA keys are slow enough to need the thread pool. Simulated time cannot see work there, and would jump to the next deadline while
- * a session waits for its client key.
+ * Generates a private key as PEM. Only RSA is slow enough to need the thread pool. Other keys are generated synchronously, because the
+ * simulator's clock cannot see thread pool work, and would jump to the next deadline while a session waits for its client key.
  */
 export async function generateKey(algorithm: KeyAlgorithm): Promise<string> {
   switch (algorithm) {
