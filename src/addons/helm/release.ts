@@ -47,7 +47,7 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   const claimed = await prepareObjects(upgrade, place, run);
   await recover(chartRequest, place, run);
   const revision = ((await readHelmHistory(server, place, { signal })).at(-1)?.revision ?? 0) + 1;
-  report(`Helm installs revision ${revision} of the release ${place.namespace}/${place.name}`);
+  report(`Helm is installing revision ${revision} of the release ${place.namespace}/${place.name}`);
   const labels = { [RECORDS.revision.name]: String(revision), [RECORD_FIELDS.digest]: upgrade.digest };
   await helm(upgradeCommand(chartRequest, labels), session, signal);
   const release = runningRevision(await readHelmHistory(server, place, { signal }));
@@ -111,7 +111,7 @@ async function recover(chartRequest: ChartRequest, place: NamespacedName, run: H
     changedValues(latest.values, chartRequest.values).length === 0;
   if (deployed === undefined || isRetry || text(info, 'description')?.includes('pre-upgrade hooks') === true) return;
   // Roll back first. An upgrade starts from the last deployed revision, and would leave behind objects that the failed revision added.
-  report(`Helm rolls the failed revision ${latest.revision} back first`);
+  report(`Helm is rolling back the failed revision ${latest.revision} first`);
   await helm(rollbackCommand(place, deployed.revision), session, signal).catch((reason: unknown) => {
     if (!(reason instanceof IchorError) || reason.code !== 'failed') throw reason;
     report(`warning: settings of revision ${latest.revision} may remain, because ${messageOf(reason)}`);
