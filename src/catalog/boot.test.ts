@@ -19,8 +19,8 @@ test('the advice lists the boot media, the commands that create them, and the bo
   expect(first).toBe(
     'first boot from a USB stick (ichor image usb ryzen), else from the network (PXE) (ichor export netboot)',
   );
-  expect(order).toMatch(/^firmware order: disk, then USB, then network: an empty disk does not boot/);
-  expect(stick).toContain('stops an installed machine at every reboot (talos.halt_if_installed=1)');
+  expect(order).toMatch(/^firmware order: disk, then USB, then network\. The firmware skips an empty disk/);
+  expect(stick).toContain('an installed machine halts at every reboot (talos.halt_if_installed=1)');
   expect(network).toContain('network stack on, PXE over IPv4');
 });
 
@@ -46,7 +46,7 @@ test('a machine that always boots from the network keeps the network first in it
   const policy = { primary: 'pxe', persistent: true } as const;
 
   expect(firmwareOrder(policy)).toEqual(['network']);
-  expect(bootAdvice(policy, FACTS).join('\n')).toContain('serves the machine the installed version');
+  expect(bootAdvice(policy, FACTS).join('\n')).toContain('boots the machine with its installed version');
 });
 
 test('the advice for Secure Boot mentions the signed UKI', () => {

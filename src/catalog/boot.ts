@@ -92,7 +92,7 @@ function orderAdvice(policy: BootPolicy): string {
   if (mediaOf(policy).every((medium) => medium === 'disk')) return 'firmware order: disk first';
   if (mediaOf(policy).every((medium) => medium === 'redfish'))
     return 'firmware order: disk first; the BMC boots virtual media once, and the order stays as it is';
-  return `firmware order: ${firmwareOrder(policy).join(', then ')}: an empty disk does not boot, so the first start uses the next entry; once Talos is installed the disk boots, and the other entries remain for recovery`;
+  return `firmware order: ${firmwareOrder(policy).join(', then ')}. The firmware skips an empty disk, so the first boot uses the next entry. Once Talos is installed, the disk boots, and the other entries remain for recovery`;
 }
 
 function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): readonly string[] {
@@ -104,7 +104,7 @@ function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): read
       `${what} has no ${HALT_ARGUMENT}: if it is before the disk in the boot order, every reboot starts Talos ${policy.media?.talos ?? talos} from it, not the installed system`,
     ];
   return [
-    `${what} can stay attached if the disk boots first; otherwise it stops an installed machine at every reboot (${HALT_ARGUMENT}=1) until you remove ${what}`,
+    `${what} can stay attached if the disk boots first; otherwise an installed machine halts at every reboot (${HALT_ARGUMENT}=1) until you remove ${what}`,
   ];
 }
 
@@ -113,7 +113,7 @@ function networkAdvice(policy: BootPolicy, { secureboot }: BootFacts): readonly 
   if (!media.includes('pxe') && !media.includes('http')) return [];
   const what =
     policy.persistent === true
-      ? 'once Talos is installed, `ichor serve netboot` serves the machine the installed version'
+      ? 'once Talos is installed, `ichor serve netboot` boots the machine with its installed version'
       : 'if the network is before the disk in the boot order, the machine runs the served image instead of the installed one';
   return [
     `in the firmware: network stack on, ${media.includes('http') ? 'HTTP boot' : 'PXE over IPv4'} for the card with the node's MAC; ${what}`,

@@ -79,7 +79,7 @@ const CHANGES: readonly Change[] = [
     version: '1.10',
     about: ISCSI,
     severity: 'warning',
-    text: 'the iSCSI initiator name is derived from the node: the targets must allow the new one',
+    text: 'the iSCSI initiator name is now derived from the node identity, so the iSCSI targets must allow the new name',
     before: 'Update the access lists of the targets.',
   },
   { version: '1.11', about: has('etcd-of-talos'), severity: 'notice', text: 'etcd goes from 3.5 to 3.6' },
@@ -167,7 +167,7 @@ const CHANGES: readonly Change[] = [
     version: '1.13',
     about: has('nameservers-of-one-family'),
     severity: 'warning',
-    text: 'the name servers of the config replace all others, also those of the other address family',
+    text: 'name servers in the machine config replace all others, including those of the other address family',
     before: 'List both IPv4 and IPv6 name servers if the node needs both.',
   },
   {
@@ -181,7 +181,7 @@ const CHANGES: readonly Change[] = [
     on: (_, to) => isRelease(to, '1.13.8'),
     about: ISCSI,
     severity: 'warning',
-    text: 'iscsi-tools refuses the records that other releases have left in /var/lib/iscsi: no iSCSI or Longhorn volume attaches, also after a rollback (siderolabs/extensions#1182)',
+    text: 'iscsi-tools refuses the records that other releases have left in /var/lib/iscsi: no iSCSI or Longhorn volume attaches, even after a rollback (siderolabs/extensions#1182)',
     before: 'Use v1.13.9 or later, which reads both kinds of records.',
   },
   {
@@ -218,8 +218,8 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: has('etcd-client-port-guarded'),
     severity: 'warning',
-    text: 'etcd also listens on port 2383, which the firewall does not treat like 2379',
-    before: 'Add 2383 to that NetworkRuleConfig.',
+    text: 'etcd also listens on port 2383, but the firewall rule for port 2379 does not cover it',
+    before: 'Add port 2383 to the NetworkRuleConfig for port 2379.',
   },
   {
     version: '1.14',
@@ -280,14 +280,14 @@ const CHANGES: readonly Change[] = [
     version: '1.14',
     about: runs(/^multipath-tools$/),
     severity: 'warning',
-    text: 'multipathd reads /etc/multipath.conf of the host, and waits for it: Ichor sends its EtcFileConfig during the first boot',
-    before: 'List the kernel module of its path selector too, such as dm_service_time.',
+    text: 'multipathd now waits for /etc/multipath.conf on the host; Ichor applies the EtcFileConfig for that file during the first boot',
+    before: 'Also list the kernel module of the multipath path selector, such as dm_service_time.',
   },
   {
     version: '1.14',
     about: runs(/^mdadm$/),
     severity: 'notice',
-    text: 'mdadm is in the core OS, its extension is empty',
+    text: 'mdadm is now part of Talos, and the mdadm extension is empty',
   },
   {
     version: '1.15',
@@ -295,7 +295,7 @@ const CHANGES: readonly Change[] = [
     severity: 'warning',
     text: 'the IPVS modules are no longer loaded, and kube-proxy runs in IPVS mode: Services stop working',
     before:
-      'Switch kube-proxy to nftables, or load the kernel modules ip_vs, xt_ipvs and that of the scheduler, such as ip_vs_rr.',
+      'Switch kube-proxy to nftables, or load the kernel modules ip_vs, xt_ipvs and the module of your IPVS scheduler, such as ip_vs_rr.',
   },
   {
     version: '1.15',

@@ -127,7 +127,7 @@ function conflictingFlagReason(argument: string, talos: string, etcd: string | u
       ? { why: 'Talos requires TLS 1.3, for which etcd accepts no cipher suites' }
       : undefined;
   return argument === 'watch-progress-notify-interval' && etcd !== undefined && isAtLeastMinor(etcd, '3.6')
-    ? { why: `Talos ${minorOf(talos)} sets it under its older name, and etcd refuses both together` }
+    ? { why: `Talos ${minorOf(talos)} already sets this flag under its older name, and etcd rejects the duplicate` }
     : undefined;
 }
 

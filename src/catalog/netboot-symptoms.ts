@@ -107,7 +107,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
       },
       {
         why: 'There is no iPXE for this kind of firmware',
-        cure: 'Debian’s package ipxe has it for BIOS and UEFI, https://ipxe.org also for ARM64; `--ipxe` names the folder.',
+        cure: 'Get iPXE from Debian’s ipxe package (BIOS and UEFI) or https://ipxe.org (also ARM64), and pass its folder with `--ipxe`.',
       },
     ],
   },
@@ -203,7 +203,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: [],
     causes: [
       {
-        why: 'The network is before the disk in the firmware, and its server boots every machine',
+        why: 'The network is before the disk in the boot order, and the boot server boots every machine',
         cure: 'Put the disk first. `ichor serve netboot` also sends installed nodes to their disk.',
       },
       {
@@ -273,7 +273,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
     texts: ['No bootable option'],
     causes: [
       {
-        why: 'New UEFI firmware has no network without a source of random numbers',
+        why: 'Recent UEFI firmware needs a random number generator to boot from the network',
         cure: 'Add a VirtIO RNG device to the virtual machine.',
       },
       { why: 'Its network card is not in the boot order', cure: 'Add the card to the boot order.' },
@@ -320,7 +320,7 @@ export const NETBOOT_SYMPTOMS: readonly NetbootSymptom[] = [
   },
   {
     id: 'PXE-20',
-    title: 'The network card works in iPXE, and Talos gets no address',
+    title: 'The network card works in iPXE, but Talos gets no address',
     texts: ['Realtek', 'r8169', 'rtl_nic', 'RTL81', 'Unable to load firmware'],
     causes: [
       {

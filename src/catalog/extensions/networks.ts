@@ -104,7 +104,7 @@ export const NETWORK_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     services: ['ext-qemu-guest-agent'],
-    note: 'Waits for ever without the virtio port org.qemu.guest_agent.0 of the VM.',
+    note: 'The service waits for ever if the VM lacks the virtio port org.qemu.guest_agent.0.',
     path: 'guest-agents/qemu-guest-agent',
   },
   {

@@ -57,7 +57,7 @@ export const RUNTIME_EXTENSIONS: readonly Extension[] = [
     purpose: 'Kata VMs; handler kata (Cloud Hypervisor); kata-qemu only in 1.14',
     since: '1.9',
     arch: 'both',
-    note: 'Handler kata (Cloud Hypervisor); kata-qemu from Talos 1.14 only. Firecracker is not in it.',
+    note: 'Provides the handler kata (Cloud Hypervisor) and, from Talos 1.14 on, kata-qemu. Firecracker is not included.',
     path: 'container-runtime/kata-containers',
   },
   {

@@ -104,7 +104,7 @@ function lintStore({ options, cluster: { backup } }: FeatureUse): readonly Featu
   return [
     /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname) && {
       ...warning,
-      message: `talos-backup cannot reach the store at ${hostname}, which is its own pod`,
+      message: `talos-backup cannot reach the store at ${hostname}, because inside a pod that address is the pod itself`,
       hint: 'Set `backup.s3.endpoint` to an address that pods can reach too.',
     },
     (install.version ?? LAST_RELEASE) === LAST_RELEASE &&

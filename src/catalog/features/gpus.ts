@@ -68,7 +68,7 @@ export const NVIDIA: FeatureDefinition = {
     'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by feature.node.kubernetes.io/pci-0300_10de.present',
   removal: [
     'Remove the pods first, then the device plugin or the GPU operator; its CRDs remain, but nothing stays on disk.',
-    'Next remove `default` and restart, because that runtime does not exist without the extension.',
+    'Next remove the `default` option and reboot, because the nvidia runtime does not exist without the extension.',
     'Then remove the feature; an upgrade removes the extensions.',
   ],
   source: `${GUIDES}/nvidia-gpu`,

@@ -104,7 +104,7 @@ export const WATCHDOG: FeatureDefinition = {
 
 export const LLDPD: FeatureDefinition = {
   name: 'lldpd',
-  title: 'LLDP: switches see the node, and the node its switch port',
+  title: 'LLDP: the node and its switch discover each other',
   options: { config: { kind: 'text', brief: 'lldpd.conf' } },
   image: () => ({ extensions: ['lldpd'] }),
   serviceConfigs: ['lldpd'],
@@ -149,7 +149,7 @@ export const REGISTRY_MIRRORS: FeatureDefinition = {
   removal: ['The config documents are removed: images come from their own registries again.'],
   notes: [
     'A mirror that lives in the cluster cannot serve the images that the cluster needs to come up: leave skipFallback off.',
-    'Credentials are looked up by the host of the endpoint, not by the mirrored name.',
+    'Credentials are looked up by the host of the mirror, not by the original registry.',
   ],
   source:
     'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/images-container-runtime/pull-through-cache',

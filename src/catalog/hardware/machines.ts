@@ -125,7 +125,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     arch: 'amd64',
     detect: { pci: [{ vendor: '8086', products: ['e20b', 'e20c', 'e202', '64a0'], classes: ['0300'] }] },
     checks: [{ kind: 'pci-driver', vendor: '8086', classes: ['0300'], driver: 'xe' }, RENDER_NODE],
-    notes: ['Older GPUs can be forced onto it with xe.force_probe=<id> and i915.force_probe=!<id>.'],
+    notes: ['Older GPUs can be forced to use the xe driver with xe.force_probe=<id> and i915.force_probe=!<id>.'],
     inCluster: 'Intel device plugin or DRA driver.',
     source: `${EXTENSIONS}/tree/main/drm/xe`,
   },
@@ -174,7 +174,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     detect: { pci: [{ vendor: '1002', products: ['1586'] }] },
     checks: AMD_GPU_CHECKS,
     notes: [
-      'The limit of 128 GiB is all memory of a 128 GiB machine; 96 to 120 GiB leave something for the system (ttm.pages_limit = GiB × 262144, amdgpu.gttsize = GiB × 1024).',
+      'A GPU memory limit of 128 GiB covers all memory of a 128 GiB machine; use 96 to 120 GiB to leave some for the system (ttm.pages_limit = GiB × 262144, amdgpu.gttsize = GiB × 1024).',
       'From Talos 1.12 on (Linux 6.18) amdgpu.gttsize is deprecated and ttm.pages_limit alone is enough.',
       'amd_iommu=off rules out device passthrough (Kata, KubeVirt); iommu=pt is the compromise.',
       'Set the dedicated graphics memory to its minimum in the firmware.',

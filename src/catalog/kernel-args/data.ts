@@ -17,7 +17,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'talos.config',
     meaning:
-      'URL of the machine configuration on metal; variables such as ${mac} work in the values of its query only. metal-iso reads a volume of that label.',
+      'URL of the machine configuration on metal; variables such as ${mac} work only in query parameter values. The value metal-iso reads the config from a volume with that label.',
     default: 'none: the node waits in maintenance',
     source: TALOS,
   },
@@ -35,7 +35,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'talos.config.oauth.client_id',
     meaning: 'Turns on the OAuth2 device flow for talos.config.',
-    note: 'The code reads talos.config.oauth.*, not the talos.config.auth.* of some pages.',
+    note: 'Talos reads talos.config.oauth.*, although some documentation says talos.config.auth.*.',
     source: TALOS,
   },
   ...['client_secret', 'audience', 'scope', 'extra_variable', 'device_auth_url', 'token_url'].map(
@@ -52,14 +52,14 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   {
     key: 'talos.experimental.wipe',
     meaning:
-      'Wipes the system disk (system) or its named partitions (system:EPHEMERAL,STATE) at every boot while it is there.',
+      'Wipes the system disk (system) or its named partitions (system:EPHEMERAL,STATE) at every boot, as long as this argument is set.',
     note: 'The machine wipes itself in a loop if the argument stays on the command line.',
     source: TALOS,
   },
   {
     key: 'talos.halt_if_installed',
     meaning:
-      'When booted from other media while the disk holds Talos, Talos waits and prints a message every 30 seconds. It does not stop a blank machine.',
+      'When booted from other media while the disk holds Talos, Talos waits and prints a message every 30 seconds. A machine without Talos installed boots normally.',
     default: '1 on ISO images',
     since: '1.8',
     note: 'Remove it with -talos.halt_if_installed: the ISO then continues to boot with the configuration on the disk. There is no key to press.',
@@ -121,7 +121,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     key: 'net.ifnames',
     meaning: '0 names links eth0, eth1, … instead of by their bus location.',
     default: '1',
-    note: 'Their order may change on machines with several cards: select links by MAC.',
+    note: 'With several network cards the numbering may change, so select links by MAC.',
     source: TALOS,
   },
   {
@@ -147,7 +147,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'pti',
-    meaning: 'on: kernel and user page tables are always apart (Meltdown).',
+    meaning: 'on: kernel and user page tables are always isolated (Meltdown mitigation).',
     default: 'on',
     isEnforced: true,
     note: 'Any other value stops Talos: KSPP kernel parameter pti is required.',
@@ -155,7 +155,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'mitigations',
-    meaning: 'off turns the mitigations of processor flaws off.',
+    meaning: 'The value off disables the mitigations for CPU vulnerabilities.',
     default: 'auto',
     note: 'pti=on stays in force.',
     source: KERNEL,
@@ -202,7 +202,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'printk.devkmsg',
-    meaning: 'on: the log of services in the kernel log is not rate-limited.',
+    meaning: 'on: services can write to the kernel log without a rate limit.',
     default: 'on',
     source: KERNEL,
   },
@@ -250,7 +250,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
   },
   {
     key: 'nvme_core.io_timeout',
-    meaning: 'Seconds until an NVMe command fails; the largest number hides a dead disk.',
+    meaning: 'Seconds until an NVMe command fails; with the maximum value, a dead disk goes unnoticed.',
     default: '4294967295 up to Talos 1.13',
     source: KERNEL,
   },
@@ -271,7 +271,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     source: KERNEL,
   },
   { key: 'default_hugepagesz', meaning: 'Size of huge pages when a program specifies none.', source: KERNEL },
-  { key: 'i915.enable_guc', meaning: 'Which firmware of Intel graphics to load; 3 is all.', source: KERNEL },
+  { key: 'i915.enable_guc', meaning: 'Selects the Intel graphics firmware to load; 3 loads all of it.', source: KERNEL },
   {
     key: 'i915.force_probe',
     meaning: 'Forces the i915 driver to bind to this Intel GPU id, or with ! to ignore it.',
@@ -314,7 +314,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     source: 'https://ipxe.org',
   },
   { key: 'systemd.unified_cgroup_hierarchy', meaning: 'No meaning on Talos.', note: 'Remove it.', source: TALOS },
-  { key: 'quiet', meaning: 'Less of the kernel log on the console.', source: KERNEL },
+  { key: 'quiet', meaning: 'Prints fewer kernel messages on the console.', source: KERNEL },
   { key: 'splash', meaning: 'No meaning on Talos.', note: 'Harmless; remove it.', source: TALOS },
   {
     key: 'root',
