@@ -121,7 +121,7 @@ export function collectArgs(
 function argumentPart({ text, because }: { readonly text: string; readonly because: string }): ImagePart {
   const known = findKernelArgument(text);
   const meaning = known?.meaning ?? 'unknown to the catalogue';
-  const purpose = isRemoval(text) ? `taken away: ${meaning}` : meaning;
+  const purpose = isRemoval(text) ? `removed: ${meaning}` : meaning;
   return { kind: 'kernel-argument', text, because, purpose, ...(known === undefined ? {} : { source: known.source }) };
 }
 

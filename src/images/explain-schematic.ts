@@ -47,7 +47,7 @@ export function explainSchematic(schematic: Schematic, talos: string): readonly 
         kind: 'kernel-argument',
         text,
         because,
-        purpose: isRemoval(text) ? `taken away: ${meaning}` : meaning,
+        purpose: isRemoval(text) ? `removed: ${meaning}` : meaning,
         ...(known === undefined ? {} : { source: known.source }),
       };
     }),

@@ -58,19 +58,19 @@ function lintMeta({
     findings.push({
       ...byRule('meta-public'),
       message:
-        'META values in a schematic can be read at the public factory by anyone who knows its id, and every node needs an image of its own',
+        'anyone who knows the schematic id can read the META values at the public factory; META values also require a separate image for each node',
     });
   }
   if (embeddedMachineConfiguration !== undefined) {
     findings.push({
       severity: isPublicFactory(factory) ? 'error' : 'warning',
       rule: 'embedded-config-readable',
-      message: 'a machine configuration in a schematic, with the secrets in it, can be read by anyone who knows its id',
+      message: 'anyone who knows the schematic id can read the embedded machine configuration, including its secrets',
     });
     if (!isAtLeastMinor(talos, '1.12'))
       findings.push({
         ...byRule('embedded-config-too-new'),
-        message: `Talos ${tagOf(talos)} does not read an embedded configuration; 1.12 does`,
+        message: `Talos ${tagOf(talos)} does not read an embedded configuration; that requires Talos 1.12 or later`,
       });
   }
   if (secureboot === true && bootloader === 'grub')

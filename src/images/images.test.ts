@@ -271,7 +271,7 @@ test('a renamed extension, an argument removal and a META value in a schematic a
   );
   expect(parts.map(({ purpose }) => purpose)).toEqual([
     expect.stringMatching(/Intel i915 module.*; i915-ucode is now i915/),
-    expect.stringMatching(/^taken away: on: kernel and user/),
+    expect.stringMatching(/^removed: on: kernel and user/),
     'unknown to the catalogue',
     'static network of the machine before it has a configuration',
   ]);

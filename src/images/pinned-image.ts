@@ -53,13 +53,13 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
       ['nodes', name],
     );
   if (id === VANILLA_SCHEMATIC_ID && listed.extensions.length > 0) {
-    const message = `\`${name}\` never gets ${listed.extensions.join(', ')}: ${what} is Talos without extensions`;
+    const message = `\`${name}\` never gets ${listed.extensions.join(', ')}: ${what} selects plain Talos, without extensions`;
     const hint = `Remove ${what}: Ichor then builds the image from the listed extensions and arguments.`;
     return [at(image.extensions.length > 0 ? 'error' : 'warning', 'extensions', message, hint)];
   }
   const board = listed.schematic?.overlay?.name;
   if (id === VANILLA_SCHEMATIC_ID && board !== undefined) {
-    const message = `${what} is Talos without the boot files of ${board}: \`${name}\` may not boot after an install or upgrade`;
+    const message = `${what} selects plain Talos, without the boot files of ${board}: \`${name}\` may not boot after an install or upgrade`;
     return [at('warning', 'overlay', message, `Remove ${what}: Ichor then builds the image with the overlay.`)];
   }
   const isWritten = {

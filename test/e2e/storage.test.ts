@@ -40,7 +40,7 @@ it('check says how large an image the disk of a worker has room for', async () =
 
   expect(code, stdout).toBe(0);
   expect(stdout).toMatch(
-    /32\.0 GB .* is tight for the images of workloads: .* an image above 11\.5 GB .*install-disk-tight/,
+    /32\.0 GB .* may be too small for the images of workloads: .* an image above 11\.5 GB .*install-disk-tight/,
   );
 });
 

@@ -211,5 +211,5 @@ function smallerHint({ partitions, overByBytes }: DiskBudget): string {
     .toSorted((left, right) => (left.neededBytes > right.neededBytes ? 1 : -1))[0];
   if (volume === undefined || volume.neededBytes <= overByBytes)
     return 'Use a larger disk, or reduce the size of EPHEMERAL.';
-  return `${volume.label} could have ${decimalAndBinarySize(volume.neededBytes - overByBytes)} at most.`;
+  return `Reduce ${volume.label} to ${decimalAndBinarySize(volume.neededBytes - overByBytes)} or less.`;
 }

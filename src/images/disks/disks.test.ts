@@ -192,7 +192,7 @@ test('the example setup exceeds a "2 TB" disk by an exact number of bytes, and f
     {
       rule: 'disk-over-committed',
       message: '2014.7 GB (1876.3 GiB) do not fit on 2000.4 GB (1863.0 GiB): short by 14.3 GB (13.3 GiB)',
-      hint: 'u-blockfile-scratch could have 485.7 GB (452.4 GiB) at most.',
+      hint: 'Reduce u-blockfile-scratch to 485.7 GB (452.4 GiB) or less.',
     },
   ]);
   expect(planDiskBudget({ diskSizeBytes: 2048n * GB, system: UEFI, volumes: SETUP })).toMatchObject({

@@ -56,7 +56,7 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
     {
       ...byRule('install-disk-tight'),
       message:
-        `${describeDisk(disk)} is tight for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${decimalAndBinarySize(ephemeralBytes)}, the kubelet starts evicting at ` +
+        `${describeDisk(disk)} may be too small for the images of ${hasWorkloads ? 'workloads' : 'a control plane'}: EPHEMERAL gets ${decimalAndBinarySize(ephemeralBytes)}, the kubelet starts evicting at ` +
         `${decimalAndBinarySize(evictionBytes)}, and an image needs twice its size during a pull, so an image above ${decimalAndBinarySize(largestImageBytes)} is evicted before it runs`,
       hint: isCapped
         ? `Give EPHEMERAL a maxSize of ${decimalAndBinarySize(wanted - SYSTEM_BYTES)} or more.`
@@ -71,7 +71,7 @@ function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): read
   return [
     {
       ...byRule('install-disk-tight'),
-      message: `${describeDisk(disk)} is tight for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
+      message: `${describeDisk(disk)} may be too small for a node with storage: unused images are not deleted until DiskPressure begins, and under DiskPressure Longhorn uses none of the node’s disks`,
       hint: `Use a disk of ${decimalAndBinarySize(RECOMMENDED_BYTES.storage)} or more, or make the kubelet delete unused images earlier: ${thresholds.join(', ')}.`,
     },
   ];

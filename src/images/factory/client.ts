@@ -147,7 +147,7 @@ function parse<T>(schema: z.ZodType<T>, text: string, what: string): T {
     throw new IchorError(
       'failed',
       `${what}: the response is not from an Image Factory (${messageOf(reason).slice(0, 120)})`,
-      { cause: reason, hint: 'Check the address: something else answers there.' },
+      { cause: reason, hint: 'Check the factory URL: it points to a different service.' },
     );
   }
 }

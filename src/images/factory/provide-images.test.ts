@@ -120,7 +120,7 @@ test('an unreachable factory is an error with a hint if a schematic needs submit
   await scene.provide(wish('w-1'));
   const rejection = expect(scene.provide(wish('w-1'), wish('w-2', { extensions: ['zfs'] }))).rejects;
 
-  expect(scene.said).toEqual([expect.stringContaining('Nothing has to be submitted there')]);
+  expect(scene.said).toEqual([expect.stringContaining('No schematic has to be submitted')]);
   await rejection.toMatchObject({
     code: 'unreachable',
     message: expect.stringContaining('the schematics of w-2,'),

@@ -134,7 +134,7 @@ async function submitNew(
     const { image, nodes } = group;
     const { id } = await factory.submit(image.schematic ?? {}, signal);
     checkId(group, id);
-    report(`${host} has the schematic of ${nodes.join(', ')} now: ${id}`);
+    report(`${host} accepted the schematic of ${nodes.join(', ')}: ${id}`);
   }
 }
 
@@ -175,7 +175,7 @@ async function build(
   const names = nodes.join(', ');
   const host = hostOf(group.factory);
   report(
-    `waiting for ${host} to have the installer of ${names} (Talos ${image.talos}); building a new installer takes a minute or more`,
+    `waiting for ${host} to provide the installer of ${names} (Talos ${image.talos}); building a new installer takes a minute or more`,
   );
   try {
     await factory.buildInstaller(image.urls.installer, signal);
@@ -200,7 +200,7 @@ function handleUnreachableFactory(
   const open = groups.filter(({ image }) => image.schematic !== undefined && !isAlwaysKnown(image, factory));
   if (open.length === 0) {
     report(
-      `warning: ${messageOf(reason)}. Nothing has to be submitted there: the machines pull from ${host} themselves.`,
+      `warning: ${messageOf(reason)}. No schematic has to be submitted, and the machines pull from ${host} themselves.`,
     );
     return;
   }

@@ -86,7 +86,7 @@ test('a network boot has the address on its command line, compressed', async () 
 
 // @proves S2-48
 test('`image explain` says that the public factory shows the address to anyone with the id', async () => {
-  expect((await run(STATIC, 'image', 'explain')).stdout).toMatch(/can be read at the public factory by anyone/);
+  expect((await run(STATIC, 'image', 'explain')).stdout).toMatch(/anyone .* can read .* at the public factory/);
 });
 
 // @proves S2-46 S2-49 S2-17
