@@ -75,7 +75,7 @@ function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaLint
     if (links !== undefined && !links.includes(name)) {
       findings.push({
         ...byRule('meta-link-name'),
-        message: `META 0xa names the link ${name}, and the node has ${links.join(', ')}`,
+        message: `META 0xa names the link ${name}, but the node only has ${links.join(', ')}`,
       });
     } else if (/^eth\d+$/.test(name) && !isClassic) {
       findings.push({
@@ -133,7 +133,7 @@ function privacy({ isPublicFactory }: MetaLintContext): readonly MetaFinding[] {
     {
       ...byRule('meta-public'),
       message:
-        'the schematic holds this network document, needs an image of its own for each node, and can be read at the public factory by anyone who knows its id',
+        'anyone who knows the schematic id can read these network settings at the public factory; they also require a separate image for each node',
       hint: 'To keep the network settings private, use a self-hosted factory, or INSTALLER_META_BASE64 in your own boot script.',
     },
   ];

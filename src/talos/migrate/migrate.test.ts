@@ -152,7 +152,7 @@ test('all interfaces stay if any of their settings cannot be migrated', () => {
   });
 
   expect(text).toContain('interface: bond0');
-  expect(notices.map(({ message }) => message)).toEqual(['stays: wireguard has to be carried over by hand']);
+  expect(notices.map(({ message }) => message)).toEqual(['is not migrated: wireguard has to be carried over by hand']);
 });
 
 test('migrating a second time changes nothing', () => {

@@ -68,7 +68,7 @@ export function convertedField(
 const DELETES: RuleOutcome = {
   targets: [],
   notices: [
-    'stays: it deletes settings that now have documents of their own; write a `$patch: delete` for each of them',
+    'is not migrated: it deletes settings that now have documents of their own; write a `$patch: delete` for each of them',
   ],
   stays: true,
 };

@@ -63,9 +63,9 @@ test.each([
 });
 
 test.each([
-  ['oidc-client-id: b', /^oidc-client-id: stays, .* oidc-issuer-url and oidc-client-id are not both here/],
-  ['authentication-config: /etc/a.yaml', /^authentication-config stays/],
-  ['authorization-mode: Node,Webhook', /^authorization-mode: stays/],
+  ['oidc-client-id: b', /^oidc-client-id: not migrated, .* lacks oidc-issuer-url or oidc-client-id/],
+  ['authentication-config: /etc/a.yaml', /^authentication-config is not migrated/],
+  ['authorization-mode: Node,Webhook', /^authorization-mode: not migrated/],
 ])('an argument that needs manual migration stays, with a notice: %s', (line, notice) => {
   const { notices, text } = migratedArguments([line]);
 

@@ -42,7 +42,7 @@ function argument(name: string, value: unknown): readonly (readonly [string, rea
 function authentication(given: Arguments, gone: Set<string>, notices: string[]): PlainObject | undefined {
   if (given.has('authentication-config'))
     notices.push(
-      'authentication-config stays, and Talos 1.14 refuses it: move the content of its file into a KubeAuthenticationConfig',
+      'authentication-config is not migrated, and Talos 1.14 refuses it: move the content of its file into a KubeAuthenticationConfig',
     );
   const allowsAnonymous = isTrue(given.get('anonymous-auth')?.at(-1));
   if (given.has('anonymous-auth')) gone.add('anonymous-auth');
@@ -63,7 +63,7 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
   if (names.length === 0) return undefined;
   if (url === '' || audience === '') {
     notices.push(
-      `${names.join(', ')}: stays, and Talos 1.14 refuses it: oidc-issuer-url and oidc-client-id are not both here, so write the KubeAuthenticationConfig in the patch that sets them`,
+      `${names.join(', ')}: not migrated, and rejected by Talos 1.14. This patch lacks oidc-issuer-url or oidc-client-id, so write the KubeAuthenticationConfig in the patch that sets them`,
     );
     return undefined;
   }
@@ -107,7 +107,7 @@ function authorization(given: Arguments, notices: string[]): readonly string[] {
     names.every((name) => name === 'authorization-mode') && modes.every((mode) => /^(Node|RBAC)$/.test(mode));
   if (isUsual) return names;
   notices.push(
-    `${names.join(', ')}: stays, and Talos 1.14 refuses it: write a KubeAuthorizerConfig for each authorizer`,
+    `${names.join(', ')}: not migrated, and rejected by Talos 1.14. Write a KubeAuthorizerConfig for each authorizer`,
   );
   return [];
 }

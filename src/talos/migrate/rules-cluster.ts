@@ -76,7 +76,7 @@ export const CLUSTER_RULES: readonly MigrationRule[] = [
   noticeRule(
     '1.14',
     'cluster.extraManifestHeaders',
-    'stays: in 1.14 each KubeExternalManifestConfig has its own headers; put them where they are needed',
+    'is not migrated: in Talos 1.14 each KubeExternalManifestConfig has its own headers; put them where they are needed',
   ),
   convertedField('1.14', 'cluster.inlineManifests', ({ plain }) => inlineManifests(listOf(plain))),
 ];
@@ -101,7 +101,7 @@ function component(path: string, kind: string): readonly MigrationRule[] {
     moved('1.14', `${path}.image`, kind, 'image'),
     moved('1.14', `${path}.env`, kind, 'env'),
     moved('1.14', `${path}.resources`, kind, 'resources'),
-    noticeRule('1.14', `${path}.extraVolumes`, `stays: 1.14 has no equivalent, and refuses ${path} beside a ${kind}`),
+    noticeRule('1.14', `${path}.extraVolumes`, `is not migrated: Talos 1.14 has no equivalent, and refuses ${path} beside a ${kind}`),
   ];
 }
 
@@ -110,7 +110,7 @@ function discovery({ plain }: FoundField): RuleOutcome {
   const service = recordOf(recordOf(registries)['service']);
   const notices =
     recordOf(recordOf(registries)['kubernetes'])['disabled'] === false
-      ? ['the Kubernetes registry is dropped: 1.14 has none']
+      ? ['the Kubernetes registry is dropped: Talos 1.14 has no equivalent']
       : [];
   if (enabled === false || service['disabled'] === true)
     return { targets: [deletion('DiscoveryServiceConfig', 'default')], notices };

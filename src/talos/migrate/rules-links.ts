@@ -19,7 +19,7 @@ type Fields = Readonly<Record<string, unknown>>;
 function interfaces({ plain }: FoundField): RuleOutcome {
   const devices = listOf(plain).map(recordOf);
   const problem = devices.map(reasonToStay).find((reason) => reason !== undefined);
-  if (problem !== undefined) return { targets: [], stays: true, notices: [`stays: ${problem}`] };
+  if (problem !== undefined) return { targets: [], stays: true, notices: [`is not migrated: ${problem}`] };
   return {
     targets: devices.flatMap(deviceDocuments),
     notices: [
@@ -52,7 +52,7 @@ function reasonToStay(device: Fields): string | undefined {
   const lost = Object.keys(bond).find((key) => BOND_FIELDS[key] === undefined && key !== 'interfaces');
   if (lost !== undefined) return `bond.${lost} has to be carried over by hand`;
   const vip = recordOf(device['vip']);
-  return vip['equinixMetal'] === undefined ? undefined : 'a VIP of Equinix Metal has no document';
+  return vip['equinixMetal'] === undefined ? undefined : 'no document kind supports an Equinix Metal VIP';
 }
 
 function deviceDocuments(device: Fields, index: number): readonly Target[] {

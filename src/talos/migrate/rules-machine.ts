@@ -20,7 +20,7 @@ import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 const MANIFESTS_FOLDER: MigrationRule = {
   since: '1.14',
   path: ['machine', 'kubelet', 'disableManifestsDirectory'],
-  apply: () => ({ targets: [], notices: ['is dropped: 1.14 reads static pods from KubeStaticPodConfig only'] }),
+  apply: () => ({ targets: [], notices: ['is dropped: Talos 1.14 reads static pods from KubeStaticPodConfig only'] }),
 };
 
 export const MACHINE_RULES: readonly MigrationRule[] = [
@@ -57,7 +57,7 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
   noticeRule(
     '1.14',
     'machine.kubelet.extraMounts',
-    'stays: 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and put all kubelet settings in machine.kubelet, including defaultRuntimeSeccompProfileEnabled: true. In a cluster file, `kubernetes` determines the kubelet image; elsewhere, set the image too',
+    'is not migrated: Talos 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and put all kubelet settings in machine.kubelet, including defaultRuntimeSeccompProfileEnabled: true. In a cluster file, `kubernetes` determines the kubelet image; elsewhere, set the image too',
   ),
   convertedField('1.14', 'machine.pods', ({ plain }) =>
     listOf(plain).map((pod) => target('KubeStaticPodConfig', { pod: plainOf(pod) }, podName(pod))),
@@ -172,7 +172,7 @@ function installation({ plain }: FoundField): RuleOutcome {
       targets: [],
       stays: true,
       notices: [
-        'stays: UnattendedInstallConfig needs a disk selector that this section does not provide; write the document yourself, with a selector and these settings',
+        'is not migrated: UnattendedInstallConfig needs a disk selector that this section does not provide; write the document yourself, with a selector and these settings',
       ],
     };
   }

@@ -46,7 +46,7 @@ export const NETWORK_RULES: readonly MigrationRule[] = [
   noticeRule(
     '1.12',
     'machine.network.interfaces',
-    'stays: it is still accepted, and the first link document (LinkConfig and the like) switches default DHCP off for every link of the machine',
+    'is not migrated: it is still accepted, and any link document (such as LinkConfig) would disable default DHCP on every link of the machine',
   ),
   moved('1.13', 'machine.network.kubespan.enabled', 'KubeSpanConfig', 'enabled'),
   moved(

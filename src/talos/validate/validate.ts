@@ -55,7 +55,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
     .map((error): ConfigFinding => ({
       ...error,
       severity: 'warning',
-      message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}; the node decides)`,
+      message: `${error.message} (by the rules of Talos v${releaseWithTables(options.talos).patch}; the node may accept it)`,
       isByOlderRules: true,
     }));
   return { load: [], errors: [], warnings: [...uncertainErrors, ...warnings], notices };

@@ -68,7 +68,7 @@ function prefixes(list: Field, route: number, selected: Selected[], context: Rul
       context.error(field, 'a prefix is required');
       continue;
     }
-    if (!isMasked(subnet)) context.error(field, `${quote(text(field))} has bits set beyond its length`);
+    if (!isMasked(subnet)) context.error(field, `${quote(text(field))} has host bits set`);
     for (const other of selected) {
       const isComparable = other.route === route || (isMasked(subnet) && isMasked(other.subnet));
       if (isComparable && overlap(other.subnet, subnet))

@@ -51,7 +51,7 @@ function subnets(list: Field, sizeProblem: SizeCheck, context: RuleContext): voi
 }
 
 function subnetProblem(subnet: Subnet): string | undefined {
-  if (!isMasked(subnet)) return 'has bits set beyond its length';
+  if (!isMasked(subnet)) return 'has host bits set';
   return subnet.width - subnet.bits < MIN_HOST_BITS
     ? `is too small: /${subnet.width - MIN_HOST_BITS} is the smallest`
     : undefined;

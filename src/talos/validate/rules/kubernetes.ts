@@ -73,7 +73,7 @@ function proxyMode(document: Field, context: RuleContext): void {
   if (entries(at(document, 'extraArgs')).length > 0)
     context.warning(
       at(document, 'extraArgs'),
-      'kube-proxy may ignore these arguments because it has a configuration file: use config',
+      'kube-proxy may ignore these arguments because it has a configuration file: use the config field instead',
     );
 }
 
@@ -96,7 +96,7 @@ const PROTECTED_KUBELET_FIELDS = [
 
 export function protectedFields(config: Field, context: RuleContext): void {
   for (const [name, field] of entries(config)) {
-    if (PROTECTED_KUBELET_FIELDS.includes(name)) context.error(field, `Talos sets ${name} of the kubelet itself`);
+    if (PROTECTED_KUBELET_FIELDS.includes(name)) context.error(field, `the kubelet setting ${name} is managed by Talos`);
   }
 }
 
@@ -131,7 +131,7 @@ function authorizer(document: Field, context: RuleContext): void {
     context.error(type, `the type must be one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
   const webhook = at(document, 'webhook');
   const hasWebhook = entries(webhook).length > 0;
-  if (text(type) === 'Webhook' && !hasWebhook) context.error(webhook, 'an authorizer of type Webhook needs webhook');
+  if (text(type) === 'Webhook' && !hasWebhook) context.error(webhook, 'an authorizer of type Webhook needs the webhook field');
   if (text(type) !== 'Webhook' && hasWebhook)
     context.warning(webhook, 'webhook is for authorizers of type Webhook only');
 }

@@ -154,7 +154,7 @@ export function cniSection(document: Field, context: RuleContext): void {
     context.error(at(cni, 'name'), `the CNI must be flannel, custom or none, not ${quote(name)}`);
     return;
   }
-  if (name !== 'custom' && items(urls).length > 0) context.error(urls, `urls are for the CNI custom, not for ${name}`);
+  if (name !== 'custom' && items(urls).length > 0) context.error(urls, `urls is valid only for a custom CNI, not for ${name}`);
   if (name === 'custom') customCni(urls, context);
   if (name === 'flannel') return;
   if (items(at(cni, 'flannel', 'extraArgs')).length > 0)
@@ -168,7 +168,7 @@ export function cniSection(document: Field, context: RuleContext): void {
 }
 
 function customCni(urls: Field, context: RuleContext): void {
-  if (items(urls).length === 0) context.warning(urls, 'the CNI custom should have urls');
+  if (items(urls).length === 0) context.warning(urls, 'a custom CNI should list its manifests in urls');
   for (const manifest of items(urls)) {
     const problem = endpointProblem(text(manifest), context.minor);
     if (problem !== undefined) context.error(manifest, problem);

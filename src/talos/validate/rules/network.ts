@@ -208,10 +208,10 @@ function timeSync(document: Field, context: RuleContext): void {
   const timeout = at(document, 'bootTimeout');
   if (integer(timeout) < 0) context.error(timeout, 'bootTimeout cannot be negative');
   if (isSet(at(document, 'ntp')) && isSet(at(document, 'ptp')))
-    context.error(at(document, 'ptp'), 'time comes from ntp or from ptp, not from both');
+    context.error(at(document, 'ptp'), 'ntp and ptp are mutually exclusive');
   if (!isTrue(at(document, 'ntp', 'useNTS'))) return;
   for (const server of items(at(document, 'ntp', 'servers'))) {
-    if (isIpAddress(text(server))) context.error(server, 'NTS needs servers given by name');
+    if (isIpAddress(text(server))) context.error(server, 'NTS requires host names, not IP addresses');
   }
 }
 
