@@ -55,7 +55,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
   };
 }
 
-/** Argo CD's schema lacks the fields of a newer Kubernetes. Server-side diff keeps them from leaving a sync Unknown. */
+/** Argo CD's built-in schema lacks fields of newer Kubernetes versions. Without server-side diff, such fields make the sync status Unknown. */
 const SERVER_SIDE_DIFF = { 'controller.diff.server.side': 'true' };
 
 function valuesOf({ credentials: { knownHosts } = {} }: ArgoCdWants): Readonly<Record<string, unknown>> {

@@ -37,7 +37,7 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     product: 'cilium',
     title: 'Cilium',
     ...(version === undefined ? {} : { version }),
-    // A local chart has its own version.
+    // A local chart gets no default version, because it declares its own.
     ...(isPath(mirror?.chart ?? '') ? {} : { latest: ciliumFor(cluster.kubernetes) }),
     source: sourceWith(AGENT_CAPABILITIES),
     // Charts before 1.19 do not grant SYSLOG.

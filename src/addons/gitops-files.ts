@@ -64,7 +64,7 @@ function chartArguments(
   return [chart, ...from, '--version', version].map((word) => shellWord(word)).join(' ');
 }
 
-/** Secret values come from shell variables. A rerun applies new values and keeps generated passwords. */
+/** Builds the shell command that creates a Secret from shell variables. A rerun applies new values and keeps generated passwords. */
 function secretCommand(secret: SecretRecipe): string {
   const { namespace, name, labels, text, references, registry, passwords } = secret;
   const flag = registry === undefined ? '--from-literal=' : '--docker-';

@@ -21,7 +21,7 @@ import type { AddonSources } from './sources.ts';
 
 export interface InstallOptions {
   readonly recipeDigest: string;
-  /** Other people's edits may be undone. */
+  /** Allows overwriting manual edits to the add-on's objects. */
   readonly overwrites: boolean;
   /** Objects that have another owner may be adopted. */
   readonly adopts: boolean;
@@ -114,7 +114,7 @@ function needsHelm(chartRequest: ChartRequest, run: Installation): boolean {
   return recorded === undefined ? isLocalChart(chartRequest) : recorded !== chartRequestDigest(chartRequest, run);
 }
 
-/** A mirror of the same chart has the same digest. */
+/** Hashes the chart's name, version, values and local files. The repository is omitted, so switching to a mirror keeps the digest. */
 function chartRequestDigest({ chart, version, values }: ChartRequest, { recipe, digest }: Installation): string {
   return digest(JSON.stringify([chart.split('/').at(-1), version, values, recipe.contents]));
 }

@@ -33,7 +33,7 @@ export interface AddonCall {
   report(message: string): void;
 }
 
-/** How long a plan waits for a repository. */
+/** The time limit for a preview, so that a slow chart repository cannot stall a plan. */
 const PREVIEW_MS = 30_000;
 
 export class AddonInstaller {
@@ -135,7 +135,10 @@ export class AddonInstaller {
     });
   }
 
-  /** Trims the baseline to workloads that still need a restart, and makes the GitOps tool try new credentials. */
+  /**
+   * Runs after a change. Drops the saved config digests (`baseline`) of workloads that need no restart, and makes the GitOps tool try
+   * new credentials.
+   */
   async #finish(recipe: Recipe, before: LiveAddon, call: AddonCall): Promise<void> {
     const {
       session: { objects: server },

@@ -24,10 +24,11 @@ export interface LiveAddon {
   readonly release: HelmRelease | undefined;
   /** The newest revision, which may be failed or pending. */
   readonly latest: HelmRelease | undefined;
+  /** The objects of the Helm release. */
   readonly released: readonly AddonObject[];
   /** The objects that Ichor applies without Helm. */
   readonly plain: readonly AddonObject[];
-  /** Undefined if the add-on is Ichor's, or is not installed. */
+  /** The add-on's owner, if that is not Ichor. Also undefined if the add-on is not installed. */
   readonly otherOwner: Owner | undefined;
   readonly version: string | undefined;
 }
@@ -159,7 +160,7 @@ function findOtherOwner(
   return owners.find(({ kind }) => kind === 'helm') ?? (hasOwn || isUnfinished ? undefined : owners[0]);
 }
 
-/** Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
+/** The installed version. Argo CD and kustomize leave a stale Helm record behind, so for them the version is read from the workloads. */
 function runningVersion(
   { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'version'>,
   core: readonly LiveObject[],

@@ -1,4 +1,4 @@
-/** Compares an add-on in the cluster with the cluster file. An observation holds names, and never a value. */
+/** Compares an add-on in the cluster with the cluster file. The result names objects and keys, but never contains their values. */
 import { isDeepStrictEqual } from 'node:util';
 import { optional } from '../base/record.ts';
 import { editText } from '../kubernetes/addons/conflicts.ts';
@@ -39,7 +39,7 @@ export interface ObserveTools {
   readonly signal: AbortSignal;
 }
 
-/** Undefined if Ichor has never installed the add-on. */
+/** Compares the live add-on with its recipe. Undefined if Ichor has never installed the add-on. */
 export async function observeAddon(
   addon: LiveAddon,
   recipe: Recipe | undefined,
@@ -127,7 +127,7 @@ export function foreignAddon(addon: LiveAddon, recipe: Recipe | undefined): Fore
   };
 }
 
-/** A Job or Pod may delete itself when it has ended. */
+/** True if the object should exist but does not. Jobs and Pods are exempt, because they may be deleted when they finish. */
 export function isMissing({ live, reference }: AddonObject): boolean {
   return live === undefined && !['Job', 'Pod'].includes(reference.kind);
 }

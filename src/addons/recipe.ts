@@ -8,9 +8,9 @@ import type { SecretReference } from '../spec/model.ts';
 export interface Recipe {
   /** `cni`, `gitops`, or the name of the add-on's feature. */
   readonly name: string;
-  /** `cilium`, `argocd`. */
+  /** The product's id, such as `cilium` or `argocd`. */
   readonly product: string;
-  /** `Cilium` */
+  /** The display name, such as `Cilium`. */
   readonly title: string;
   /** The version pinned in the cluster file. If absent, an installed version is kept, and a first install uses `latest`. */
   readonly version?: string;
@@ -67,7 +67,7 @@ export interface SecretRecipe extends Pick<FeatureSecretObject, 'fromEnvironment
 
 export interface ChartSource {
   readonly kind: 'chart';
-  /** Name in the repository, `oci://…`, or a path. */
+  /** The chart's name in `repository`, an `oci://…` URL, or a local path. */
   readonly chart: string;
   readonly repository?: string;
   readonly release: string;

@@ -14,13 +14,13 @@ export function wantedVersion(recipe: Recipe, running: string | undefined): stri
   return source.kind === 'chart' && isLocalChart(source) ? undefined : (version ?? running ?? latest);
 }
 
-/** False if either version is unknown or a range. */
+/** True if two exact versions differ. False if either is unknown or a range. */
 export function isOtherVersion(one = '', other = ''): boolean {
   const areExact = [one, other].every((version) => tryParseVersion(version) !== undefined);
   return areExact && one.replace(/^v/, '') !== other.replace(/^v/, '');
 }
 
-/** Undefined for plain manifests. An adopted release of the same chart keeps its name. */
+/** The chart, version and release to install. Undefined for plain manifests. An adopted release of the same chart keeps its name. */
 export function buildChartRequest(recipe: Recipe, { release, version: running }: LiveAddon): ChartRequest | undefined {
   if (recipe.source.kind !== 'chart') return undefined;
   const version = wantedVersion(recipe, running);
@@ -47,7 +47,7 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
   ];
 }
 
-/** `change Helm value hubble.enabled` */
+/** Describes each difference between the values, such as `change Helm value hubble.enabled`. */
 export function changedValues(running: Fields, wanted: Fields): readonly string[] {
   const [old, fresh] = [new Map(leaves(running)), new Map(leaves(wanted))];
   return [

@@ -33,7 +33,10 @@ export function comparableContent(secret: SecretRecipe, sources: Pick<AddonSourc
   });
 }
 
-/** Keeps the cluster's value for a secret that is unavailable here, and for generated passwords, which running programs already use. */
+/**
+ * Builds the Secret to apply. A key keeps its live value if its reference cannot be resolved on this computer. Generated passwords
+ * are kept too, because running programs already use them.
+ */
 export async function secretToApply(
   secret: SecretRecipe,
   live: LiveObject | undefined,

@@ -14,7 +14,7 @@ export function isSync({ kind }: { readonly kind: string }): boolean {
   return KINDS.includes(kind);
 }
 
-/** Resolves with false if the controller has not answered in time. */
+/** Requests an immediate reconcile of the objects. Resolves with false if the controller has not answered in time. */
 export async function syncNow(
   server: ObjectServer,
   objects: readonly FoundObject[],

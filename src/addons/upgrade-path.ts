@@ -19,7 +19,7 @@ export function disruptsPods({ name }: Recipe): boolean {
   return NETWORK_AND_STORAGE.has(name);
 }
 
-/** Undefined if the version is unchanged, or if another chart replaces the running one. */
+/** The running and the wanted version. Undefined if the version is unchanged, or if another chart replaces the running one. */
 export function versionChange(
   recipe: Recipe,
   { version: from, release, preview }: RunningAddon,

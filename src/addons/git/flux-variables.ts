@@ -2,7 +2,7 @@
 import { fieldsOf, isRecord, listField, textField } from '../../base/record.ts';
 import { documentsOf, type GitDocument, type GitFiles } from './held-chart.ts';
 
-/** Undefined if no Kustomization substitutes variables. */
+/** Collects the `postBuild` variables. Undefined if no Kustomization substitutes variables. */
 export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<string, string> | undefined {
   const orders = documents.flatMap(({ fields }) => {
     const spec = fieldsOf(fields['spec']);
@@ -32,7 +32,7 @@ export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<st
   return new Map(entries.map(([name, value]) => [name, String(value)]));
 }
 
-/** Variables whose value is not in Git stay as written. */
+/** Substitutes the variables in all files. Variables whose value is not in Git stay as written. */
 export function fillIn(files: GitFiles, variables: ReadonlyMap<string, string>): GitFiles {
   return new Map([...files].map(([file, text]) => [file, text.includes('${') ? filled(text, variables) : text]));
 }

@@ -4,7 +4,7 @@ import { isRecord, type Fields } from '../../base/record.ts';
 import type { ChartSource } from '../recipe.ts';
 
 export interface GitChart {
-  /** `HelmRelease cilium (apps/cilium/release.yaml)` */
+  /** Where the chart is declared, for messages: `HelmRelease cilium (apps/cilium/release.yaml)`. */
   readonly place: string;
   /** The path within the repository. */
   readonly file: string;
@@ -22,7 +22,7 @@ export interface GitDocument {
   readonly fields: Fields;
 }
 
-/** Skips templates and other invalid YAML. */
+/** Parses a file's YAML documents. Skips templates and other invalid YAML. */
 export function documentsOf(file: string, text: string): readonly GitDocument[] {
   return kubernetesDocuments(text).flatMap((document) => {
     if (document.errors.length > 0) return [];

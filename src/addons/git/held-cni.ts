@@ -20,7 +20,7 @@ export type CniInGit =
   | { readonly kind: 'unclear'; readonly why: string }
   | { readonly kind: 'held'; readonly chart: GitChart; readonly summary: HeldCniSummary };
 
-/** Omits the values, which may contain secrets. */
+/** A summary of the CNI chart found in Git. It omits the Helm values, which may contain secrets. */
 export interface HeldCniSummary {
   readonly place: string;
   readonly version?: string;
@@ -30,7 +30,7 @@ export interface HeldCniSummary {
   readonly missing: readonly string[];
 }
 
-/** Undefined if the cluster file has no CNI for Ichor to install, or no repository. */
+/** Returns the CNI that Ichor must install and the GitOps repository. Undefined if the cluster file lacks either. */
 export function cniAndRepository(
   cluster: Cluster,
 ): { readonly wants: CniWants; readonly repository: RepositoryWants } | undefined {
@@ -139,7 +139,7 @@ function lastPathSegment(path: string): string {
   return path.replace(/\/+$/, '').split('/').at(-1) ?? path;
 }
 
-/** The same chart may be in the repository twice, as in a folder for the first install. */
+/** Removes duplicates. A repository may declare the same chart twice, for example again in a bootstrap folder. */
 function distinctCharts(charts: readonly GitChart[]): readonly GitChart[] {
   const keyOf = ({ version, source, unknown }: GitChart): string => JSON.stringify([version, source, unknown]);
   return charts.filter((chart, index) => charts.findIndex((other) => keyOf(other) === keyOf(chart)) === index);
@@ -152,7 +152,7 @@ function chartsForThisCluster(
   path = '',
 ): readonly GitChart[] {
   const folders = new Set([resolveInRepository('', path) ?? '']);
-  // The set grows during iteration.
+  // The loop also visits the folders that it adds, so references are followed transitively.
   for (const folder of folders)
     for (const { file, fields } of documents)
       if (isBelow(folder, file)) for (const next of referencedPaths(file, fields)) folders.add(next);

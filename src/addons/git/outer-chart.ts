@@ -10,12 +10,12 @@ export interface Dependency {
   readonly unknown: readonly string[];
 }
 
-/** Empty if the folder has no chart. */
+/** The `dependencies` entries of the folder's Chart.yaml. Empty if the folder has no chart. */
 export function dependenciesOf(folder: string, files: GitFiles): readonly Fields[] {
   return listField(valuesIn(files.get(`${prefixOf(folder)}Chart.yaml`)), 'dependencies').filter(isRecord);
 }
 
-/** `values` override the wrapper chart's `values.yaml`. */
+/** Resolves a wrapper chart's enabled dependencies. `values` override the wrapper chart's `values.yaml`. */
 export function dependencies(folder: string, files: GitFiles, values: Fields): readonly Dependency[] {
   const all = merge(valuesIn(files.get(`${prefixOf(folder)}values.yaml`)), values);
   const locked = listField(valuesIn(files.get(`${prefixOf(folder)}Chart.lock`)), 'dependencies').filter(isRecord);
@@ -39,7 +39,7 @@ export function dependencies(folder: string, files: GitFiles, values: Fields): r
   });
 }
 
-/** The first `condition` path that resolves to a boolean decides. */
+/** True if the values disable this dependency. The first `condition` path that resolves to a boolean decides. */
 function isDisabled(entry: Fields, values: Fields): boolean {
   const paths = (textField(entry, 'condition') ?? '').split(',').map((path) => path.trim());
   const conditionValues = paths.map((path) => path.split('.').reduce<unknown>((at, key) => fieldsOf(at)[key], values));

@@ -62,7 +62,7 @@ export async function chartVersion(
   return /^version: "?([^"\s]+)/m.exec(output)?.[1];
 }
 
-/** Helm does not wait for pods: the step observes them. */
+/** Builds `helm upgrade --install`. It omits `--wait`, because the plan step watches the pods itself. */
 export function upgradeCommand(source: ChartRequest, labels: Readonly<Record<string, string>>): HelmCommand {
   const marks = Object.entries(labels).map((label) => label.join('='));
   const flags = ['--install', '--reset-values', '--skip-crds', HOOK_TIMEOUT, `--labels=${marks.join()}`];

@@ -34,7 +34,7 @@ const ACCOUNT_FILES = '/var/run/secrets/kubernetes.io/serviceaccount';
 const PAUSE_MS = 1_000;
 const REMOVAL_MS = 10_000;
 
-/** Listed in removal order, permissions first. */
+/** The Helm pod and its supporting objects, in removal order: permissions first. */
 const HELM_POD_OBJECTS: readonly ObjectAddress[] = [
   { apiVersion: `${RBAC}/v1`, plural: 'clusterrolebindings', name: NAME },
   ...['serviceaccounts', 'secrets', 'pods'].map((plural) => ({ apiVersion: 'v1', plural, ...PLACE })),

@@ -14,7 +14,7 @@ export interface HelmCommand {
 /** Resolves with the standard output. Fails with `not-found` if Helm is not installed. */
 export type Helm = (command: HelmCommand, session: KubernetesSession, signal: AbortSignal) => Promise<string>;
 
-/** Helm's own `--timeout` applies to each hook, and is shorter. */
+/** The time limit for a whole Helm command. Helm's own `--timeout` is shorter, and applies to each hook. */
 export const HELM_DEADLINE_MS = 15 * 60_000;
 
 export function changesCluster({ args: [verb] }: HelmCommand): boolean {
@@ -26,7 +26,7 @@ export const CLIENT_SIDE_APPLY_SCRIPT = `[ "$1" != upgrade ] || case "$(helm ver
 
 const API_OUTAGE = /cluster unreachable|etcdserver: |\/apis?\/[^"]*": (?:dial tcp|.*EOF|.*connection (?:reset|lost))/i;
 
-/** An outage of the API server gets the code `unreachable`, so that the step tries again. */
+/** Builds the error for a failed Helm command. An API server outage gets the code `unreachable`, so that the step retries. */
 export function helmFailure(command: HelmCommand, output: string): IchorError {
   const { args, source } = command;
   const errorText = output.slice(Math.max(output.search(/^Error: /m), 0)).replace(/^Error: /, '');

@@ -40,7 +40,10 @@ export interface HelmOptions {
 const NOT_FOUND = 127;
 const CREDENTIAL_API = 'client.authentication.k8s.io/v1';
 
-/** Kills Helm when descriptor 3 closes. That also happens when Ichor is killed, so no orphaned Helm overlaps with the next run. */
+/**
+ * A wrapper script that kills Helm when file descriptor 3 closes. The descriptor also closes when Ichor is killed, so an orphaned
+ * Helm cannot overlap with the next run.
+ */
 const SUPERVISOR = `command -v helm >/dev/null || exit ${NOT_FOUND}
 ${CLIENT_SIDE_APPLY_SCRIPT}
 exec 4<&0
@@ -80,7 +83,10 @@ function kubeconfigFor({ host }: KubernetesTarget, { socket, credentials, proxy 
   );
 }
 
-/** Keeps the user's repository logins and proxy. Drops variables that select another cluster or storage, or print values. */
+/**
+ * Builds Helm's environment. Keeps the user's repository logins and proxy, but drops the variables that would select another cluster
+ * or release storage, or print chart values.
+ */
 function environmentFor(env: Environment, access: ApiAccess | undefined): Environment {
   const kept = Object.fromEntries(
     Object.entries(env).filter(([name]) => !/^HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)/.test(name)),

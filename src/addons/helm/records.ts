@@ -16,7 +16,7 @@ export function isIchorsRevision(release: HelmRelease): boolean {
   );
 }
 
-/** Ichor 0.1 and 0.2 wrote the record themselves. */
+/** True if the release record was written directly by Ichor 0.1 or 0.2, not by Helm. */
 export function isLegacyRecord({ secret }: HelmRelease): boolean {
   return secret.metadata.annotations?.[ADDON_ANNOTATION] !== undefined;
 }
@@ -63,7 +63,7 @@ export async function changeRecord(
   await server.merge(addressOf(secret), { data, metadata: { labels, resourceVersion } }, { signal });
 }
 
-/** Helm forgets the release. Its objects stay. */
+/** Deletes a release's records, so that Helm forgets the release. The deployed objects stay. */
 export async function removeRecords(server: ObjectServer, place: NamespacedName, signal: AbortSignal): Promise<void> {
   for (const secret of await allRecords(server, place, signal))
     await server.remove(addressOf(secret), secret.metadata.uid, { signal });

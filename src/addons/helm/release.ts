@@ -141,7 +141,7 @@ export async function restoreObjects(
   }
 }
 
-/** Returns the objects that stay because they hold data. `announce` runs before the chart's clean-up hooks. */
+/** Uninstalls a release, and returns the objects that are kept because they hold data. `announce` runs before the chart's clean-up hooks. */
 export async function uninstallRelease(
   storage: NamespacedName,
   run: HelmRun,
