@@ -6,7 +6,7 @@ export function releaseOfBuild(tag: string): string | undefined {
   return release === undefined ? undefined : `v${release}`;
 }
 
-/** The version by which a build is compared with others. */
+/** The version to use in comparisons. A custom build counts as the release that it was built from. */
 export function comparedVersion(version: string): string {
   return releaseOfBuild(version) ?? version;
 }

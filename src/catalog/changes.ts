@@ -50,6 +50,7 @@ export interface UpgradingNode {
 }
 
 interface Change extends UpgradeNote {
+  /** True if the note applies to this node. */
   readonly about: (node: UpgradingNode) => boolean;
   /** Selects the affected upgrades. Default: those that cross into `version`. */
   readonly on?: (from: string, to: string) => boolean;

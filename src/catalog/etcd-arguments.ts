@@ -9,14 +9,14 @@ import { isAtLeastMinor, minorOf } from './version.ts';
 import { RELEASES, isBeyondTables } from './versions.ts';
 
 export interface EtcdSettings {
-  /** Names, without dashes. */
+  /** The names of etcd's extra arguments, without leading dashes. */
   readonly args: readonly string[];
   /** The etcd image, if the config overrides it. */
   readonly image?: string | undefined;
 }
 
 export interface EtcdProblem {
-  /** Absent if the problem is the image. */
+  /** The argument at fault. Absent if the etcd image is at fault. */
   readonly argument?: string;
   /** Completes the sentence "etcd does not start with …". */
   readonly text: string;
@@ -103,7 +103,10 @@ function removedFlagReason(argument: string, etcd: string | undefined): Reason |
   return successor === undefined ? { why } : { why, hint: `Write \`${successor}\`, which etcd 3.6 knows too.` };
 }
 
-/** `isListed` means that the flag list is for exactly this etcd. A later patch release or another image may have more flags. */
+/**
+ * Reports a flag that etcd does not have. `isListed` is true if the catalogue's flag list is for exactly this etcd build; a later
+ * patch release or a custom image may have more flags.
+ */
 function unknown(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
   const flags = etcd === undefined ? undefined : etcdFlags(minorOf(etcd));
   if (etcd === undefined || flags === undefined || flags.includes(argument)) return undefined;

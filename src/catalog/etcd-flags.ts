@@ -36,7 +36,7 @@ experimental-stop-grpc-service-on-defrag experimental-txn-mode-write-with-shared
 experimental-warning-apply-duration experimental-warning-unary-request-duration
 experimental-watch-progress-notify-interval`;
 
-/** Undefined for a minor that is not listed. */
+/** The flags that an etcd minor accepts. Undefined if there is no list for that minor. */
 export function etcdFlags(minor: string): readonly string[] | undefined {
   const lists: Readonly<Record<string, string>> = { '3.6': COMMON + UNTIL_3_6, '3.7': COMMON };
   return lists[minor]?.trim().split(/\s+/);

@@ -3,7 +3,7 @@ import type { RuleId } from '../reference/rules/rules.ts';
 
 export interface CatalogFinding {
   readonly severity: 'error' | 'warning' | 'notice';
-  /** Stable, kebab-case: `extension-renamed`. */
+  /** A stable rule id in kebab-case, such as `extension-renamed`. */
   readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;

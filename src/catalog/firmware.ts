@@ -1,11 +1,11 @@
 /** Finds the extension for a firmware file that the kernel did not find. The base image has no firmware at all. */
 
 export interface MissingFirmware {
-  /** As the kernel names it: `rtl_nic/rtl8125b-2.fw`. */
+  /** The firmware file as the kernel log names it: `rtl_nic/rtl8125b-2.fw`. */
   readonly file: string;
   /** Kernel's own name of the device or driver: `r8169 0000:02:00.0`. */
   readonly device?: string;
-  /** Absent when no official extension is known to have it. */
+  /** The official extension that provides the file, if one is known. */
   readonly extension?: string;
   readonly line: string;
 }

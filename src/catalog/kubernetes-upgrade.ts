@@ -41,7 +41,7 @@ export function retagImage(image: string, version: string): string {
 /** The arguments that a component was started with. */
 export interface ComponentFlags {
   readonly component: KubernetesComponent;
-  /** Names, without dashes. */
+  /** Flag names, without leading dashes. */
   readonly flags: readonly string[];
   readonly gates: readonly string[];
   readonly admissionPlugins: readonly string[];
@@ -67,7 +67,7 @@ export function removedSettings(
   ];
 }
 
-/** Ignores arguments that Talos reserves, because Talos updates those itself. */
+/** True if Kubernetes `to` has removed the argument. Ignores arguments that Talos reserves, because Talos updates those itself. */
 function isGone(component: KubernetesComponent, name: string, to: string): boolean {
   return argumentProblem(component, name, to)?.isRemoval === true;
 }

@@ -3,7 +3,7 @@
 export interface NetbootSymptom {
   readonly id: string;
   readonly title: string;
-  /** As shown on the machine's screen, or in the log of a server. */
+  /** The messages that identify this symptom on the machine's screen or in a server's log. */
   readonly texts: readonly string[];
   readonly causes: readonly SymptomCause[];
 }

@@ -11,7 +11,7 @@ export interface TalosRelease {
   readonly latest?: string;
   /** Set if `src/gen/talos` has document tables for this release. The conformance tests then compare Ichor with the release's Go library. */
   readonly hasTables?: true;
-  /** The release whose extensions were read, if it is older than `patch`. */
+  /** The release from which the catalogue's extension list was taken, if it is older than `patch`. */
   readonly extensionsReadAt?: string;
   readonly kubernetesDefault: string;
   readonly kubernetesOldest: string;
@@ -93,7 +93,7 @@ export const RELEASE_ROWS = [
     linux: '6.18.51',
     upgradesFrom: '1.12',
   },
-  // Read from the sources of its beta, not tested. Kubernetes 1.38 was not released then, so the default is the newest 1.37.
+  // Taken from the source code of the 1.15 beta, and not tested. Kubernetes 1.38 was not out yet, so the default is the newest 1.37.
   {
     minor: '1.15',
     patch: '1.15.0',

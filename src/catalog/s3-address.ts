@@ -8,7 +8,7 @@ export function parseS3Address(text: string): { readonly bucket: string; readonl
 }
 
 export interface S3Store {
-  /** Undefined for AWS. */
+  /** The URL of an S3-compatible store. Undefined for AWS S3 itself. */
   readonly endpoint: string | undefined;
   readonly region: string;
 }

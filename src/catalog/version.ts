@@ -9,7 +9,7 @@ export interface Version {
   readonly prerelease?: string;
 }
 
-/** With or without `v`; the patch may be missing and is then 0. */
+/** Parses a version. The `v` prefix is optional, and a missing patch number defaults to 0. */
 export function parseVersion(text: string): Version {
   const version = tryParseVersion(text);
   if (version !== undefined) return version;

@@ -29,7 +29,7 @@ export function releaseOf(talos: string): TalosRelease | undefined {
   return RELEASES.find(({ minor }) => minor === wanted);
 }
 
-/** The release whose tables are used for this version. */
+/** The Talos release whose config schemas (document tables) apply to this version. */
 export function releaseWithTables(talos: string): typeof NEWEST {
   const found = tryParseVersion(talos) && WITH_TABLES.findLast(({ minor }) => isAtLeastMinor(talos, minor));
   if (found !== undefined) return found;
@@ -65,7 +65,7 @@ export function recommendedRelease(minor: string = NEWEST.minor): string {
 }
 
 export interface KubernetesRange {
-  /** Minors, both inclusive. */
+  /** The supported Kubernetes minors range from `oldest` to `newest`, inclusive. */
   readonly oldest: string;
   readonly newest: string;
   /** The Kubernetes version that `talosctl gen config` uses by default. Absent if Talos is newer than the catalogue. */
@@ -112,7 +112,7 @@ export function lintKubernetes(talos: string, kubernetes: string): readonly Cata
 }
 
 interface KnownBad {
-  /** First affected and first good version. */
+  /** `from` is the first affected version, and `until` is the first fixed one. */
   readonly from: string;
   readonly until: string;
   readonly severity: 'error' | 'warning';
@@ -140,12 +140,12 @@ const KNOWN_BAD: readonly KnownBad[] = [
   },
 ];
 
-/** True for a minor after the newest one with tables. */
+/** True if the Talos minor is newer than every minor for which Ichor has config schemas (document tables). */
 export function isNewerThanCatalogue(talos: string): boolean {
   return compareVersions(minorOf(talos), NEWEST.minor) > 0;
 }
 
-/** True for a release that came after the list of extensions was read. */
+/** True if the Talos release is newer than the one from which the catalogue's extension list was taken. */
 export function isBeyondCatalogue(talos: string): boolean {
   const known = releaseOf(talos);
   return (

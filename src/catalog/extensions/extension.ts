@@ -22,13 +22,13 @@ export interface Extension {
   /** core: supported by Sidero; extra: best effort; contrib: by the community, dropped from a release when it does not build. */
   readonly tier: 'core' | 'extra' | 'contrib' | 'deprecated';
   readonly purpose: string;
-  /** First Talos version that has it. `1.9` also means earlier versions: the catalogue begins there. */
+  /** The first Talos version with this extension. `1.9` means 1.9 or earlier, because the catalogue starts at 1.9. */
   readonly since: string;
   readonly arch: 'both' | 'amd64' | 'arm64';
   /** Modules that must be listed under `machine.kernel.modules`; udev loads all others. */
   readonly modules?: readonly string[];
   readonly modulesNote?: string;
-  /** Service ids, with `ext-`. */
+  /** The ids of the extension's services, including the `ext-` prefix. */
   readonly services?: readonly string[];
   readonly config?: ExtensionConfig;
   readonly note?: string;

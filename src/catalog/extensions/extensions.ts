@@ -58,7 +58,7 @@ export type ExtensionLookup =
   | { readonly kind: 'unavailable'; readonly extension: Extension; readonly since: string }
   | { readonly kind: 'unknown'; readonly name: string; readonly nearest: readonly string[] };
 
-/** Accepts `name` with or without `siderolabs/`. The factory's own list for the version is authoritative. */
+/** Looks up an extension, with or without the `siderolabs/` prefix. If the Image Factory's list differs from the catalogue, the factory is right. */
 export function findExtension(name: string, talos: string): ExtensionLookup {
   const short = shortName(name);
   const extension = BY_NAME.get(short);
@@ -76,7 +76,7 @@ export function findExtension(name: string, talos: string): ExtensionLookup {
   };
 }
 
-/** Without `siderolabs/`. */
+/** Strips the `siderolabs/` prefix from an extension name. */
 export function shortName(name: string): string {
   return name.startsWith('siderolabs/') ? name.slice('siderolabs/'.length) : name;
 }

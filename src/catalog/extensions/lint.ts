@@ -11,7 +11,7 @@ import { extensionSource, type Extension } from './extension.ts';
 import { describeLookup, findExtension } from './extensions.ts';
 
 export interface ExtensionUse {
-  /** As written, with or without `siderolabs/`. */
+  /** Extension names as the user wrote them, with or without `siderolabs/`. */
   readonly extensions: readonly string[];
   readonly platform: string;
   readonly talos: string;

@@ -44,7 +44,7 @@ export interface FeatureSecretObject {
 }
 
 export type FeatureProof =
-  /** The API must list one such object per node. */
+  /** The test passes if the Kubernetes API lists one object of this resource type per node. */
   | { readonly what: string; readonly apiVersion: string; readonly plural: string }
   /** A single pod, given as a template with `metadata` and `spec`, must succeed. */
   | { readonly what: string; readonly namespace: string; readonly pod: FeatureDocument }

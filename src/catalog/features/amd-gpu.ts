@@ -91,7 +91,7 @@ const OPERATOR = {
   values: OPERATOR_VALUES,
 } as const satisfies FeatureChart;
 
-/** The plain plugin suits Radeon and Ryzen, and the operator targets Instinct. Each node's options choose between them. */
+/** The device plugin suits Radeon and Ryzen GPUs, and the ROCm operator targets Instinct GPUs. Each node's `operator` option selects one. */
 function amdAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const plain = uses.filter((use) => !hasOperator(use));
   const proof = {

@@ -18,9 +18,9 @@ const NAME = 'talos-backup';
 /** Talos writes a ServiceAccount's talosconfig into a Secret of the same name. */
 const ACCOUNT = 'talos-backup-talosconfig';
 const BUCKET_KEYS = 'talos-backup-s3';
-/** This release accepts only one recipient and inverts USE_PATH_STYLE. Later builds fix both. */
+/** This talos-backup release accepts only one age recipient, and inverts USE_PATH_STYLE. Later builds fix both. */
 const LAST_RELEASE = 'v0.1.0-beta.3';
-/** This build has another S3 client, which sends no trailing checksums. */
+/** This talos-backup build uses a different S3 client, which sends no trailing checksums. */
 const LATER_BUILD = 'v0.1.0-beta.3-5-g07d09ec';
 /** Stores that are reported to refuse the checksums of the release's AWS SDK (siderolabs/talos-backup#36, google/go-cloud#3535). */
 const STORES_WITHOUT_CHECKSUMS = /\.(linodeobjects|your-objectstorage)\.com$/;
@@ -228,7 +228,7 @@ function backupPodSpec({ cluster: { name, backup } }: FeatureUse, version: strin
   };
 }
 
-/** Cilium never matches a CIDR rule against a node, so the usual rule for the Talos API lets nothing through. */
+/** A policy that lets the backup job reach the Talos API. The usual CIDR rule would not work, because Cilium never matches CIDRs against nodes. */
 function ciliumPolicy(use: FeatureUse): FeatureFile {
   return {
     name: 'cilium-network-policy.yaml',

@@ -25,6 +25,7 @@ export interface FeatureOption {
   readonly sample?: string;
 }
 
+/** A feature as configured on one node. */
 export interface FeatureUse {
   readonly options: FeatureOptions;
   readonly node: FeatureNode;
@@ -144,7 +145,7 @@ export interface FeatureDefinition {
   readonly title: string;
   readonly options: Readonly<Record<string, FeatureOption>>;
   readonly image?: (use: FeatureUse) => FeatureImage;
-  /** Called with resolved secrets. */
+  /** Builds the feature's machine config. Secret options are already resolved when this is called. */
   readonly config?: (use: FeatureUse) => FeatureConfig;
   /** If there is a gate, the node's initial config omits the `containerd` fragment. */
   readonly gate?: (use: FeatureUse) => FeatureGate | undefined;

@@ -73,7 +73,10 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
   source: 'https://github.com/containerd/containerd/blob/main/docs/snapshotters/blockfile.md',
 };
 
-/** Defaults to blockfile if a scratch file is expected: `after` names a volume for it, or `install` creates it. */
+/**
+ * The containerd snapshotter to configure. Defaults to blockfile if the `after` option names a volume for its scratch file, or the
+ * `install` option creates that file.
+ */
 function snapshotterOf(use: FeatureUse): string | undefined {
   const hasScratch = volumeOf(use) !== undefined || addonInstallOptions(use.options) !== undefined;
   return textOption(use.options, 'snapshotter') ?? (hasScratch ? 'blockfile' : undefined);

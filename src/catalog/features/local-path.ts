@@ -10,7 +10,10 @@ const VERSION = 'v0.0.37';
 const PROVISIONER = 'rancher.io/local-path';
 /** The name in both the upstream manifest and the chart. */
 const CONFIG_MAP = 'local-path-config';
-/** The namespace in the upstream manifest. `changes` use it too, and are moved along with the manifest's objects. */
+/**
+ * The namespace that the upstream manifest hard-codes. Ichor's patches (`changes`) use it too, and move to the target namespace
+ * along with the manifest's objects.
+ */
 const UPSTREAM = 'local-path-storage';
 
 export const LOCAL_PATH: FeatureDefinition = {

@@ -111,7 +111,7 @@ export const LLDPD: FeatureDefinition = {
   config: ({ options }) => ({
     documents: [
       serviceConfig('lldpd', {
-        // The service waits for the file; its content may be a comment.
+        // lldpd does not start until this file exists, so the default is a file with just a comment.
         configFiles: [
           { mountPath: '/usr/local/etc/lldpd/lldpd.conf', content: textOption(options, 'config') ?? '# defaults\n' },
         ],

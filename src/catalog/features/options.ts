@@ -9,7 +9,7 @@ import type { FeatureDefinition, FeatureOption, FeatureOptions, FeatureRemark, F
 /** Options that every feature accepts. */
 const SHARED_OPTIONS: readonly string[] = ['after', 'install'];
 
-/** `isReference` returns true for a secret reference. */
+/** Validates a feature's options. `isReference` returns true for a secret reference. */
 export function checkOptions(
   definition: FeatureDefinition,
   options: FeatureOptions,

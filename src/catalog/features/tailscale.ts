@@ -44,7 +44,7 @@ export const TAILSCALE: FeatureDefinition = {
   remind,
   checks: ({ options, cluster }) => [
     { kind: 'link', prefix: 'tailscale0' },
-    // A Headscale server may have another range.
+    // Skip the range check for Headscale, which may assign addresses outside 100.64.0.0/10.
     options['loginServer'] === undefined
       ? { kind: 'link-address', prefix: 'tailscale0', range: '100.64.0.0/10' }
       : { kind: 'link-address', prefix: 'tailscale0' },

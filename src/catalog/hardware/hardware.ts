@@ -88,7 +88,7 @@ function fits(detect: Detection, inventory: MachineInventory): boolean {
   return (detect.pci ?? []).some((pattern) => inventory.pci.some((device) => matches(pattern, device)));
 }
 
-/** SMBIOS says `Advanced Micro Devices, Inc.`, CPUID `AuthenticAMD`. */
+/** AMD has two spellings: `Advanced Micro Devices, Inc.` in SMBIOS, and `AuthenticAMD` in CPUID. */
 function matchesManufacturer(reported: string | undefined, maker: string): boolean {
   if (reported === undefined) return false;
   return reported.includes(maker) || (maker === 'AMD' && reported.includes('Advanced Micro Devices'));

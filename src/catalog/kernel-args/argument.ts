@@ -1,7 +1,7 @@
 /** An entry of the catalogue for one kernel argument. */
 
 export interface KernelArgument {
-  /** Without value: `talos.config`. */
+  /** The argument's name without its value, such as `talos.config`. */
   readonly key: string;
   readonly meaning: string;
   /** The behaviour if the argument is absent. */

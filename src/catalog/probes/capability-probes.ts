@@ -11,7 +11,7 @@ export function probesOfHardware(profile: HardwareProfile, talos: string): reado
   return [...derivedProbes(settings, talos), ...checks].filter((probe) => isForTalos(probe, talos));
 }
 
-/** The options need not be resolved: no probe holds a secret. */
+/** All probes of a feature. Secret options may be unresolved, because no probe contains a secret. */
 export function probesOfFeature(definition: FeatureDefinition, use: FeatureUse): readonly Probe[] {
   const { talos } = use.node;
   const own = definition.checks?.(use) ?? [];
