@@ -16,7 +16,7 @@ export interface ResolvedProfiles {
   readonly findings: readonly CatalogFinding[];
 }
 
-/** Hardware that the catalogue does not know is an error. */
+/** Looks up the requested hardware profiles. Throws if a name is not in the catalogue. */
 export function resolveProfiles(request: ImageRequest): ResolvedProfiles {
   const profiles: HardwareProfile[] = [];
   for (const name of request.hardware ?? []) {

@@ -18,7 +18,7 @@ export interface ListDiff {
 /** Rows of `ExtensionStatuses` that are not real extensions. */
 const NOT_EXTENSIONS: readonly string[] = ['schematic', 'modules.dep'];
 
-/** Names with or without `siderolabs/`. */
+/** Compares two extension lists. The `siderolabs/` prefix is optional. */
 export function diffExtensions(running: readonly string[], wanted: readonly string[]): ListDiff {
   return diffLists(
     running.map(shortName).filter((name) => !NOT_EXTENSIONS.includes(name)),
@@ -29,7 +29,7 @@ export function diffExtensions(running: readonly string[], wanted: readonly stri
 /** The image as the node reports it. Unreadable facts are absent. */
 export interface RunningImage {
   readonly talos: string;
-  /** The version of the extension row `schematic`; absent on an image that no factory built. */
+  /** The schematic id, which Talos reports as the version of the pseudo-extension `schematic`. Absent if no factory built the image. */
   readonly schematic?: string;
   readonly extensions: readonly string[];
   /** The kernel arguments of the running schematic, from the extension row `schematic`. */
@@ -46,9 +46,9 @@ export interface WantedImage {
   readonly talos: string;
   readonly schematicId: string;
   readonly schematicIdOlder?: string;
-  /** Absent where only the schematic's id is known. */
+  /** The `contentId()` of the wanted schematic. Absent if Ichor knows the schematic's id but not its content. */
   readonly contentId?: string;
-  /** Absent where only a schematic's id is known, or for a custom installer whose extensions the spec does not name. */
+  /** The wanted extensions. Absent if just a schematic id is known, or if the spec lists none for a custom installer. */
   readonly extensions?: readonly string[];
   /** The schematic's kernel arguments, if known. */
   readonly kernelArgs?: readonly string[];
@@ -116,7 +116,7 @@ function contentReasons(running: RunningImage, wanted: WantedImage, extensions: 
   if (!isFactoryImage(wanted))
     return added.length + removed.length === 0 ? [] : [{ kind: 'extensions', added, removed }];
   const ids = [wanted.schematicId, wanted.schematicIdOlder].filter((id) => id !== undefined);
-  // The release's own images report no schematic, and have the content of the empty one.
+  // Stock Talos images report no schematic. They are equivalent to the empty schematic.
   const isPlain = running.schematic === undefined && running.extensions.length === 0;
   const isSame =
     (running.schematic !== undefined && ids.includes(running.schematic)) ||

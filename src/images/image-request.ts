@@ -33,7 +33,7 @@ export interface ImageRequest {
 export interface ImagePart {
   readonly kind: 'extension' | 'kernel-argument' | 'kernel-module' | 'sysctl' | 'meta' | 'overlay';
   readonly text: string;
-  /** `hardware amd-gpu`, `feature tailscale`, `image.extensions` … */
+  /** The setting that added this component: `hardware amd-gpu`, `feature tailscale`, `image.extensions` … */
   readonly because: string;
   readonly purpose: string;
   readonly source?: string;

@@ -161,7 +161,10 @@ function contentOf(
   }
 }
 
-/** The user's list keeps its order, because the schematic id depends on it. If features add to the list, it is sorted. */
+/**
+ * Adds the features' extensions to the user's list, and sorts it. With nothing to add, the order is kept, because the schematic id
+ * depends on it.
+ */
 function withFeatures(written: readonly string[], added: readonly string[]): readonly string[] {
   if (added.length === 0) return written;
   const own = new Set(written.map(shortName));

@@ -23,7 +23,7 @@ export function pinnedImageFindings(cluster: Cluster): readonly Finding[] {
 interface Pin {
   /** The pin's name in messages. */
   readonly what: string;
-  /** Absent for an installer that no factory has built. */
+  /** The pinned schematic id. Absent for a custom installer that no factory built. */
   readonly id?: string;
 }
 

@@ -32,12 +32,12 @@ export interface ImagePlan {
   readonly platform: string;
   readonly arch: Arch;
   readonly secureboot: boolean;
-  /** Absent when the request names an id. */
+  /** The schematic's content. Absent if the request gives a schematic id instead. */
   readonly schematic?: Schematic;
   readonly schematicId: string;
   /** The schematic's id on Image Factory 1.4.0 and older. Set if it differs from the current id. */
   readonly schematicIdOlder?: string;
-  /** Short names. */
+  /** Extension names, without `siderolabs/`. */
   readonly extensions: readonly string[];
   /** As written in the schematic. */
   readonly kernelArgs: readonly string[];

@@ -3,7 +3,7 @@ import { parseInstallerImage } from './urls.ts';
 
 export type InstallerVerdict = 'same' | 'differs' | 'unknown';
 
-/** Assumes that the node already reports the wanted version and schematic or extensions. */
+/** Decides whether two references name the same installer. Assumes that the node already reports the wanted version and schematic or extensions. */
 export function compareInstallers(installed: string, wanted: string): InstallerVerdict {
   if (![installed, wanted].some(isCustomInstaller)) return 'same';
   const [one, other] = [partsOf(installed), partsOf(wanted)];

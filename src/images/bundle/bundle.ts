@@ -14,7 +14,7 @@ const asset = z.object({ schematicId: sha256, talos: z.string(), file: z.string(
 const blob = z.object({ sha256, sizeBytes: z.number() });
 const manifest = z.object({ sha256, sizeBytes: z.number(), mediaType: z.string() });
 const image = z.object({
-  /** As written in configs. */
+  /** The image reference, as written in machine configs. */
   reference: z.string(),
   host: z.string(),
   repository: z.string(),
@@ -51,7 +51,7 @@ export async function readBundle(folder: string): Promise<Bundle> {
   }
 }
 
-/** Written last, so that a folder with this file is complete. */
+/** Writes the bundle's index file. Call this last, because the file's presence marks the bundle as complete. */
 export async function writeBundle(folder: string, content: Bundle): Promise<void> {
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, `${FILE}.new`), `${JSON.stringify(content, null, 2)}\n`);

@@ -10,7 +10,7 @@ import { schematicId } from '../../talos/schematic/schematic.ts';
 import { blobPath, readBundle } from './bundle.ts';
 import type { Bundle, BundledImage } from './bundle.ts';
 
-/** The bundle is read once; files are streamed. */
+/** Creates the HTTP app. It reads the bundle's index once at startup, and streams files on request. */
 export async function createBundleServer(folder: string): Promise<Hono> {
   const bundle = await readBundle(folder);
   const app = new Hono();

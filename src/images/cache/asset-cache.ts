@@ -46,7 +46,7 @@ export interface CachedAsset {
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly kind: AssetKind;
-  /** False when this call downloaded it. */
+  /** False if this call had to download the file. */
   readonly wasCached: boolean;
 }
 
@@ -96,7 +96,7 @@ async function get(options: AssetCacheOptions, request: AssetRequest): Promise<C
 }
 
 const LOCK_POLL_MS = 200;
-/** Twice the time that a download waits for the factory to build an image. */
+/** How long to wait for another process's stalled download. This is twice the time that a download waits for the factory to build an image. */
 const LOCK_STALL_MS = 60 * 60_000;
 
 /** Waits while another process fetches the same asset, as long as its download makes progress. */

@@ -27,11 +27,11 @@ export interface DownloadOptions {
 
 interface Partial {
   readonly path: string;
-  /** The validator that the server sent for the partial file; without one the download cannot be continued. */
+  /** The file that stores the server's ETag or date for If-Range. Without it, the download cannot be resumed. */
   readonly validatorPath: string;
 }
 
-/** Returns the size in bytes. The size is checked against Content-Length, if the server sent one. */
+/** Downloads `url` to `path`, and returns the size in bytes. The size is checked against Content-Length, if the server sent one. */
 export async function download(url: string, path: string, options: DownloadOptions): Promise<number> {
   const partial = { path, validatorPath: `${path}.validator` };
   const maxAttempts = options.attempts ?? 5;

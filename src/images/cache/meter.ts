@@ -5,7 +5,7 @@ export interface DownloadProgress {
   readonly receivedBytes: number;
   /** Absent when the server does not say how long the file is. */
   readonly totalBytes?: number;
-  /** Over the last five seconds. */
+  /** The average speed over the last five seconds. */
   readonly bytesPerSecond: number;
   readonly remainingMs?: number;
   readonly isDone: boolean;

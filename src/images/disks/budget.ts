@@ -32,7 +32,7 @@ export interface VolumeSize {
 }
 
 export interface BudgetVolume extends VolumeSize {
-  /** Without `u-`. */
+  /** The volume name, without the `u-` prefix of its partition label. */
   readonly name: string;
 }
 
@@ -129,7 +129,7 @@ function systemPartitionRequests({ system }: BudgetRequest): readonly PartitionR
   ];
 }
 
-/** Counts the maximum as required, because Talos silently creates a smaller volume if space is short. */
+/** Treats a volume's maximum size as required, because Talos silently creates a smaller volume if space is short. */
 function volumePartitionRequest({ name, minSizeBytes, maxSizeBytes, relativeMaxSize }: BudgetVolume): PartitionRequest {
   return {
     label: `u-${name}`,

@@ -9,7 +9,10 @@ import { diskPathExpression } from '../../talos/disk-path.ts';
 /** A value for `install.disk` or a volume's `disk`. A string is a link under /dev/disk. */
 export type DiskIdentity = string | { readonly serial: string } | { readonly wwid: string };
 
-/** Prefers identifiers of the disk itself over its port. Undefined if nothing distinguishes it from the machine's other `disks`. */
+/**
+ * Picks a stable selector for the disk, preferring its own identifiers to the port that it is plugged into. Undefined if nothing
+ * distinguishes the disk from the machine's other `disks`.
+ */
 export function diskIdentity(disk: DiskFacts, disks: readonly DiskFacts[]): DiskIdentity | undefined {
   const others = disks.filter(({ devPath }) => devPath !== disk.devPath);
   const { serial = '', wwid = '', transport = '' } = disk;

@@ -48,7 +48,7 @@ export function resolveDiskSelector(selector: DiskSelector | string, context: Di
 
 /** Evaluates `machine.install.diskSelector` like Talos' `InstallConfig.DiskMatchExpression`: all fields must match, and strings are patterns. */
 function matchesFields(selector: DiskSelector, disk: DiskFacts): boolean {
-  // A disk without a transport might be a device mapper target.
+  // Field selectors skip a disk without a transport, because it might be a device mapper target.
   if (selector.match === undefined && (disk.transport ?? '') === '') return false;
   if (selector.name !== undefined && ![disk.devPath, ...(disk.symlinks ?? [])].includes(selector.name)) return false;
   if (selector.type !== undefined && !isOfType(selector.type, disk)) return false;

@@ -8,7 +8,7 @@ export interface ImageFactory {
   find(schematic: Schematic | string, signal?: AbortSignal): Promise<string | undefined>;
   /** Makes sure that the factory knows the schematic; posts it only when it does not. Refusals are `invalid-input`. */
   submit(schematic: Schematic | string, signal?: AbortSignal): Promise<SubmittedSchematic>;
-  /** Canonical text; undefined when the factory does not know the id. */
+  /** Fetches a schematic's canonical YAML. Undefined if the factory does not know the id. */
   read(id: string, signal?: AbortSignal): Promise<string | undefined>;
   /**
    * Waits until the factory has built an installer such as `factory.talos.dev/metal-installer/ID:v1.13.9`. Throws `not-found` if it is

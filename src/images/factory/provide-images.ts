@@ -16,7 +16,7 @@ export interface RequiredImage {
   /** The factory's URL. */
   readonly factory: string;
   readonly image: ImagePlan;
-  /** False for an image that is only booted. */
+  /** True if the node needs the installer image. False if it needs only boot media. */
   readonly installs: boolean;
   /** Digests of pinned extensions, by short name. */
   readonly digests?: Readonly<Record<string, string>> | undefined;
@@ -33,7 +33,7 @@ export interface ProvideDependencies {
 
 export interface Publication {
   readonly host: string;
-  /** `cp-1: the kernel argument ip (an address)` */
+  /** One line per revealed item, such as `cp-1: the kernel argument ip (an address)`. */
   readonly lines: readonly string[];
 }
 
