@@ -170,7 +170,7 @@ export function writesKubeSpanOff(minor: TalosMinor): boolean {
   return isAtLeastMinor(minor, '1.13');
 }
 
-/** 1.14 takes one custom CNI manifest and no longer writes `cni: {name: none}`. */
+/** True before Talos 1.14. The 1.14 generator accepts just one custom CNI manifest, and no longer writes `cni: {name: none}`. */
 export function takesCniNames(minor: TalosMinor): boolean {
   return !isAtLeastMinor(minor, '1.14');
 }

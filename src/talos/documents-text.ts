@@ -46,7 +46,7 @@ export function mapDocuments(
     .map(documentOf);
 }
 
-/** Values that were read from a config are always plain. */
+/** Checks only the top level, because nested values that were read from a config are always plain data. */
 export function isPlainObject(value: unknown): value is PlainObject {
   return isRecord(value);
 }

@@ -75,7 +75,7 @@ export function etcdAsDocuments<Value>(given: readonly Value[]): readonly (Value
   ];
 }
 
-/** As Talos merges a patch: lists are appended, and arguments are replaced by name. */
+/** Merges etcd settings as Talos merges a patch: lists are appended, and arguments are replaced by name. */
 function merged(etcd: unknown, moved: Fields): Fields {
   const before = fieldsOf(etcd);
   const entries = Object.entries(moved).map(([key, value]) => {
@@ -98,7 +98,7 @@ function pick(fields: Fields, keys: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([key]) => keys.includes(key)));
 }
 
-/** A key that Talos redacted with asterisks is left unchanged. */
+/** Encodes PEM as base64. A key that Talos redacted with asterisks is left unchanged. */
 function toBase64(pem: unknown): unknown {
   return typeof pem === 'string' && !/^\*+$/.test(pem) ? Buffer.from(pem).toString('base64') : pem;
 }

@@ -3,7 +3,7 @@
  * writing, checking and encrypting such files belongs to `src/secrets/`.
  */
 
-/** Both are PEM texts in standard base64 on one line, as in the file. */
+/** A certificate and its key. Each is PEM in single-line standard base64, as in the secrets file. */
 export interface BundleCertificate {
   readonly crt: string;
   readonly key: string;
@@ -93,7 +93,7 @@ export interface BundleNotes {
     /** Secrets that `all` could not rotate, kept so that the run that finishes the rotation reports them too. */
     readonly skipped?: readonly SecretName[];
   };
-  /** Default `key2`, as Talos names it. */
+  /** The name of the key that encrypts Kubernetes Secrets. Default: `key2`, the name that Talos uses. */
   readonly secretsKeyName?: string;
   /** Earlier Secrets keys, the newest first. They only decrypt, so that older backups can be restored. */
   readonly retired?: readonly RetiredKey[];

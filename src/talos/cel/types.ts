@@ -77,7 +77,7 @@ export function typeText(type: CelType): string {
   return `${type.name}(${type.of.map(typeText).join(', ')})`;
 }
 
-/** Records variable bindings in `found`. A failure may leave partial bindings, so pass a copy for a trial. */
+/** True if `from` is assignable to `to`. Records type variable bindings in `found`, even on failure, so pass a copy for a trial. */
 export function assignable(from: CelType, to: CelType, found: Substitution): boolean {
   if (!fits(from, to, found)) return false;
   // Once a variable is dyn, everything that shares it is dyn (`mostGeneral`).

@@ -11,7 +11,7 @@ export interface FieldFacts {
   /** The child keys, in output order. */
   readonly keys: readonly string[];
   readonly merge: 'replace' | 'append' | 'by key' | 'own rule' | 'field by field';
-  /** The first known minor that has it: 1.11 means 1.11 or before. */
+  /** The first Talos minor with this field. 1.11 means 1.11 or earlier. */
   readonly since: TalosMinor;
 }
 

@@ -12,7 +12,7 @@ export interface DocumentTable {
   readonly kinds: ReadonlyMap<string, DocumentKind>;
   /** Keyed by Go name (`block.ProvisioningSpec`). */
   readonly types: Shapes;
-  /** The messages that selectors in CEL can read: the CEL type of each field. */
+  /** The protobuf messages that CEL selectors can read, with the CEL type of each field. */
   readonly messages: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** CEL's functions and operators: `argument, argument -> result`, with a dot in front when it is a method. */
   readonly functions: Readonly<Record<string, readonly string[]>>;

@@ -28,12 +28,12 @@ export interface LinkEntry {
   readonly leases: readonly ('ipv4' | 'ipv6')[];
   /** DHCPv4 supplies the default route. */
   readonly isRouteLeased: boolean;
-  /** As CIDR. */
+  /** The link's addresses, in CIDR notation. */
   readonly addresses: readonly string[];
   readonly vips: readonly string[];
   readonly mtu?: number;
   readonly routes: readonly EffectiveRoute[];
-  /** Bonds, bridges and VLANs exist only by configuration. */
+  /** True for links that the config creates, such as bonds, bridges and VLANs. */
   readonly isVirtual: boolean;
   /** Talos runs default DHCP only on unconfigured links. A VIP document does not count as configuration. */
   readonly isConfigured: boolean;
@@ -79,7 +79,7 @@ export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string,
   });
 }
 
-/** `aliases`: the selectors behind the names of each `LinkAliasConfig`. */
+/** Converts a network document to a link entry. `aliases` maps each `LinkAliasConfig` name to its selector. */
 export function documentEntry(
   { kind, name, value }: { readonly kind: string; readonly name: string; readonly value: ConfigRecord },
   aliases: ReadonlyMap<string, LinkSelector>,

@@ -21,7 +21,7 @@ export interface EffectiveHost {
   /** True if `machine.install` has kernel arguments. With `usesImageArguments`, GRUB uses the image's instead. */
   readonly hasInstallArguments: boolean;
   readonly usesImageArguments: boolean;
-  /** Names below /etc. */
+  /** The files that the config adds to /etc, as paths relative to /etc. */
   readonly etcFiles: readonly string[];
   /** Separately mounted user, existing and external volumes that do not set `mount.secure: false`. */
   readonly securedVolumes: readonly string[];

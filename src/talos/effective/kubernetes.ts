@@ -38,6 +38,7 @@ export interface EffectiveKubernetes {
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
   readonly nodeLabels: Readonly<Record<string, string>>;
+  /** The arguments, config and image of each Kubernetes component. */
   readonly parts: Readonly<Record<ComponentKey, EffectiveComponent>>;
 }
 
@@ -133,7 +134,7 @@ function argsOf(value: ConfigRecord): EffectiveComponent['args'] {
   );
 }
 
-/** The API server's own argument wins over the ranges of the config. */
+/** The service subnets. The API server's `service-cluster-ip-range` argument overrides `serviceSubnets`. */
 function servicesOf({ legacy, one }: ConfigDocuments, parts: EffectiveKubernetes['parts']): readonly string[] {
   const rangeArgument = parts.apiServer.args['service-cluster-ip-range']?.at(-1);
   if (rangeArgument !== undefined) return rangeArgument.split(',').map((text) => text.trim());

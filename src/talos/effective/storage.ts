@@ -7,7 +7,7 @@ import { isRecord, mapAt, textAt, valueAt } from './accessors.ts';
 export type InstallTarget =
   /** A device, or a link to one. */
   | { readonly kind: 'path'; readonly path: string }
-  /** CEL over `disk`. */
+  /** A CEL expression that tests the variable `disk`. */
   | { readonly kind: 'expression'; readonly match: string }
   /** The fields of `machine.install.diskSelector`. */
   | { readonly kind: 'selector'; readonly selector: Readonly<Record<string, string>> }

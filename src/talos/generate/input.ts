@@ -22,7 +22,7 @@ export interface GenerateInput {
   readonly talos: string;
   /** The version contract, if it is older than `talos`. `current` means the newest contract. */
   readonly contract?: string;
-  /** With or without `v`. Absent: the version that this Talos generates by default. */
+  /** The Kubernetes version, with or without `v`. Defaults to the one that this Talos version uses. */
   readonly kubernetes?: string;
   readonly options?: GenerateOptions;
   /** Patch texts. Common patches are applied before those for the machine type. */
@@ -38,7 +38,10 @@ export interface GeneratePatches {
 /** The options of `talosctl gen config` and of Talos' library. */
 export interface GenerateOptions {
   readonly installDisk?: string;
-  /** Matches a symlinked install disk through `disk.symlinks`. Talos' generator writes an expression that matches no disk. */
+  /**
+   * Matches a symlinked install disk through `disk.symlinks`. If unset, the selector is the one that talosctl writes, which never
+   * matches a symlink.
+   */
   readonly findsLinks?: boolean;
   /** Keeps the AES-CBC key of a bundle from Talos 1.2 or older. Talos' generator drops it, or treats it as a secretbox key. */
   readonly keepsAescbc?: boolean;

@@ -99,7 +99,10 @@ function componentDocuments(generation: Generation): readonly PlainObject[] {
   ];
 }
 
-/** Talos 1.14 also writes an AES-CBC secret under `secretbox`. A cluster that old may still have unencrypted Secrets, hence `identity`. */
+/**
+ * The providers that encrypt Secrets. Talos 1.14 lists even an AES-CBC key under `secretbox`. A cluster old enough to have that key
+ * may still have unencrypted Secrets, which need the `identity` provider.
+ */
 function encryptionProviders({ bundle, options }: Generation): readonly PlainObject[] {
   const { aescbcencryptionsecret, secretboxencryptionsecret } = bundle.secrets;
   const provider = (kind: string, name: string, secret: string | undefined): readonly PlainObject[] =>

@@ -15,7 +15,7 @@ import type { PlainObject } from '../documents-text.ts';
 import { when } from './input.ts';
 import type { Generation } from './input.ts';
 
-/** In the order in which Talos writes them. */
+/** Builds the machine documents, in the order in which Talos writes them. */
 export function machineDocuments(generation: Generation): readonly PlainObject[] {
   return [
     ...discoveryDocuments(generation),
@@ -41,7 +41,7 @@ function discoveryDocuments({ bundle, contract, discovery }: Generation): readon
   return [document('DiscoveryServiceConfig', { name: 'default', endpoint: 'https://discovery.talos.dev/' }), identity];
 }
 
-/** The document needs the name of a disk, and is left out without one. */
+/** Builds the UnattendedInstallConfig. It is omitted if no install disk is given, because it requires one. */
 function installDocuments({ contract, options }: Generation): readonly PlainObject[] {
   const disk = options.installDisk ?? '';
   if (!hasUnattendedInstall(contract) || disk === '' || options.skipUnattendedInstall === true) return [];

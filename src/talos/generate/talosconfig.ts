@@ -9,7 +9,7 @@ import { emit } from '../yaml/emit.ts';
 import type { Emittable } from '../yaml/emit.ts';
 import { nodeOf } from '../yaml/node.ts';
 
-/** PEM texts in base64, as in the file. */
+/** A certificate and key as base64-encoded PEM, as a talosconfig stores them. */
 export interface ClientCertificate {
   readonly crt: string;
   readonly key: string;

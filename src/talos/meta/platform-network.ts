@@ -106,7 +106,7 @@ export function parsePlatformNetwork(text: string): PlatformNetwork {
   return network;
 }
 
-/** The text of the document, to be stored under META key 0xa. An unknown key is an error here: it would do nothing. */
+/** Renders the YAML to store under META key 0xa. Throws on unknown keys, because Talos would silently ignore them. */
 export function renderPlatformNetwork(network: PlatformNetwork): string {
   const { canonical, unknown } = read(nodeOf(network));
   if (unknown.length > 0) throw refused('', `has ${unknown.join(', ')}, which Talos does not know`);

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import type { AddressFamily, PlatformNetwork, PlatformRoute } from './platform-network.ts';
 
 export interface StaticNetwork {
-  /** The link's name under the image's kernel. */
+  /** The link's name as the booted image's kernel assigns it, such as `eth0` or `enp1s0`. */
   readonly link: string;
   /** One or more addresses with prefix length. */
   readonly addresses: readonly string[];

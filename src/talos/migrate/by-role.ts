@@ -26,7 +26,7 @@ export function divideByRole(text: string): DividedPatch {
   };
 }
 
-/** Deletions are exempt, because deleting a missing document is harmless. */
+/** The document's kind, if only control planes accept it. Undefined for a deletion, because deleting a missing document is harmless. */
 function controlPlaneKind(piece: string): string | undefined {
   if (!/^kind:/m.test(piece)) return undefined;
   const documents = parseAllDocuments(piece, { uniqueKeys: false });

@@ -63,7 +63,7 @@ export interface Migration {
   readonly notices: readonly MigrationNotice[];
 }
 
-/** A text without anything to migrate comes back as it is. JSON patches are left alone, with a notice. */
+/** Migrates a config or patch. Returns the text unchanged if there is nothing to migrate. JSON patches are skipped, with a notice. */
 export function migrateConfig(text: string, options: MigrateOptions): Migration {
   const [from, to] = [releaseWithTables(options.from).minor, releaseWithTables(options.to).minor];
   if (!isAtLeastMinor(to, from)) {
@@ -266,7 +266,7 @@ class Migrator {
     }
   }
 
-  /** New fields go into documents that the file has already. */
+  /** Merges each migrated document into the matching document of the file, if there is one. */
   #mergeIntoExisting(pieces: readonly string[]): readonly string[] {
     return pieces.map((piece) => {
       const [document] = isBlank(piece) ? [] : parsed(piece, new LineCounter());

@@ -32,7 +32,7 @@ function apiServerArguments({ node, plain }: FoundField): RuleOutcome {
   };
 }
 
-/** A deletion targets another patch's argument, so it stays in `extraArgs`. */
+/** Reads one argument's values. Skips a `$patch: delete`, which targets another patch's argument and so must stay in `extraArgs`. */
 function argument(name: string, value: unknown): readonly (readonly [string, readonly string[]])[] {
   if (value === null || isDeletion(value)) return [];
   return [[name, (Array.isArray(value) ? listOf(value) : [value]).map(String)]];

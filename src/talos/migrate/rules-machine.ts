@@ -115,7 +115,7 @@ function hostDnsOff({ plain }: FoundField): RuleOutcome {
   return { targets: [], stays: true, notices: enabled === false && forwardKubeDNSToHost !== false ? [notice] : [] };
 }
 
-/** Disabling host DNS must also turn off its two options, which Talos rejects with `enabled: false` and its generated document may set. */
+/** Disabling host DNS also turns off its two sub-options. The generated config may enable them, and Talos rejects that with `enabled: false`. */
 function hostDns({ node, plain }: FoundField): RuleOutcome {
   const off = { enabled: false, forwardKubeDNSToHost: false, resolveMemberNames: false };
   const isOff = recordOf(plain)['enabled'] === false;

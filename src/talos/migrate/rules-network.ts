@@ -132,7 +132,7 @@ function registries(node: Node): readonly Target[] {
   });
 }
 
-/** The documents hold plain PEM texts. */
+/** Converts registry TLS settings from the base64 of v1alpha1 to the plain PEM that the new documents use. */
 function tlsFields({
   ca,
   clientIdentity,

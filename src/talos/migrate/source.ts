@@ -7,7 +7,7 @@ export interface FoundPair {
   readonly parents: readonly YAMLMap<ParsedNode, ParsedNode | null>[];
 }
 
-/** The pair at a path of maps. */
+/** Finds the key-value pair at `path` in nested maps. */
 export function findPair(document: Document.Parsed, path: readonly string[]): FoundPair | undefined {
   const parents: YAMLMap<ParsedNode, ParsedNode | null>[] = [];
   let current: ParsedNode | null = document.contents;
@@ -90,7 +90,7 @@ function removeFromTree({ pair, parents }: FoundPair): void {
   }
 }
 
-/** From the first comment line above the key to the end of the value's last line. */
+/** The pair's text range, from the first comment line above the key to the end of the value's last line. */
 function pairLineRange(source: string, pair: FoundPair['pair']): readonly [start: number, end: number] {
   let start = source.lastIndexOf('\n', pair.key.range[0] - 1) + 1;
   const indent = source.slice(start, pair.key.range[0]);

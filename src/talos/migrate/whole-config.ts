@@ -43,7 +43,7 @@ export function impliedDocuments(plain: unknown, kinds: ReadonlySet<string>): re
   ];
 }
 
-/** The label contains dots, so it cannot use the dotted paths of `target`. */
+/** Builds a control plane's KubeNodeConfig. It cannot use the dotted paths of `target()`, because the label key itself contains dots. */
 function nodeRegistration(allowsScheduling: boolean): Target {
   const fields: TargetField[] = [{ path: ['labels', CONTROL_PLANE_LABEL], value: '' }];
   if (!allowsScheduling) fields.push({ path: ['taints', CONTROL_PLANE_LABEL], value: 'NoSchedule' });

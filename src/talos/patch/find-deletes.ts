@@ -6,12 +6,12 @@ import type { MapEntry, MapNode, SequenceNode, YamlNode } from '../yaml/node.ts'
 /** The target of one `$patch: delete`. */
 export interface DeleteSelector {
   readonly kind: 'selector';
-  /** Empty for a whole document. List indexes are written as `[0]`. */
+  /** The path to delete, or empty to delete the whole document. List indexes are written as `[0]`. */
   readonly path: readonly string[];
   readonly apiVersion: string;
   /** `v1alpha1` for the document without kind. */
   readonly documentKind: string;
-  /** Empty when the patch names none. */
+  /** The target document's name. Empty if the patch gives none. */
   readonly name: string;
   /** The key and value that identify a list element. */
   readonly key: string;
@@ -20,7 +20,7 @@ export interface DeleteSelector {
 
 export interface FoundDeletes {
   readonly selectors: readonly DeleteSelector[];
-  /** Undefined when nothing is left of the document. */
+  /** The patch document without its delete directives. Undefined if nothing is left to merge. */
   readonly rest: YamlNode | undefined;
 }
 

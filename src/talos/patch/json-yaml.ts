@@ -149,7 +149,7 @@ function isBase60(text: string): boolean {
   return /^[-+]?[0-9][0-9_]*(?::[0-5]?[0-9])+(?:\.[0-9_]*)?$/.test(text);
 }
 
-/** Numbers are read again before they are written: `1e3` becomes 1000. */
+/** Normalises a number by parsing and reformatting it, so `1e3` becomes 1000. */
 function numberText(text: string): string {
   const resolved = resolvePlain(text);
   if (resolved.kind === 'int') return String(resolved.value);

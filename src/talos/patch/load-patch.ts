@@ -22,7 +22,7 @@ export type LoadedPatch =
 
 export type PatchPart = ConfigDocument | DeleteSelector;
 
-/** An empty text is an empty JSON patch. */
+/** Parses a patch in any supported format. Empty input counts as a JSON patch without operations. */
 export function loadPatch(text: string, context: ReadContext): LoadedPatch {
   let strategicError: unknown;
   try {
@@ -83,7 +83,7 @@ function inOrder(parts: readonly PatchPart[], context: ReadContext): readonly Pa
   return [...early, ...others.filter(isLegacy), ...others.filter((part) => !isLegacy(part))];
 }
 
-/** Undefined if the text is not a list of maps. */
+/** Parses JSON patch operations written in YAML. Undefined if the text is not a list of maps. */
 function operationsOfYaml(text: string, context: ReadContext): readonly JsonOperation[] | undefined {
   let root: YamlNode | undefined;
   try {
@@ -99,7 +99,7 @@ function operationsOfYaml(text: string, context: ReadContext): readonly JsonOper
   return items.map((item) => operationOf(item.kind === 'map' ? membersOf(item) : new Map(), false));
 }
 
-/** Undefined when the value is not a list of maps. */
+/** Reads JSON patch operations from parsed JSON. Undefined when the value is not a list of maps. */
 function operationsOfJson(value: JsonValue | undefined): readonly JsonOperation[] | undefined {
   if (value === undefined) return undefined;
   if (value === null) return [];

@@ -12,8 +12,9 @@ export interface MergeContext {
   readonly table: DocumentTable;
   /** Keeps selectors and sizes that a patch omits, which Talos would drop. Used for the spec's patches. */
   readonly keepsSelectors: boolean;
+  /** The types that a merge can skip if both sides are unset. */
   readonly quiet: SkippableTypes;
-  /** Set only if no value can be lost, because a cached merge would not report the loss again. */
+  /** The merge cache. Used only when merges cannot drop values, because a cache hit would not call `lost`. */
   readonly memo?: MergeMemo;
   /** Called for every value that Talos' rules lose although the patch does not mention it. */
   lost(path: readonly string[]): void;

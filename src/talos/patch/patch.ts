@@ -104,7 +104,7 @@ export function createPatcher(talos: string, options: PatcherOptions = {}): Patc
   };
 }
 
-/** `talos` is a version or minor. Patches are texts; a refusal is a `PatchRefused`. */
+/** Applies patch texts to a config text. `talos` is a full version or a minor. Throws `PatchRefused` if a patch is rejected. */
 export function patchConfig(
   text: string,
   patches: readonly string[],

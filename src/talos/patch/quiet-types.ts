@@ -1,5 +1,5 @@
 /**
- * Finds the "quiet" types, which a merge can skip if both sides are unset. Nearly all are quiet. A few unmergeable types are rejected even
+ * Finds the types that a merge can skip if both sides are unset. That is nearly all of them, but a few unmergeable types are rejected even
  * then.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';

@@ -23,7 +23,7 @@ export interface StrategicContext extends ReadContext {
   readonly merging: MergeContext;
 }
 
-/** Does not check yet whether the documents are allowed together: `assembled` does. */
+/** Merges a patch's documents and deletions into the config. The caller checks afterwards that the resulting documents may coexist. */
 export function mergeParts(
   documents: readonly PatchedDocument[],
   parts: readonly PatchPart[],
@@ -118,7 +118,7 @@ function pathRoot(document: TypedDocument): readonly string[] {
   return [document.name === '' ? document.documentKind : `${document.documentKind} ${document.name}`];
 }
 
-/** In a kind that is not known, maps merge by key and everything else is replaced. */
+/** Merges documents of a kind that Ichor does not know: maps merge by key, and everything else is replaced. */
 function mergedNodes(left: MapNode, right: MapNode): MapNode {
   const entries: MapEntry[] = [...left.entries];
   for (const entry of right.entries) {
@@ -134,7 +134,7 @@ function mergedNodes(left: MapNode, right: MapNode): MapNode {
   return { ...left, entries };
 }
 
-/** Returns undefined if the whole document is deleted. */
+/** Applies a `$patch: delete`. Returns undefined if the whole document is deleted. */
 function deleted(
   document: ConfigDocument,
   selector: DeleteSelector,

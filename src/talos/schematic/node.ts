@@ -43,7 +43,7 @@ export function parseNode(text: string): SchematicNode | undefined {
   return fromYaml(document.contents, { document, lines, depth: 0 });
 }
 
-/** Strings stay strings even if they look like numbers, a `Date` is a timestamp; `undefined` values are left out. */
+/** Builds a YAML tree from a JavaScript value. Numeric strings stay strings, a `Date` becomes a timestamp, and `undefined` values are omitted. */
 export function nodeOf(value: unknown): SchematicNode {
   if (Array.isArray(value)) return { kind: 'seq', line: 0, items: value.map(nodeOf) };
   if (typeof value === 'string') return { kind: 'scalar', line: 0, text: value, resolved: { kind: 'str' } };
@@ -165,7 +165,7 @@ function aliasOf(node: ParsedNode, reading: Reading): SchematicNode {
   throw malformed('refers to an undefined anchor');
 }
 
-/** Anything that `resolve` finds in a parsed document is itself parsed; the library's types do not show that. */
+/** Narrows a node to `ParsedNode`. An alias in a parsed document always resolves to one, but the yaml package's types do not say so. */
 function parsed(node: unknown): ParsedNode | null {
   return isParsed(node) ? node : null;
 }

@@ -8,7 +8,7 @@ import { refused } from './refusal.ts';
 import { compareNatural } from '../yaml/natural-order.ts';
 import type { Resolved } from '../yaml/scalar.ts';
 
-/** Undefined when absent or empty, which is then not written at all. */
+/** The canonical form of `overlay.options`. Undefined if the options are absent or empty, so that the key is omitted. */
 export function optionsOf(node: SchematicNode | undefined): Emittable | undefined {
   if (node === undefined || (node.kind === 'scalar' && node.resolved.kind === 'null')) return undefined;
   if (node.kind !== 'map') throw refused('has an overlay.options value that is not a map', node.line);

@@ -46,7 +46,7 @@ export interface SchematicSecureBoot {
 }
 
 export interface SchematicIdentity {
-  /** 64 hexadecimal digits, as factories with go-yaml rc.5 or later compute it (image-factory 1.5 and the public one). */
+  /** The schematic id (64 hex digits) as computed with go-yaml v4 rc.5 or later, which image-factory 1.5 and the public factory use. */
   readonly id: string;
   readonly canonical: string;
   /** The id from a factory with an older go-yaml (image-factory 1.4.0 and before). Set if it differs from `id`. */
@@ -297,7 +297,7 @@ function itemsOf(node: SchematicNode | undefined, place: string): readonly Schem
   return node.items;
 }
 
-/** Numbers and booleans are read as strings, as in go-yaml. From rc.5 on, go-yaml rejects dates. */
+/** Reads a string field as go-yaml does: numbers and booleans become strings. Dates are rejected, as in go-yaml v4 rc.5 and later. */
 function textOf(node: SchematicNode | undefined, place: string): string {
   if (isNull(node)) return '';
   if (node.kind !== 'scalar' || node.resolved.kind === 'timestamp')

@@ -49,7 +49,7 @@ export function labelValueProblem(value: string): Reason {
 
 const TAINT_EFFECTS: ReadonlySet<string> = new Set(['NoSchedule', 'PreferNoSchedule', 'NoExecute']);
 
-/** `value:Effect`, or the effect alone. */
+/** Checks a taint, written as `value:Effect` or just `Effect`. */
 export function taintProblem(taint: string): Reason {
   const colon = taint.indexOf(':');
   const effect = colon < 0 ? taint : taint.slice(colon + 1);
@@ -63,7 +63,7 @@ export function isSubnetFilter(value: string): boolean {
   return canonicalPrefix(subnet) !== undefined || canonicalAddress(subnet) !== undefined;
 }
 
-/** Go's `net.ParseIP`: no zone. */
+/** True for an IP address. Like Go's `net.ParseIP`, it rejects an IPv6 zone such as `%eth0`. */
 export function isIpAddress(value: string): boolean {
   return !value.includes('%') && canonicalAddress(value) !== undefined;
 }
@@ -101,7 +101,7 @@ export function portOf(parsed: GoUrl): string {
   return /:([0-9]*)$/.exec(parsed.host.replace(/^\[[^\]]*\]/, ''))?.[1] ?? '';
 }
 
-/** `net.SplitHostPort`. */
+/** Checks the form `host:port`, like Go's `net.SplitHostPort`. */
 export function hostPortProblem(value: string): Reason {
   const match = /^(?:\[[^[\]]*\]|[^:[\]]*):[^:[\]]*$/.exec(value);
   return match === null ? `${quote(value)} is not of the form host:port` : undefined;

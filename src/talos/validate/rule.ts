@@ -11,7 +11,7 @@ export type ValidationMode = 'metal' | 'cloud' | 'container';
 export interface RuleContext {
   /** The rules of this minor apply; a newer Talos is checked by the rules of the newest known one. */
   readonly minor: TalosMinor;
-  /** The patch release; the newest known one when the version names none. */
+  /** The Talos patch number. A version without one counts as the newest known patch release. */
   readonly patch: number;
   readonly mode: ValidationMode;
   /** `clash` is the v1alpha1 field that conflicts with `field`. */

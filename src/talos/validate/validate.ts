@@ -29,7 +29,7 @@ export interface ValidateOptions {
 export interface Validation {
   /** Load errors. If there are any, no other checks have run. */
   readonly load: readonly ConfigFinding[];
-  /** Empty for a release beyond Ichor's tables, whose rules Ichor cannot know. */
+  /** Validation errors. Always empty for a Talos release newer than Ichor knows, for which they are reported as warnings. */
   readonly errors: readonly ConfigFinding[];
   readonly warnings: readonly ConfigFinding[];
   /** Parts that are newer than this Ichor and were not checked. */
@@ -65,7 +65,7 @@ function isSameField(one: ConfigFinding, other: ConfigFinding): boolean {
   return JSON.stringify([one.document, one.path]) === JSON.stringify([other.document, other.path]);
 }
 
-/** Everything that the tables reject, even for a newer release. Ichor checks its own config rewrites with this. */
+/** All errors under the rules that Ichor knows, including those that are only warnings for a newer Talos. Used to check Ichor's config rewrites. */
 export function errorsByKnownRules(text: string, options: ValidateOptions): readonly ConfigFinding[] {
   const { load, errors, warnings } = validateConfig(text, options);
   return [...load, ...errors, ...warnings.filter(({ isByOlderRules }) => isByOlderRules)];

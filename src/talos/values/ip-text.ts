@@ -2,7 +2,7 @@
  * Addresses and prefixes as Go's `net/netip` reads and writes them: configs hold them in its canonical form.
  */
 
-/** Canonical text, or undefined when Go refuses it. Zones are kept. */
+/** Normalises an IP address, keeping any IPv6 zone. Undefined if Go would reject the address. */
 export function canonicalAddress(text: string): string | undefined {
   const [address = '', ...zone] = text.split('%');
   if (!address.includes(':')) return zone.length === 0 && isIpv4(address) ? address : undefined;
@@ -11,7 +11,7 @@ export function canonicalAddress(text: string): string | undefined {
   return formatIpv6(groups) + (zone.length === 0 ? '' : `%${zone.join('%')}`);
 }
 
-/** Host bits stay as they are, as in `netip.ParsePrefix`. */
+/** Normalises a CIDR prefix. Like Go's `netip.ParsePrefix`, it does not clear the host bits. */
 export function canonicalPrefix(text: string): string | undefined {
   const slash = text.lastIndexOf('/');
   const bits = text.slice(slash + 1);

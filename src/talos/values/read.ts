@@ -21,7 +21,7 @@ export interface ReadContext {
   readonly keepsUnknown: boolean;
 }
 
-/** Returns undefined for a null if the type cannot be nil. */
+/** Decodes a YAML node as the given Go type. Returns undefined if the node is null and the type cannot be nil. */
 function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue | undefined {
   if (isNull(node)) return isNillable(type, context) ? null : undefined;
   if (isDroppedMergeValue(node, context.minor) && !takesText(type, context)) return droppedValue(type, context);

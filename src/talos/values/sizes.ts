@@ -9,7 +9,7 @@ const FACTORS: Readonly<Record<string, number>> = {
   ...powers(1024, (letter) => [`${letter}i`, `${letter}ib`]),
 };
 
-/** `humanize.ParseBytes`; undefined when it refuses the text. */
+/** Parses a size like Go's `humanize.ParseBytes`. Undefined if the text is invalid. */
 export function parseByteSize(text: string): bigint | undefined {
   const match = /^([0-9.,]*)(.*)$/su.exec(text);
   const number = (match?.[1] ?? '').replaceAll(',', '');
@@ -43,7 +43,7 @@ function humanBytes(bytes: bigint): string {
   return rounded < 10 ? `${rounded.toFixed(1)} ${suffix}` : `${roundHalfEven(rounded)} ${suffix}`;
 }
 
-/** Go's `%.0f`. */
+/** Rounds like Go's `%.0f` format: ties go to the even number. */
 function roundHalfEven(value: number): number {
   const floor = Math.floor(value);
   if (value - floor !== 0.5) return Math.round(value);

@@ -70,7 +70,7 @@ export interface GoUrl {
   readonly rawFragment: string;
 }
 
-/** `maxSize` from 1.12 on: bytes and percentage are kept side by side, and bytes win when written. */
+/** A `maxSize` value in Talos 1.12 and later. It has both a byte size and a percentage; if both are set, the byte size is written. */
 export interface GoSize {
   readonly kind: 'size';
   readonly bytes: string | null;

@@ -52,9 +52,9 @@ class Composer {
     this.#minor = minor;
   }
 
-  /** Undefined at the end. Only the first document may begin without `---`. */
+  /** Reads the next document, or returns undefined at the end of the stream. Only the first document may begin without `---`. */
   document(isFirst: boolean): YamlNode | undefined {
-    // Before rc.6 a stream cannot begin with `...`.
+    // Skip `...` end markers. A stream may begin with one only from Talos 1.14 on (go-yaml v4 rc.6).
     while (this.#is('document-end') && (!isFirst || isAtLeastMinor(this.#minor, '1.14'))) this.#at += 1;
     if (this.#is('end')) return undefined;
     const begins = this.#peek().kind === 'directive' || this.#is('document-start');
@@ -287,12 +287,12 @@ function nullNode(at: NodePosition): ScalarNode {
 
 function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, minor: TalosMinor): ScalarNode {
   if (tag === '' || tag === '!') {
-    // The library of 1.14 reads `!` as YAML defines it: the value is always text.
+    // The YAML library of Talos 1.14 follows the specification: a value with the bare tag `!` is always a string.
     const isText = !isPlain || (tag === '!' && isAtLeastMinor(minor, '1.14'));
     const resolved: Resolved = isText ? { kind: 'str' } : resolvedPlain(text, minor);
     return { kind: 'scalar', at, text, resolved, isPlain: isPlain && tag === '' };
   }
-  // As in go-yaml, the error comes only when the value is read.
+  // As in go-yaml, a value that does not match its tag causes an error only when it is read.
   if (tag === `${CORE}binary`) {
     const bytes = decoded(text);
     if (bytes !== undefined) return { kind: 'scalar', at, text: bytes, resolved: { kind: 'str' } };
@@ -322,7 +322,7 @@ function resolvedPlain(text: string, minor: TalosMinor): Resolved {
 /** The core tags whose values are checked. A scalar with any other tag is a string. */
 const CHECKED: ReadonlySet<string> = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map((word) => CORE + word));
 
-/** Undefined when the text does not fit the tag. */
+/** Resolves a scalar with an explicit tag. Undefined when the text does not fit the tag. */
 function tagged(text: string, tag: string): Resolved | undefined {
   if (tag === `${CORE}merge` && text === '<<') return { kind: 'merge' };
   if (!CHECKED.has(tag)) return { kind: 'str' };

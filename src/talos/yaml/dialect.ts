@@ -13,7 +13,7 @@ export interface YamlDialect {
   readonly leadingBreak: 'lost' | 'hinted' | 'kept';
 }
 
-/** The Image Factory's dialect: `single` for yaml rc.5 and later, `double` for rc.4 and earlier. */
+/** The Image Factory's dialect. Pass `single` for a factory built with go-yaml v4 rc.5 or later, and `double` for an older one. */
 export function factoryDialect(oldWords: YamlDialect['oldWords']): YamlDialect {
   return { ...V4_RC4, oldWords };
 }

@@ -46,7 +46,7 @@ interface Emitter {
   readonly dialect: YamlDialect;
 }
 
-/** The first line begins at the writer's position; the others begin with their own indent. */
+/** Writes a nested map or list. Its first line continues the current output line, and later lines are indented. */
 function writeNested(emitter: Emitter, block: EmittableBlock, indent: number): void {
   if (block.texts === undefined) return writeBlock(emitter, block, indent);
   let text = block.texts.get(indent);

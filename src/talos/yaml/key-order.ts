@@ -4,7 +4,7 @@
 import type { GoValue } from '../values/value.ts';
 import { compareNatural } from './natural-order.ts';
 
-/** `keyList.Less` as a comparison. */
+/** Compares two map keys, like go-yaml's `keyList.Less`. */
 export function compareKeys(left: GoValue, right: GoValue): number {
   const [leftNumber, rightNumber] = [numberOf(left), numberOf(right)];
   if (leftNumber !== undefined && rightNumber !== undefined) return leftNumber - rightNumber;

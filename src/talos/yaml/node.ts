@@ -38,7 +38,7 @@ export interface MapEntry {
   readonly value: YamlNode;
 }
 
-/** `*name`: Talos treats some values differently when they are references. */
+/** A YAML alias (`*name`). It stays in the tree, because Talos treats some values differently if they are aliases. */
 export interface AliasNode {
   readonly kind: 'alias';
   readonly at: NodePosition;
@@ -77,7 +77,7 @@ function strNode(text: string, at: NodePosition = NOWHERE): ScalarNode {
   return { kind: 'scalar', at, text, resolved: { kind: 'str' } };
 }
 
-/** Strings stay strings even if they look like numbers; `undefined` values are left out; keys keep their order. */
+/** Builds a YAML tree from a JavaScript value. Numeric strings stay strings, `undefined` values are omitted, and keys keep their order. */
 export function nodeOf(value: unknown): YamlNode {
   if (typeof value === 'string') return strNode(value);
   if (value === null) return { kind: 'scalar', at: NOWHERE, text: 'null', resolved: { kind: 'null' } };

@@ -16,7 +16,7 @@ export function plainValue(node: YamlNode): unknown {
 
 /** Matches plain words without YAML syntax, or quoted text without escapes. Words may contain colons and commas. */
 const SIMPLE = /^(?:([\w/][\w/.-]*(?:[:, ][\w/.][\w/.-]*)*)|"([ !#-[\]-~]*)"|'([ -&(-~]*)')$/;
-/** A name with its value, or with a list below it as Talos indents it. */
+/** Matches one map entry: `key: value`, or a key followed by a list indented by four spaces. */
 const ENTRY = /([a-zA-Z]\w*):(?: ([^\n]+)\n|\n((?: {4}- [^\n]+\n)+))/gy;
 const ITEM_AT = '    - '.length;
 

@@ -39,7 +39,7 @@ function wantedStyle(text: string, dialect: YamlDialect, isTagged: boolean): Sca
   return resolvePlain(text).kind === 'str' ? 'plain' : 'double';
 }
 
-/** v4's `shouldUseLiteralStyle`: at least one character that is not white space. */
+/** Like `shouldUseLiteralStyle` in go-yaml v4: true for two or more characters that are not all white space. */
 function hasVisibleText(text: string): boolean {
   return text.length >= 2 && /[^\s\u0085]/u.test(text.replaceAll('\uFEFF', 'x'));
 }
@@ -52,7 +52,7 @@ export interface Allowed {
   readonly block: boolean;
 }
 
-/** `analyzeScalar`, for block context. */
+/** Determines the styles that can represent the text in block context, like go-yaml's `analyzeScalar`. */
 export function analyze(text: string): Allowed {
   if (text === '') return { isMultiline: false, plain: true, single: true, block: false };
   const first = text.charAt(0);

@@ -48,8 +48,8 @@ function floatOr(digits: string): Resolved {
 }
 
 /**
- * True for strings that go-yaml reads as text but YAML 1.1 does not. rc.4 double-quotes them and rc.5 single-quotes them, which is the only
- * reason why a schematic id depends on the factory version.
+ * True for strings that go-yaml reads as text but YAML 1.1 does not. go-yaml v4 rc.4 double-quotes them and rc.5 single-quotes them. That is
+ * the only reason why a schematic id depends on the factory version.
  */
 export function needsYaml11Quoting(text: string): boolean {
   const isOldBool = /^(?:y|Y|yes|Yes|YES|on|On|ON|n|N|no|No|NO|off|Off|OFF)$/.test(text);

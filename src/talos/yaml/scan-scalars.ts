@@ -166,7 +166,7 @@ const HEX_DIGITS: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
 function escaped(cursor: Cursor): string {
   const letter = cursor.character(1);
-  // JSON's `\/` is not an escape here.
+  // Unlike JSON, go-yaml does not accept the escape `\/`.
   const plain = Object.hasOwn(ESCAPES, letter) ? ESCAPES[letter] : undefined;
   const count = HEX_DIGITS[letter] ?? 0;
   if (plain === undefined && count === 0) cursor.fail(`there is no escape \\${letter}`);

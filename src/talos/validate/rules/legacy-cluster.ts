@@ -113,7 +113,7 @@ function discovery(cluster: Field, context: RuleContext): void {
   }
 }
 
-/** Go's `url.ParseRequestURI`: absolute, or a path. */
+/** Checks the discovery service endpoint. Like Go's `url.ParseRequestURI`, parsing accepts an absolute URL or an absolute path. */
 function serviceProblem(address: string, minor: TalosMinor): Reason {
   if (address === '') return undefined;
   try {

@@ -38,7 +38,7 @@ function addressing(link: Field, context: RuleContext): void {
   }
 }
 
-/** `0.0.0.0` and `::`, with or without prefix length; addresses are held in canonical form. */
+/** True for `0.0.0.0` and `::`, with or without a prefix length. Comparing text is enough, because addresses are already canonical. */
 function isUnspecified(address: string): boolean {
   const host = address.split('/')[0];
   return host === '0.0.0.0' || host === '::';

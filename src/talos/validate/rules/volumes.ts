@@ -19,7 +19,7 @@ export const volumeRules: DocumentRules = {
   FilesystemScrubConfig: (document, context) => scrub(at(document, 'interval'), context),
 };
 
-/** A GPT label is 36 characters, of which a prefix such as `u-` takes two. */
+/** Checks a volume's name. A GPT label is 36 characters, of which a prefix such as `u-` takes two. */
 function volumeName(longest?: number): DocumentRule {
   return (document, context) => {
     const name = at(document, 'name');
