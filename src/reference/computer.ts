@@ -9,11 +9,11 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   'KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, ICHOR_STORE_ACCOUNT':
     "The shared store's API server in a pod, and optionally a different directory for the service account's `token` and `ca.crt`. Used if `ICHOR_STORE_KUBECONFIG` is not set.",
   ICHOR_STORE_LEASE:
-    'The seconds after which an unresponsive process loses its clusters and locks in the shared store. Default: 75.',
+    'How many seconds a process can be unresponsive before it loses its clusters and locks in the shared store. Default: 75.',
   ICHOR_VOLUME:
-    'With a shared store: the directory that outlives the pod, for `STATE/snapshots/` and `STATE/bundles/`.',
-  ICHOR_WORLD_STORE: 'Like `ICHOR_STORE`, for simulated machines, which ignore that variable.',
-  ICHOR_UI_TOKEN: 'The token of the web view, in place of a new one at each start. It is not printed.',
+    'A persistent directory for `STATE/snapshots/` and `STATE/bundles/`, so that they outlive the pod. Used with a shared store.',
+  ICHOR_WORLD_STORE: 'Replaces `ICHOR_STORE` when the machines are simulated. `ICHOR_STORE` is then ignored.',
+  ICHOR_UI_TOKEN: 'A fixed access token for the web view. Ichor does not print it. By default, Ichor generates a new token at each start.',
   JOURNAL_STREAM:
     'Set by systemd. Under systemd or in a pod, `ichor watch` prints no token, since it would stay in the logs.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
@@ -25,7 +25,7 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     'The proxy for downloads, and for nodes and Proxmox VE where they cannot be reached directly.',
   ICHOR_PROXY: 'An HTTP or SOCKS5 proxy for all connections to nodes and Proxmox VE, or `direct` for none.',
   'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL, AWS_CA_BUNDLE':
-    'Access to the backup bucket, unless `backup.s3` sets these.',
+    'Access settings for the backup bucket. Values in `backup.s3` take precedence.',
   'GIT_SSH_COMMAND, GIT_SSH': 'The SSH command for fetching the GitOps repository, and for `ichor watch --git`.',
   'ICHOR_GIT_USERNAME, ICHOR_GIT_PASSWORD, ICHOR_GIT_PASSWORD_FILE':
     'The HTTPS login of `ichor watch --git`. The file is read again for each fetch.',
@@ -56,8 +56,8 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe while the cluster has the ConfigMap `ichor-applied`.',
   ],
   'STATE/CLUSTER/rebuild-ending': [
-    'A marker that a rebuild from this computer has reached its last steps.',
-    'Safe when no rebuild is unfinished.',
+    'Marks that a rebuild started from this computer has reached its last steps.',
+    'Safe unless a rebuild is still in progress or was interrupted.',
   ],
   'STATE/_git/': [
     'The clone that `ichor watch --git` follows, and the files of the commits in use.',
@@ -68,11 +68,11 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe once the current bundle is committed and pushed.',
   ],
   'STATE/snapshots/CLUSTER/': [
-    'Backups from before upgrades, restores, recoveries and wipes, and all others when `backup.to` is not set. They are encrypted if the secrets bundle is, or `backup.recipients` is set.',
-    'They are lost. They may be the only copy.',
+    'The backups that Ichor takes before upgrades, restores, recoveries and wipes. All other backups also go here unless `backup.to` is set. Backups are encrypted if the secrets bundle is encrypted or `backup.recipients` is set.',
+    'You lose these backups, which may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],
-  'CACHE/releases.json': ['The versions that `ichor outdated` last found.', 'Offline, Ichor uses its own list.'],
+  'CACHE/releases.json': ['The versions that `ichor outdated` last found.', 'When offline, Ichor falls back to its built-in version list.'],
   'CACHE/code/': ['Compiled code, for a faster start.', 'Ichor compiles it again.'],
   '$XDG_RUNTIME_DIR, /dev/shm or the temporary directory': [
     '15-minute credentials, while `ichor kubectl` or `ichor talosctl` runs.',

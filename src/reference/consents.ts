@@ -17,30 +17,30 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Destroying the whole cluster with `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
   ],
   'destroy:CLUSTER/system-disks': [
-    "The same, erasing every system disk that the plan lists, and rebooting the rebuilt nodes for their upgrade. It covers no data disk. In a terminal, type the cluster's name instead.",
+    "Destroying the whole cluster, erasing every system disk that the plan lists, and rebooting the rebuilt nodes for their upgrade. It covers no data disk. In a terminal, type the cluster's name instead.",
   ],
   'skip:way-back/NODE': ['A wipe although Ichor cannot verify that the machine will come back in maintenance mode.'],
   'reboot:NODE': [
-    'A reboot for a changed setting or for new hardware of its VM, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
+    'A reboot to apply a changed setting or new VM hardware, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
     'NODE',
   ],
   'stop:NODE': [
     'A shutdown of the only control plane, a shutdown while the Kubernetes API is down, or a boot from a medium that halts the node.',
     'NODE',
   ],
-  'start:NODE': ['`apply` powers the machine on, although it may be a node that was shut down on purpose.'],
+  'start:NODE': ['Powering the machine on during `apply`, although it may have been shut down on purpose.'],
   'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
   'interrupt:SECRET': [
     'The interruptions and revocations that `ichor rotate SECRET` causes. `interrupt:all` is for `ichor rotate all`.',
   ],
-  'overwrite:secrets': ['A rotation on simulated machines, which rewrites the real bundle.'],
-  'forget:KEY': ['Deleting an old Secrets key, such as `key2`, that snapshots unknown to Ichor may need.'],
+  'overwrite:secrets': ['Rotating secrets on simulated machines. This rewrites the real secrets bundle.'],
+  'forget:KEY': ['Deleting an old encryption key for Secrets, such as `key2`. Snapshots that Ichor does not know about may still need it.'],
   'install:NODE': [
     'An upgrade to the installer image in the cluster file, if Ichor cannot tell whether the node already runs that image.',
   ],
-  'adopt:NODE/installer': ['Recording that the node runs the installer image in the cluster file, without an upgrade.'],
+  'adopt:NODE/installer': ["Recording that the node already runs the cluster file's installer image, instead of upgrading it."],
   'send:KIND': [
-    'Changing a document kind, or a field such as `machine.x`, whose effect on a running node Ichor does not know.',
+    'Changing a document kind or a field, such as `machine.x`, when Ichor does not know how the change affects a running node.',
   ],
   'move:NODE': ['A new address for a running node.', 'NODE'],
   'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
@@ -50,12 +50,12 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'forget:member/NAME': [
-    'Dropping a dead etcd member: one whose name a worker now has, or, in a restore, one that is not in the cluster file.',
+    'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file.',
     'member/NAME',
   ],
-  'downgrade:NODE': ['An earlier patch release of Talos or Kubernetes than the node runs.'],
+  'downgrade:NODE': ['A downgrade to an earlier patch release of Talos or Kubernetes.'],
   'downgrade:NODE/etcd': ['A rollback after which etcd may not start.', 'etcd/NODE'],
-  'downgrade:NODE/config': ["A rollback to a Talos that may reject the node's config.", 'config/NODE'],
+  'downgrade:NODE/config': ["A rollback to a Talos version that may reject the node's config.", 'config/NODE'],
   'sync:manifests': [
     'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',
     'manifests',
@@ -70,7 +70,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the cluster file's `gates`."],
   'skip:gates': ['Not waiting for any gate.', 'gates'],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
-  'overwrite:etcd': ['Restoring a backup over a running cluster. Everything that Kubernetes has stored since is lost.'],
+  'overwrite:etcd': ['Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.'],
   'skip:backup/NODE': ['A wipe or restore although the etcd database of that node could not be saved.', 'unsaved/NODE'],
   'adopt:NODE': [
     'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',

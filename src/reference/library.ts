@@ -27,8 +27,8 @@ export const EXPORTS: Readonly<Record<string, string>> = {
   createInProcessNetwork: 'Calls the machines of a simulation without sockets.',
   createVirtualClock: 'Creates a clock that a test advances.',
   createSimFactories: 'Creates simulated Image Factories.',
-  DEFAULT_LATENCIES: 'How long a boot, an install and other work take by default.',
-  BEHAVIOURS: 'What the simulator models, each with its source.',
+  DEFAULT_LATENCIES: 'The default durations of a simulated boot, install and other steps.',
+  BEHAVIOURS: 'The behaviours that the simulator models, each with its source.',
 };
 
 /** Keyed by the operation names in `lifecycle/subjects.ts`. */

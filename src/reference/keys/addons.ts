@@ -3,7 +3,7 @@ import type { KeyEntries } from './key-entry.ts';
 
 export const ADDON_KEYS: KeyEntries = {
   features: [
-    'Features by name. Each brings its extensions, machine config, add-on and health checks. `ichor explain features` lists them, and `ichor explain NAME` has the options of one.',
+    "Features by name. Each brings its extensions, machine config, add-on and health checks. `ichor explain features` lists them, and `ichor explain NAME` shows a feature's options.",
     'none',
     '{ metrics-server: { install: true } }',
     'varies',
@@ -29,7 +29,7 @@ export const ADDON_KEYS: KeyEntries = {
   ],
   'features.NAME.install.version': [
     'The version of the add-on.',
-    'the running version; for a new install, the one that Ichor knows',
+    "the running version; for a new install, the version in Ichor's catalogue",
     '"1.10.0"',
     'addon',
   ],

@@ -3,7 +3,7 @@ import type { KeyEntries } from './key-entry.ts';
 
 export const BACKUP_KEYS: KeyEntries = {
   backup: [
-    'Where backups go, how many are kept, and how old the newest can be.',
+    'Where backups are stored, how many are kept, and the maximum age of the newest backup.',
     'none',
     '{ to: backups, maxAge: 36h }',
     'none',
@@ -48,21 +48,21 @@ export const BACKUP_KEYS: KeyEntries = {
     'none',
   ],
   'backup.retention.hourly': [
-    'Keeps the newest backup of each of the last N hours that have one.',
+    'Keeps the newest backup of each hour, for the last N hours that have a backup.',
     'none',
     '24',
     'none',
   ],
-  'backup.retention.daily': ['Keeps the newest backup of each of the last N days that have one.', 'none', '7', 'none'],
+  'backup.retention.daily': ['Keeps the newest backup of each day, for the last N days that have a backup.', 'none', '7', 'none'],
   'backup.retention.weekly': [
-    'Keeps the newest backup of each of the last N weeks that have one.',
+    'Keeps the newest backup of each week, for the last N weeks that have a backup.',
     'none',
     '4',
     'none',
   ],
   'backup.every': [
-    'How often `ichor watch` takes a backup: one in each period, by UTC.',
-    'half of `maxAge` or the shortest period of `retention`, whichever is less; else never',
+    'How often `ichor watch` takes a backup. It takes one per period, and periods are aligned to UTC.',
+    'half of `maxAge` or the shortest period of `retention`, whichever is less; never if neither is set',
     '6h',
     'none',
   ],

@@ -21,16 +21,16 @@ export const CLUSTER_KEYS: KeyEntries = {
     'required',
     'https://10.0.4.100:6443',
     'restart',
-    'The endpoint issues service account tokens, so restart the pods that use the Kubernetes API afterwards.',
+    'The endpoint is the issuer of service account tokens. After changing it, restart the pods that use the Kubernetes API.',
   ],
   'endpoint.url': [
-    'The URL, if `endpoint` is a map with `outside`. Only this form may omit port 443.',
+    'The URL of the Kubernetes API, when `endpoint` is written as a map with `outside`. Only in this form can the URL omit port 443.',
     'required',
     'https://api.example:6443',
     'restart',
   ],
   'endpoint.outside': [
-    'Declares that an external load balancer serves the endpoint, and names it for messages.',
+    'Declares that an external load balancer serves the endpoint. The value is the name that Ichor uses for it in messages.',
     'none',
     'haproxy on nuc',
     'none',
@@ -160,7 +160,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     '[csi-proxmox/proxmox-csi-plugin]',
     'none',
   ],
-  'keep.file': ['The SOPS file that holds them.', '`kept.sops.yaml`', 'secrets/kept.sops.yaml', 'none'],
+  'keep.file': ['The SOPS file that holds the saved Secrets.', '`kept.sops.yaml`', 'secrets/kept.sops.yaml', 'none'],
   podImages: [
     'Alternative images for the short-lived pods that Ichor runs, for example from a mirror.',
     'none',

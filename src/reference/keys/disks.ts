@@ -50,7 +50,7 @@ export const DISK_KEYS: KeyEntries = {
   ],
   'volumes.NAME.kind': [
     'The kind of Talos volume.',
-    '`user`; for EPHEMERAL, STATE and IMAGECACHE `system`',
+    '`system` for EPHEMERAL, STATE and IMAGECACHE; otherwise `user`',
     'raw',
     'volume',
   ],

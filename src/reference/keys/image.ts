@@ -10,7 +10,7 @@ export const IMAGE_KEYS: KeyEntries = {
     'upgrade',
   ],
   image: [
-    'The Talos image, beyond what `hardware` and `features` bring.',
+    'Settings for the Talos image, in addition to those from `hardware` and `features`.',
     'none',
     '{ extensions: [iscsi-tools] }',
     'upgrade',
@@ -82,7 +82,7 @@ export const IMAGE_KEYS: KeyEntries = {
     '`default`',
     'powercycle',
     'live',
-    'The kernel allows kexec again only after a reboot.',
+    'If you switch back from `powercycle`, kexec works again only after a reboot.',
   ],
   boot: ['How a machine boots before Talos is installed.', 'none', '{ primary: pxe, backup: usb }', 'none'],
   'boot.primary': ['The boot medium.', 'none', 'pxe', 'none'],

@@ -22,7 +22,7 @@ export const NODE_KEYS: KeyEntries = {
     'required, on the node or its class',
     'worker',
     'install',
-    'Run `ichor reset` before you change it.',
+    'Run `ichor reset` before you change the role.',
   ],
   'nodes.NAME.address': [
     'A static address, `dhcp`, or a map with `reserved` or `unmanaged`. With `unmanaged` Ichor configures no link, and leaves that to patches, the platform or DHCP.',

@@ -28,7 +28,7 @@ const PLUG: Entries = {
     'none',
     '"a8:03:2a:00:00:01"',
   ],
-  acRestore: ['The firmware starts the machine when the power returns.', '`false`', 'true'],
+  acRestore: ['Declares that the firmware starts the machine when the power returns.', '`false`', 'true'],
   minWatts: ['The power draw in watts below which the machine counts as off.', 'none', '8'],
 };
 
@@ -41,7 +41,7 @@ const DEVICE = '{ address: 10.0.9.11 }';
 const KEYS: Entries = {
   power: [
     'How the machine is powered on and off. You can combine several methods.',
-    'a person is asked',
+    'Ichor asks you to do it by hand',
     '{ wol: true }',
   ],
   ...within('power', {
@@ -49,13 +49,13 @@ const KEYS: Entries = {
     'wol.broadcast': ['Where the magic packet goes.', "the broadcast address of the node's subnet", '10.0.4.255'],
     shelly: ['A Shelly plug or relay, of any generation.', 'none', '{ address: 10.0.9.11, acRestore: true }'],
     ...within('shelly', PLUG),
-    tasmota: ['A plug with Tasmota.', 'none', '{ address: 10.0.9.11, acRestore: true }'],
+    tasmota: ['A smart plug that runs Tasmota.', 'none', '{ address: 10.0.9.11, acRestore: true }'],
     command: [
       'Your own programs. They run in the folder of the cluster file, with `ICHOR_CLUSTER` and `ICHOR_NODE` set.',
       'none',
       '{ on: [./pdu, "on"], off: [./pdu, "off"] }',
     ],
-    'command.status': ['Prints a last line that ends with `on` or `off`.', 'none', '[./pdu, status]'],
+    'command.status': ['Reports the power state. The last line of its output must end with `on` or `off`.', 'none', '[./pdu, status]'],
     'command.on': ['Powers the machine on.', 'none', '[./pdu, "on"]'],
     'command.off': ['Cuts the power.', 'none', '[./pdu, "off"]'],
     'command.boot': [
@@ -64,11 +64,11 @@ const KEYS: Entries = {
       '[./next-boot]',
     ],
     'command.env': ['Secrets that the programs get as environment variables.', 'none', '{ TOKEN: { env: PDU_TOKEN } }'],
-    manual: ['Asks you to act by hand if no other method can. With `false`, Ichor fails instead.', '`true`', 'false'],
+    manual: ['Asks you to act by hand if no other method can do the job. With `false`, Ichor fails instead.', '`true`', 'false'],
     'manual.on': ['Instructions for powering the machine on by hand.', 'none', 'press the left button on shelf 2'],
     'manual.off': ['Instructions for cutting its power by hand.', 'none', 'pull the red plug'],
     'manual.bootMenu': ['The key that opens its boot menu.', 'none', 'F12'],
-    netboot: ['The firmware tries the network first, so `ichor serve netboot` chooses what boots.', '`false`', 'true'],
+    netboot: ['Declares that the firmware tries the network first, so `ichor serve netboot` chooses what boots.', '`false`', 'true'],
     redfish: ['A BMC that speaks Redfish.', 'none', DEVICE],
     ...within('redfish', { ...LOGIN, ...TLS }),
     'redfish.system': ['The id, UUID or serial number of the system, where the BMC has several.', 'none', '"1"'],
@@ -76,7 +76,7 @@ const KEYS: Entries = {
     ...within('ipmi', LOGIN),
     'ipmi.cipherSuite': ['The cipher suite of the session.', '17, then 3', '8'],
     'ipmi.system': [
-      "The GUID that the BMC reports, where that is not the machine's UUID.",
+      "The GUID that the BMC reports, if it differs from the machine's UUID.",
       'none',
       '4c4c4544-0042-3510-8052-b4c04f4a3732',
     ],

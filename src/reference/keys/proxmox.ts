@@ -43,7 +43,7 @@ export const PROXMOX_KEYS: KeyEntries = {
   ],
   'proxmox.vmid': ['The id of the VM.', 'none', '301', 'never'],
   'proxmox.source': [
-    'What a new VM starts from: the ISO, or a copy of the disk image. `qcow2` needs Proxmox VE 8.4 and the content type `import` on `isoStorage`.',
+    'The source of a new VM: the ISO, or a copy of the disk image. `qcow2` needs Proxmox VE 8.4 and the content type `import` on `isoStorage`.',
     '`iso`',
     'qcow2',
     'install',
@@ -53,13 +53,13 @@ export const PROXMOX_KEYS: KeyEntries = {
   'proxmox.cpu': ['The CPU type.', '`x86-64-v2-AES`', 'host', 'resize'],
   'proxmox.numa': ['Enables NUMA.', '`false`', 'true', 'resize'],
   'proxmox.memory': ['The memory of the VM.', 'none', '8GiB', 'resize'],
-  'proxmox.balloon': ['The least memory that ballooning leaves the VM.', 'no ballooning', '4GiB', 'resize'],
+  'proxmox.balloon': ['The minimum memory that the VM keeps under ballooning.', 'no ballooning', '4GiB', 'resize'],
   'proxmox.disk': [
     'The size of the system disk.',
     'none',
     '64GiB',
     'live',
-    'It only grows. Talos uses the space after its next boot.',
+    'The disk can grow but not shrink. Talos uses the space after its next boot.',
   ],
   'proxmox.disks': [
     'Data disks. A rebuild keeps them.',
@@ -68,7 +68,7 @@ export const PROXMOX_KEYS: KeyEntries = {
     'live',
     'Ichor adds and grows disks, and never removes one.',
   ],
-  'proxmox.disks[].size': ['The size of the disk.', 'none', '100GiB', 'live', 'It only grows.'],
+  'proxmox.disks[].size': ['The size of the disk.', 'none', '100GiB', 'live', 'The disk can grow but not shrink.'],
   'proxmox.disks[].name': [
     'Identifies the disk. A volume selects it with `disk: { serial: NAME }`.',
     'data1, data2 … by its position in the list',
@@ -85,7 +85,7 @@ export const PROXMOX_KEYS: KeyEntries = {
   'proxmox.firewall': ['Enables the Proxmox firewall on the network device.', '`false`', 'true', 'card'],
   'proxmox.mtu': [
     "The MTU of the network device, which Talos' link inherits. `1` means the bridge's MTU.",
-    "the bridge's; before Proxmox VE 9, 1500",
+    "the bridge's MTU; 1500 before Proxmox VE 9",
     '9000',
     'resize',
   ],
@@ -100,7 +100,7 @@ export const PROXMOX_KEYS: KeyEntries = {
   'proxmox.nics[].vlan': ['The VLAN tag of this device.', 'none', '40', 'card'],
   'proxmox.nics[].mtu': [
     "The MTU of this device. `1` means the bridge's MTU.",
-    "the bridge's; before Proxmox VE 9, 1500",
+    "the bridge's MTU; 1500 before Proxmox VE 9",
     '9000',
     'resize',
   ],
@@ -111,8 +111,8 @@ export const PROXMOX_KEYS: KeyEntries = {
     '"02:00:00:00:01:11"',
     'card',
   ],
-  'proxmox.machine': ['The machine type.', '`q35`', 'i440fx', 'never', 'It needs a new VM.'],
-  'proxmox.bios': ['The firmware. `ovmf` is UEFI.', '`ovmf`', 'seabios', 'never', 'It needs a new VM.'],
+  'proxmox.machine': ['The machine type.', '`q35`', 'i440fx', 'never', 'The VM must be recreated.'],
+  'proxmox.bios': ['The firmware. `ovmf` is UEFI.', '`ovmf`', 'seabios', 'never', 'The VM must be recreated.'],
   'proxmox.scsihw': ['The SCSI controller.', '`virtio-scsi-pci`', 'virtio-scsi-single', 'resize'],
   'proxmox.agent': [
     'Adds the device of the QEMU guest agent.',

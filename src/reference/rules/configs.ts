@@ -19,18 +19,18 @@ export const CONFIG_RULES = {
   ],
   'cri-config-replaced': [
     'warning',
-    "A patch replaces containerd's whole config, which may keep a later Talos from starting.",
-    'Write only the differences.',
+    "A patch replaces containerd's whole config. After a Talos upgrade, containerd may fail to start with it.",
+    'Put only the changed settings into a containerd config fragment.',
   ],
   'cri-fragment': [
     'warning',
-    'A patch uses tables of containerd 1, which containerd 2 ignores.',
+    'A patch uses config sections from containerd 1, which containerd 2 ignores.',
     'Use `io.containerd.cri.v1.runtime` and `io.containerd.cri.v1.images`.',
   ],
   'cri-reserved': ['error', 'A patch and a feature write the same containerd file.', 'Keep one.'],
   'duplicate-file': [
     'error or warning',
-    "Two patches write the same file. The last one wins, but a duplicate of containerd's config fragment stops the boot.",
+    "Two patches write the same file. Normally the last patch wins. If the file is containerd's config fragment, the boot fails.",
     'Merge them into one.',
   ],
   'empty-value': [
@@ -94,13 +94,13 @@ export const CONFIG_RULES = {
   ],
   'newer-than-ichor': [
     'warning',
-    "The Talos release is newer than Ichor's tables, which do not list or do not allow this setting. The node's dry run decides.",
+    'Ichor does not know or does not allow this setting, but the Talos release is newer than Ichor and may accept it. The dry run on the node decides.',
     'Check the spelling against the documentation of that release, then accept the finding.',
   ],
   'patch-encrypted': [
     'error',
     'A patch file is encrypted with SOPS, and Ichor does not decrypt patches.',
-    'Write `${NAME}` for each secret, and a reference under `variables`.',
+    'Replace each secret with `${NAME}`, and add a secret reference under `variables`.',
   ],
   'patch-refused': [
     'error or warning',

@@ -19,7 +19,7 @@ export const FEATURE_RULES = {
   ],
   'feature-install': [
     'error',
-    "Ichor cannot install this feature's add-on, or it has none.",
+    'This feature has no add-on, or Ichor cannot install its add-on.',
     'Remove `install`, and install the add-on with GitOps.',
   ],
   'feature-option-invalid': ['error', 'An option of a feature is malformed.', "Follow the finding's hint."],
@@ -41,7 +41,7 @@ export const FEATURE_RULES = {
   ],
   'flux-removes-cni': [
     'warning',
-    "A HelmRelease that fails to install over the CNI's manifests makes Flux remove the CNI.",
+    'The CNI is installed from manifests. If a HelmRelease then fails to install over them, Flux removes the CNI.',
     "Follow the finding's hint, or install the CNI from its chart.",
   ],
   'flux-repository': [
@@ -89,7 +89,7 @@ export const FEATURE_RULES = {
   'local-path-volume': [
     'error',
     'local-path has no volume, so its data would fill the system disk.',
-    'Declare a volume, and name it with `volume`.',
+    'Declare a volume, and set the `volume` option to its name.',
   ],
   'logs-in-the-clear': [
     'notice',
@@ -143,7 +143,7 @@ export const FEATURE_RULES = {
   ],
   'ts-key-kind': [
     'error or warning',
-    'The Tailscale key does not fit the options. An OAuth secret needs tags.',
+    'The type of Tailscale key does not match the options. For example, an OAuth secret needs tags.',
     'Set `tags`, or use an auth key.',
   ],
   'ts-node-ip': ['warning', "A tailnet address may become the node's own address.", 'Set `network.subnet`.'],

@@ -40,7 +40,7 @@ export const FILE_RULES = {
   'no-effect': ['warning', 'The key has no effect together with the other settings.', 'Remove it.'],
   'not-acted-on': [
     'warning',
-    'Ichor accepts the key, but does not act on all of it.',
+    'Ichor accepts the key, but applies only part of it.',
     'Do the remaining part yourself.',
   ],
   'not-in-container': ['warning', 'The key has no effect on a node that runs in a container.', 'Remove it.'],
@@ -56,7 +56,7 @@ export const FILE_RULES = {
   ],
   'path-not-allowed': [
     'error',
-    'A file that `ichor watch --git` has fetched names a path outside the repository, or keeps backups inside it.',
+    'A cluster file fetched by `ichor watch --git` refers to a path outside the repository, or stores backups inside the repository.',
     'Move the file into the repository, or write an absolute path and add `--allow-path`.',
   ],
   'placeholder-left': [

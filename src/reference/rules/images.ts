@@ -64,7 +64,7 @@ export const IMAGE_RULES = {
     'A patch writes a list of extensions to a file that Talos does not read.',
     'Use `image.extensions`.',
   ],
-  'gtt-hugepages': ['notice', 'Huge pages reduce the memory that the GPU can use.', 'Check that both fit.'],
+  'gtt-hugepages': ['notice', 'Huge pages reduce the memory that the GPU can use.', 'Check that the node has enough memory for both the huge pages and the GPU.'],
   'gtt-sizes-differ': [
     'warning',
     '`amdgpu.gttsize` and `ttm.pages_limit` specify different sizes.',
@@ -83,7 +83,7 @@ export const IMAGE_RULES = {
   'hardware-needs-newer-talos': ['error or warning', 'The hardware needs a newer Talos.', 'Raise `talos`.'],
   'hardware-on-vm': [
     'warning',
-    'A VM has a hardware profile that belongs to its host.',
+    'A VM has a hardware profile that applies to the physical host, not to a guest.',
     'Remove it, unless the device is passed through.',
   ],
   'hardware-without-extension': ['notice', 'The hardware profile adds no extension.', 'Nothing to do.'],
@@ -112,7 +112,7 @@ export const IMAGE_RULES = {
   ],
   'kernel-args-ignored': [
     'error or warning',
-    '`machine.install.extraKernelArgs` does not reach a node that boots a UKI.',
+    '`machine.install.extraKernelArgs` has no effect on a node that boots a unified kernel image (UKI).',
     'Use `image.kernelArgs`.',
   ],
   'kubelet-ahead': [
@@ -200,7 +200,7 @@ export const IMAGE_RULES = {
   'nvidia-two-drivers': ['error', 'A node has both the open and the proprietary NVIDIA kernel modules.', 'Keep one.'],
   'overlay-option': [
     'warning',
-    'The overlay ignores an option, or does not boot with it.',
+    "The board's overlay ignores an option, or the board does not boot with that option.",
     "Add lines to a Raspberry Pi's config.txt with `configTxtAppend`.",
   ],
   'overlay-unknown': [
@@ -222,12 +222,12 @@ export const IMAGE_RULES = {
   'talos-known-bad': ['any', 'This Talos release has a known defect.', 'Use the release that the finding names.'],
   'talos-without-notes': [
     'notice',
-    'This Ichor has no upgrade notes for the Talos release, so the plan cannot warn of its changes.',
+    'This version of Ichor has no upgrade notes for the Talos release, so the plan cannot warn of its changes.',
     'Read its release notes.',
   ],
   'talos-newer-than-catalogue': [
     'notice',
-    'The Talos version is newer than this Ichor knows. Ichor treats it like the newest minor that it knows.',
+    'This version of Ichor does not know the Talos version yet, and treats it like the newest minor that it knows.',
     'Update Ichor.',
   ],
   'talos-prerelease': ['warning', 'The Talos version is a pre-release.', 'Use a release for a cluster that matters.'],

@@ -31,7 +31,7 @@ export const MACHINE_RULES = {
   ],
   'disk-over-committed': [
     'error or warning',
-    'The volumes do not fit on their disk. An error if one would get less than its minimum.',
+    'The volumes do not fit on their disk. This is an error if a volume would get less than its minimum size.',
     'Make them smaller, or use another disk.',
   ],
   'encryption-format-stays': [
@@ -62,12 +62,12 @@ export const MACHINE_RULES = {
   'foreign-node': [
     'error',
     "A machine of another cluster answers at the node's address.",
-    'Check the address, and that the secrets bundle is current. Only if the machine never was in this cluster and its disk may be wiped, choose "Reset Talos installation" in its boot menu.',
+    'Check the address, and that the secrets bundle is current. Choose "Reset Talos installation" in the boot menu only if the machine was never in this cluster and its disk can be wiped.',
   ],
   'foreign-vm': [
     'error',
     'The VM id belongs to a VM that Ichor did not create.',
-    "Choose another `proxmox.vmid`, or set `mac` to that VM's address.",
+    "Choose another `proxmox.vmid`, or set `mac` to that VM's MAC address.",
   ],
   'gate-program-missing': [
     'warning',
@@ -176,7 +176,7 @@ export const MACHINE_RULES = {
   'separate-etcds': [
     'error',
     'The control planes belong to separate etcd clusters.',
-    'Reset those whose data you do not need.',
+    'Reset the control planes whose data you do not need.',
   ],
   'talosconfig-endpoints': [
     'warning',
@@ -191,7 +191,7 @@ export const MACHINE_RULES = {
   'talosconfig-missing': ['notice', 'Your talosconfig has no context for this cluster.', 'Run `ichor talosconfig`.'],
   'talosconfig-other-cluster': [
     'error',
-    "Your talosconfig's context of this name belongs to another cluster.",
+    "Your talosconfig has a context with this cluster's name, but the context belongs to another cluster.",
     'Run `ichor talosconfig --replace` if that cluster is gone.',
   ],
   'talosconfig-unreadable': ['warning', 'Your talosconfig cannot be read.', 'Fix or remove the file.'],
@@ -207,7 +207,7 @@ export const MACHINE_RULES = {
   ],
   'vm-host-memory': [
     'error or warning',
-    'The guests of a Proxmox host would get more memory than it has. An error if `proxmox.hostReserve` is set.',
+    'The guests of a Proxmox host would get more memory than the host has. This is an error if `proxmox.hostReserve` is set.',
     'Lower `proxmox.memory`, or use another host.',
   ],
   'vm-network-and-address': [
@@ -222,7 +222,7 @@ export const MACHINE_RULES = {
   ],
   'vm-not-the-node': [
     'warning',
-    "The VM with the node's id is not the machine that answers as the node.",
+    '`proxmox.vmid` refers to a different machine from the one that runs the node.',
     'Correct `proxmox.vmid`.',
   ],
   'vm-snapshot': [
@@ -239,7 +239,7 @@ export const MACHINE_RULES = {
   ],
   'volume-on-other-disk': [
     'warning',
-    'A volume is on a disk that its `disk` selector does not match, and is not moved.',
+    'A volume is on a disk that its `disk` selector does not match. Ichor does not move the volume.',
     'Correct `disk`, or recreate the volume with `ichor wipe`.',
   ],
   'volume-not-encrypted': [
@@ -249,12 +249,12 @@ export const MACHINE_RULES = {
   ],
   'image-not-booted': [
     'warning',
-    'A new image is installed on a node, and any reboot starts it.',
+    'A node has a new image installed but has not booted it yet. The next reboot starts that image.',
     'Run `ichor apply`, or drop the image with `ichor rollback`.',
   ],
   'volume-disk-ambiguous': [
     'error or warning',
-    "Several disks match a volume's `disk`. An error if one of them holds other data.",
+    "Several disks match a volume's `disk`. This is an error if one of them holds other data.",
     'Use the selector that `ichor discover` shows for the disk.',
   ],
   'volume-disk-foreign': [

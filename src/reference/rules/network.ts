@@ -36,7 +36,7 @@ export const NETWORK_RULES = {
   ],
   'dual-stack': [
     'warning or notice',
-    "The ranges, a node's addresses or `validSubnets` do not have the same IP families.",
+    "The pod CIDRs, the Service CIDRs, a node's addresses and `validSubnets` do not all have the same IP families.",
     'List both IP families in each setting, in the same order.',
   ],
   'duplicate-address': ['error', 'Two nodes or links have the same address.', 'Correct one.'],
@@ -68,7 +68,7 @@ export const NETWORK_RULES = {
   ],
   'firewall-closes-port': [
     'warning',
-    'A firewall rule blocks a port that another node needs. Open connections hide the fault until later.',
+    'A firewall rule blocks a port that another node needs. Established connections keep working, so the failure appears only later.',
     'Allow the port with a NetworkRuleConfig.',
   ],
   'firewall-drops-answers': [
@@ -115,13 +115,13 @@ export const NETWORK_RULES = {
   ],
   'kubespan-endpoints': [
     'warning',
-    "KubeSpan's endpoint filters leave no address.",
+    "KubeSpan's endpoint filters exclude every address.",
     'Begin the list with the networks to include.',
   ],
   'kubespan-mtu': [
     'warning',
     "Full-size packets exceed KubeSpan's MTU, or KubeSpan's packets exceed the link's MTU.",
-    'Lower the inner MTU. From Talos 1.14 on, flannel follows KubeSpan.',
+    "Lower the MTU of flannel or KubeSpan, whichever is too large. From 1.14 on, Talos adjusts flannel's MTU to KubeSpan.",
   ],
   'kubespan-partial': ['warning', 'Only some nodes have KubeSpan.', 'Set `network.kubeSpan`.'],
   'kubespan-without-discovery': [

@@ -34,7 +34,7 @@ export const NODE_RULES = {
   ],
   'usb-behind-disk': [
     'notice',
-    'A Talos USB drive never leads to maintenance mode while the disk has a config. If the drive boots first, it halts the machine or runs its own Talos.',
+    'Booting from a Talos USB drive does not enter maintenance mode while the disk has a config. If the drive boots first, the machine halts or runs the Talos version on the drive.',
     'Put the disk first in the boot order, and the drive after it.',
   ],
   'boot-through-media': [
@@ -70,7 +70,7 @@ export const NODE_RULES = {
   ],
   'guest-agent': [
     'error or warning',
-    'The QEMU guest agent is enabled in the VM or in the image, but not in both, so Proxmox or Talos waits for the other.',
+    'The QEMU guest agent is enabled in the VM or in the image, but not in both. Either Proxmox waits for a missing agent, or Talos waits for a missing device.',
     'Add `hardware: [qemu]`, and leave `proxmox.agent` out.',
   ],
   'label-form': [
@@ -80,7 +80,7 @@ export const NODE_RULES = {
   ],
   'label-refused': [
     'warning',
-    'Kubernetes does not let a worker set this label on itself, and then rejects all its labels.',
+    'A worker may not set this label on itself. If it tries, Kubernetes rejects all of its labels.',
     'Use a key in your own domain, or set the label with kubectl.',
   ],
   'missing-role': ['error', 'A node has no role.', 'Set `role` on the node or its class.'],
@@ -118,7 +118,7 @@ export const NODE_RULES = {
   ],
   'vm-memory': [
     'error or warning',
-    'The VM has less memory than Talos documents for its role. Half of that or less is an error.',
+    "The VM has less memory than Talos' documented minimum for its role. This is an error at half the minimum or less.",
     'Raise `proxmox.memory`.',
   ],
   'vm-not-made': [

@@ -10,7 +10,7 @@ export const POWER_RULES = {
   ],
   'power-insecure': [
     'warning',
-    'A password is sent to a device that is not verified.',
+    "Ichor would send a password to a BMC or plug without verifying the device's identity.",
     'Use https, and pin the certificate.',
   ],
   'power-shared': ['error or warning', 'Two nodes have the same outlet or BMC.', 'Give each node its own.'],

@@ -9,7 +9,7 @@ export const REBUILD_RULES = {
   ],
   'rebuild-continues': [
     'warning',
-    'A node has the mark of an unfinished rebuild, so this run only finishes that rebuild.',
+    'An earlier rebuild wiped the machines but did not complete, so this run only finishes that rebuild.',
     'To wipe the machines once more, add `--again`.',
   ],
   'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Set `network.cni`.'],

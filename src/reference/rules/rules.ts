@@ -29,7 +29,7 @@ const ACCEPT_RULES = {
   'accept-unused': [
     'warning',
     'An entry of `accept` names a warning that is no longer reported.',
-    'Remove the entry, or the node from it.',
+    'Remove the entry, or remove the node from the entry.',
   ],
 } as const satisfies RuleEntries;
 

@@ -14,7 +14,7 @@ export const RUNNING_ADDON_RULES = {
   ],
   'addon-not-compared': [
     'notice',
-    'A secret of an add-on is unavailable or ephemeral, or its chart could not be rendered for the plan.',
+    'The plan could not fully compare an add-on: one of its secrets is unavailable or short-lived, or its chart could not be rendered.',
     'Make the secret or the chart available.',
   ],
   'addon-not-in-effect': [

@@ -15,8 +15,8 @@ export const RUN_RULES = {
   ],
   'restore-upgrades': [
     'warning',
-    'The control planes run a Kubernetes that is one minor version newer than the backup.',
-    'Nothing to do, if that upgrade succeeded before.',
+    'Kubernetes on the control planes is one minor version newer than in the backup, so the restore upgrades the data.',
+    'Nothing to do, if the upgrade between these versions has succeeded before.',
   ],
   'address-taken': [
     'error',
@@ -25,18 +25,18 @@ export const RUN_RULES = {
   ],
   'already-installed': [
     'error or warning',
-    'Talos is already on the disk, so it boots that installation instead of installing again.',
+    'Talos is already on the disk, so the machine boots that installation instead of installing again.',
     'To reinstall, reset the installation from the boot menu.',
   ],
   'api-version-removed': [
     'warning',
-    'The new Kubernetes no longer serves an API version that objects were written in.',
+    'Some objects were written with an API version that the new Kubernetes version no longer serves.',
     'Update `apiVersion` in their manifests and charts.',
   ],
   'boot-media-too-old': [
     'error or warning',
-    'The Talos version that the machine runs in maintenance mode, now or after a reset, rejects its config.',
-    'Upgrade it first, or have newer boot media ready.',
+    "The node's config would be rejected by the Talos version that the machine runs in maintenance mode, either now or after a reset.",
+    'Upgrade the node first, or have newer boot media ready.',
   ],
   'boot-server-follows': [
     'notice',
@@ -48,10 +48,10 @@ export const RUN_RULES = {
     '`--confirm` names a PodDisruptionBudget that does not exist.',
     '`kubectl get pdb -A` lists them.',
   ],
-  'canary-passed': ['warning', 'With `--node`, nodes change before the canary does.', 'Include the canary.'],
+  'canary-passed': ['warning', 'The nodes selected with `--node` would change before the canary node.', 'Include the canary.'],
   'cni-differs-from-git': [
     'warning',
-    '`network.cni` differs from the chart in Git, which is what gets installed.',
+    '`network.cni` differs from the chart in Git. Ichor installs the chart from Git.',
     'Remove `version` and `values`, or change them in Git.',
   ],
   'cni-lacks-for-talos': [
@@ -66,7 +66,7 @@ export const RUN_RULES = {
   ],
   'cni-waits-for-kube-proxy': [
     'warning',
-    'The CNI keeps serving Services until kube-proxy runs.',
+    'The CNI still routes Service traffic, so Ichor does not change it until kube-proxy runs.',
     'Run `ichor apply --confirm sync:manifests`.',
   ],
   'config-no-way-back': [
@@ -87,7 +87,7 @@ export const RUN_RULES = {
   'confirm-unknown': ['warning', 'A `--confirm` value matches nothing in this cluster.', 'Check the spelling.'],
   'not-in-effect': [
     'warning',
-    'A key of the cluster file takes effect only after a change that no run can make, such as a new install or a DHCP lease.',
+    'A key of the cluster file takes effect only after a change that Ichor cannot make in a run, such as a new install or a DHCP lease.',
     'Make the change that the finding names, or write the current value into the cluster file.',
   ],
   'effect-unread': ['warning', 'Ichor could not read whether a setting has taken effect.', 'Run the command again.'],
@@ -139,12 +139,12 @@ export const RUN_RULES = {
   ],
   'encryption-key-not-written': [
     'error',
-    'A key would be removed, but Talos could not write the other keys.',
+    'An encryption key would be removed, but Talos could not write the remaining keys to the volume.',
     "Fix the cause that the volume's status shows, and reboot.",
   ],
   'encryption-key-removed': [
     'error',
-    'A key would be removed before the node has booted with the other keys.',
+    'An encryption key would be removed before the node has booted with the remaining keys.',
     'Run `ichor reboot`, then `ichor apply`.',
   ],
   'encryption-keys-replaced': [
@@ -164,7 +164,7 @@ export const RUN_RULES = {
   ],
   'endpoint-goes': [
     'warning',
-    'The node is the endpoint, so no kubeconfig works without it.',
+    '`endpoint` points to this node, so every kubeconfig stops working when the node is gone.',
     'Set `endpoint` to a VIP or another control plane first.',
   ],
   'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.'],
@@ -210,7 +210,7 @@ export const RUN_RULES = {
   ],
   'etcd-too-old': [
     'error',
-    'A new control plane would get an etcd that cannot join the newer one of the cluster.',
+    'A new control plane would run an etcd version that is too old to join the cluster.',
     'Give the new control plane the same Talos version as the others.',
   ],
   'etcd-without-majority': [
@@ -231,7 +231,7 @@ export const RUN_RULES = {
   'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
   'kubernetes-upgrade-follows': [
     'notice',
-    'The Kubernetes upgrade follows in the same run, once these changes unblock it.',
+    'The planned changes unblock the Kubernetes upgrade, which then follows in the same run.',
     'Nothing to do.',
   ],
   ...RUNNING_ADDON_RULES,
@@ -268,7 +268,7 @@ export const RUN_RULES = {
   ],
   'new-cluster': [
     'warning',
-    'The run creates a new, empty cluster, and stops the pods on nodes of the old one.',
+    'The run creates a new, empty cluster, and stops the pods on nodes of the old cluster.',
     'Stop if a control plane may still have etcd data.',
   ],
   'node-disk-pressure': [
@@ -340,13 +340,13 @@ export const RUN_RULES = {
   'talos-upgrade-skips-minor': ['error', 'The upgrade skips a Talos minor.', 'Upgrade one minor at a time.'],
   'version-path': [
     'warning or notice',
-    'The upgrade takes several stages, and the plan shows the steps of the first.',
+    'The upgrade takes several stages. The plan shows only the steps of the first stage.',
     '`ichor apply` runs all stages.',
   ],
   'vip-held': [
     'warning',
     'kube-vip does not get the VIP while Talos may still announce it.',
-    "Let the control planes' configs change first.",
+    'Apply the config changes to the control planes first.',
   ],
   'volume-grows': ['notice', 'A volume grows at the next boot.', 'Nothing to do.'],
   'volumes-bound': [
@@ -371,7 +371,7 @@ export const RUN_RULES = {
   ],
   'wave-passed': [
     'warning',
-    'With `--node`, nodes change before those of an earlier wave.',
+    'The nodes selected with `--node` would change before the nodes of an earlier wave.',
     'Include the earlier wave.',
   ],
   'would-be-refused': ['warning', 'The run would be refused in its present form.', "Follow the finding's hint."],
