@@ -105,7 +105,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'apply-configured',
-    what: 'On a configured node, ApplyConfiguration supports dry runs and each mode, including STAGED; 1.14 rejects REBOOT. Any call except TRY cancels the pending rollback of a TRY, even a dry run or a rejected call. A second TRY rolls back to the first. On 1.12 and 1.13, no config is accepted between an apply that reboots and the next boot.',
+    what: 'On a configured node, ApplyConfiguration supports dry runs and each mode, including STAGED; 1.14 rejects REBOOT. Any call except TRY cancels the pending rollback of a TRY, even a dry run or a rejected call. A second TRY rolls back to the config of the first TRY. On 1.12 and 1.13, no config is accepted between an apply that reboots and the next boot.',
     mark: 'read in source',
     source: 'recordings 10-day2; ' + SERVER + ', v1alpha1_runtime.go',
   },
@@ -256,7 +256,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'boot-fails',
-    what: 'A boot fails after 70 min if its services are not up, or after 35 min if its files cannot be written. The node then reboots, into the previous version if META has key 6. Only the events of the failed boot report the cause.',
+    what: 'A boot fails after 70 min if its services are not up, or after 35 min if its files cannot be written. The node then reboots, into the previous version if META key 6 holds a fallback entry. Only the events of the failed boot report the cause.',
     mark: 'read in source',
     source:
       'siderolabs/talos internal/app/machined/{main,revert}.go, v1alpha1_sequencer_tasks.go (StartAllServices, pauseOnFailure)',
@@ -269,7 +269,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'upgrade',
-    what: 'LifecycleService writes the other boot entry and does not reboot. It serves one call at a time, and continues if the caller disconnects. MachineService.Upgrade pulls the image, checks every etcd member, drains and reboots. `force` skips the etcd check, as does `preserve` from 1.12.9, 1.13.4 and 1.14 on. Its etcd lock is released before the call returns, so it never blocks a simulated call. An installer rejects hosts that are too old or too new.',
+    what: 'LifecycleService writes the other boot entry and does not reboot. It serves one call at a time, and continues if the caller disconnects. MachineService.Upgrade pulls the image, checks every etcd member, drains and reboots. `force` skips the etcd check, as does `preserve` from 1.12.9, 1.13.4 and 1.14 on. The etcd lock of that method is released before the call returns, so it never blocks a simulated call. An installer rejects hosts that are too old or too new.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/lifecycle/lifecycle.go, pkg/machinery/compatibility, ' + SERVER,
   },
@@ -288,7 +288,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'cosi-content',
-    what: 'Resource types that bring-up reads have content; all others exist and are empty. proto_spec is only filled for ResourceDefinitions.',
+    what: 'Only the resource types that are read during cluster bring-up have content; all others exist but are empty. proto_spec is only filled for ResourceDefinitions.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },

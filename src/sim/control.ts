@@ -118,5 +118,5 @@ async function executeCommand(
 
 function edit(simulation: Simulation, node: string, patch: WirePatch, manager: string): void {
   if (editNode(simulation, node, patch, manager)) return;
-  throw new IchorError('not-found', `no cluster has a Node ${node}`);
+  throw new IchorError('not-found', `no cluster has a Node named ${node}`);
 }

@@ -19,7 +19,7 @@ describe('initial disk contents', () => {
   });
 
   it.each([
-    ['m1=btrfs', 'does not say what a disk holds'],
+    ['m1=btrfs', 'is not a valid description of disk content'],
     ['m2=ceph', 'no such simulated machine'],
     ['m1/sdz=ceph', 'no such simulated disk'],
   ])('refuses %s', (text, why) => {

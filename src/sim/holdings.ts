@@ -25,7 +25,7 @@ function parseHolding(text: string): Holding {
   const kind = HOLDING_KINDS.find((candidate) => candidate === match?.[3]);
   const [, machine, disk] = match ?? [];
   if (machine === undefined || kind === undefined)
-    throw new IchorError('invalid-input', `${text} does not say what a disk holds`, {
+    throw new IchorError('invalid-input', `${text} is not a valid description of disk content`, {
       hint: `Write NODE=KIND or NODE/DISK=KIND; kinds are ${HOLDING_KINDS.join(', ')}.`,
     });
   return { text, machine, kind, ...(disk === undefined ? {} : { disk: disk.replace(/^\/dev\//, '') }) };

@@ -30,7 +30,7 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'etcd-recovery',
-    what: 'The next Bootstrap verifies the checksum of a database that EtcdRecover has uploaded; with recover_skip_hash_check it needs none. A wrong checksum leaves the data directory behind. Kubernetes starts with the objects in the database. Pages are only counted, not verified.',
+    what: 'The next Bootstrap verifies the checksum of a database that EtcdRecover has uploaded; with recover_skip_hash_check, no checksum is needed. A wrong checksum leaves the data directory behind. Kubernetes starts with the objects in the database. Pages are only counted, not verified.',
     mark: 'read in source',
     source: ETCD_SERVICE + ' recoverFromSnapshot; recording 13-etcd-recover',
   },

@@ -10,14 +10,14 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'kubelet-registers-once',
-    what: 'A kubelet registers its Node only once per start. A new etcd has none of the old Nodes, so a kept machine does not rejoin until its kubelet restarts.',
+    what: 'A kubelet registers its Node only once per start. A new etcd has none of the old Nodes, so a machine that kept running does not rejoin until its kubelet restarts.',
     mark: 'read in source',
     source:
       'the kubelet that siderolabs/kubelet packages: pkg/kubelet/kubelet_node_status.go (registrationCompleted); kubernetes issues 9085, 71398, 115761; reports of operators',
   },
   {
     name: 'helm',
-    what: "Helm installs a stand-in for each chart, keeps revisions with inherited labels, and refuses a pending release and objects without its ownership metadata. No hook runs, but Longhorn's removal needs its confirmation flag.",
+    what: "Helm installs a stand-in for each chart and keeps revisions, which inherit their labels. It refuses to upgrade a pending release, or to adopt objects that lack its ownership metadata. No hook runs, but Longhorn's removal needs its confirmation flag.",
     mark: 'assumed',
     source: 'a simplification; the same suite of add-on tests runs with Helm 3 and 4 against kube-apiserver',
   },
@@ -142,7 +142,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'pod-logs',
-    what: 'A kubelet with `rotate-server-certificates` serves no logs until an approver and the pod network run. Talos reads the same log below /var/log/pods.',
+    what: 'A kubelet with `rotate-server-certificates` serves no logs until a CSR approver and the pod network are running. Talos reads the same log below /var/log/pods.',
     mark: 'assumed',
     source: 'siderolabs/talos issue 6736; reports of operators; the log format of the CRI',
   },

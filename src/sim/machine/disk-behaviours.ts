@@ -42,14 +42,14 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'disk-identity',
-    what: 'A virtio-scsi, SATA, SAS or USB disk has no serial number, only links. Faults swap device names at a boot, and report partitions at offset 0.',
+    what: 'A virtio-scsi, SATA, SAS or USB disk has no serial number, only links. Injected faults can swap device names at boot, or report partitions at offset 0.',
     mark: 'recorded',
     source:
       'seen on real Talos 1.13.9 and 1.14.1 in a virtual machine; the transports other than virtio are read in controllers/block/disks.go',
   },
   {
     name: 'proxmox-disk-links',
-    what: 'The by-id link of a SCSI disk has its slot on Proxmox VE 9, and its serial number, if any, on 8. A WWN replaces both.',
+    what: 'The by-id link of a SCSI disk contains its slot on Proxmox VE 9. On Proxmox VE 8 it contains the serial number, if the disk has one. A WWN takes precedence on both versions.',
     mark: 'read in source',
     source: 'proxmox/qemu-server DriveDevice.pm; the links of a disk with a WWN are assumed',
   },
@@ -67,7 +67,7 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'unstarted-installer',
-    what: 'An upgrade whose image is not in the store logs its start and the error of the call, and leaves the disk alone. Real Talos does the same if the caller disconnects before the installer runs; the simulated installer runs at once.',
+    what: 'If the installer image is not in the image store, the node logs the start of the upgrade and the error, and does not change the disk. Real Talos does the same if the caller disconnects before the installer runs; the simulated installer runs at once.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/lifecycle; the cancelled call was seen on real Talos 1.14.1',
   },

@@ -24,7 +24,7 @@ export const SECRET_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'kubelet-ca',
-    what: "A kubelet whose CA is no longer accepted joins again with the bootstrap token, and only while the token's Secret exists.",
+    what: "A kubelet whose CA is no longer accepted joins again with the bootstrap token. This works only while the token's Secret exists.",
     mark: 'read in source',
     source: `${CONTROLLERS}/k8s/kubelet_service.go refreshKubeletCerts`,
   },

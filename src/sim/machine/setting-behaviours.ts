@@ -21,7 +21,7 @@ export const SETTING_BEHAVIOURS = [
   },
   {
     name: 'stored-config-unknown',
-    what: 'After a rollback, a stored config with a document or key that the older Talos does not know is not loaded: the machine hangs during boot, without an API.',
+    what: 'After a rollback, the older Talos cannot load a stored config that has a document or key it does not know. The machine then hangs during boot, without an API.',
     mark: 'read in source',
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/config/acquire.go (loadFromDisk)',
   },

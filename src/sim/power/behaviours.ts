@@ -28,7 +28,7 @@ export const POWER_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'tasmota-backlog',
-    what: 'Any command makes a waiting backlog continue after 200 ms.',
+    what: 'If a Tasmota Backlog is waiting in a delay, any new command makes it continue after 200 ms.',
     mark: 'read in source',
     source: 'arendst/Tasmota support_command.ino (CommandHandler)',
   },

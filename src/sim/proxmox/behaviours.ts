@@ -89,7 +89,7 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'platform-route',
-    what: 'The default route of META or a cloud-init drive keeps a config from adding another one with the same metric. A lower metric wins.',
+    what: 'If META or a cloud-init drive sets a default route, a config cannot add another one with the same metric. The route with the lower metric is used.',
     mark: 'read in source',
     source: 'siderolabs/talos controllers/network/route_spec.go, route_merge.go',
   },
@@ -102,7 +102,7 @@ export const PROXMOX_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'proxmox-mapping-faults',
-    what: 'A PCI mapping reports its faults on a host as `checks`, a USB mapping as `errors`.',
+    what: 'A PCI mapping reports its problems on a host in `checks`. A USB mapping reports them in `errors`.',
     mark: 'read in source',
     source: 'proxmox/pve-manager API2/Cluster/Mapping/PCI.pm, USB.pm',
   },
