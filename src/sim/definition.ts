@@ -4,7 +4,7 @@
 import type { SchematicOverlay } from '../talos/schematic/schematic.ts';
 
 export interface DiskDefinition {
-  /** Kernel name, `sda`. */
+  /** The disk's kernel name, such as `sda`. */
   readonly name: string;
   readonly sizeBytes: number;
   readonly transport: 'ata' | 'sata' | 'nvme' | 'virtio' | 'usb' | 'mmc' | 'sas';
@@ -32,7 +32,7 @@ export type DiskHolding =
   | { readonly kind: 'talos'; readonly talos?: string; readonly config?: string };
 
 export interface LinkDefinition {
-  /** Kernel name, `eth0` or `enp1s0`. */
+  /** The link's kernel name, such as `eth0` or `enp1s0`. */
   readonly name: string;
   readonly mac: string;
   readonly driver?: string;
@@ -58,7 +58,7 @@ export interface InitialAddress {
 /** An image that can be booted: ISO, network boot, or a disk image. */
 export interface BootImage {
   readonly talos: string;
-  /** Id of Image Factory's schematic that the image carries; absent for the plain release. */
+  /** The image's Image Factory schematic id. Absent for a plain Talos release. */
   readonly schematic?: string;
   readonly kernelArgs?: readonly string[];
   readonly overlay?: SchematicOverlay;
@@ -69,9 +69,9 @@ export interface BootImage {
 
 /** A PCI device, and the files that exist once it works. */
 export interface DeviceDefinition {
-  /** `0000:c5:00.0` */
+  /** The PCI address, such as `0000:c5:00.0`. */
   readonly address: string;
-  /** Lower-case hexadecimal without `0x`; class with subclass. */
+  /** The PCI ids are lower-case hexadecimal without `0x`. `classId` includes the subclass. */
   readonly vendorId: string;
   readonly productId: string;
   readonly classId: string;
@@ -120,7 +120,7 @@ export interface MachineDefinition {
   readonly commandLine?: readonly string[];
   readonly addresses: readonly InitialAddress[];
   readonly networks?: readonly NetworkDefinition[];
-  /** False: the virtual machine has no device for its guest agent. */
+  /** False if the VM has no device for the QEMU guest agent. */
   readonly hasGuestAgent?: boolean;
   /** True if the hypervisor exposes the CPU's virtualisation features to the guest. */
   readonly hasNestedVirtualization?: boolean;

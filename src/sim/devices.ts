@@ -13,7 +13,7 @@ const amdGpu = (productId: string, classId = '0300'): Device => ({
   extension: 'amdgpu',
   files: AMD_FILES,
 });
-/** Cards since Turing work with every NVIDIA extension, open or proprietary. Pass `extension` for a card that needs a specific one. */
+/** An NVIDIA card. Turing and newer cards work with both the open and the proprietary extensions; pass `extension` to require one. */
 const nvidia = (productId: string, extension?: string): Device => ({
   vendorId: '10de',
   productId,

@@ -39,6 +39,7 @@ export type MachineFault =
   | { readonly kind: 'dead' }
   /** Connections are accepted but never answered, until `heal`. */
   | { readonly kind: 'silent' }
+  /** Clears the machine's ongoing faults. */
   | { readonly kind: 'heal' }
   /** machined crashes and the machine reboots, which breaks open streams. */
   | { readonly kind: 'restart' }
@@ -46,13 +47,13 @@ export type MachineFault =
   | { readonly kind: 'wrong-certificate' }
   | { readonly kind: 'clock-skew'; readonly ms: number }
   | { readonly kind: 'disk-missing'; readonly disk: string }
-  /** Disks of the same driver trade their device names at every boot, until the machine heals. */
+  /** Disks with the same driver swap device names at every boot, until `heal` clears the fault. */
   | { readonly kind: 'disk-names-swap' }
-  /** Talos reports the offset 0 for META and EPHEMERAL, until the machine heals. */
+  /** Talos reports offset 0 for the META and EPHEMERAL partitions, until `heal` clears the fault. */
   | { readonly kind: 'zero-offsets' }
   /** The installer cannot be pulled, or ends with an error: `task "upgrade" failed: exit code 1`. */
   | { readonly kind: 'install-fails'; readonly message: string }
-  /** Booting this Talos version fails to write a file from the config, until the machine heals. */
+  /** Every boot of this Talos version fails while writing a file from the config, until `heal` clears the fault. */
   | { readonly kind: 'boot-fails'; readonly talos: string; readonly message: string }
   /**
    * A user reboots at the console and picks a Talos boot menu entry. `reset` wipes the system disk (`talos.experimental.wipe=system`);
@@ -67,7 +68,7 @@ export type MachineFault =
   | { readonly kind: 'etcd-size'; readonly fileBytes: number; readonly usedBytes: number }
   /** This time server stops answering the machine. If the machine has no other time server, its boot waits until the config adds one. */
   | { readonly kind: 'time-server-silent'; readonly server: string }
-  /** No encrypted volume can be opened, as when a KMS is down, until the machine heals. Open volumes stay open until the next boot. */
+  /** Encrypted volumes cannot be opened until `heal` clears the fault, as when a KMS is down. Open volumes stay open until the next boot. */
   | { readonly kind: 'keys-unavailable' }
   /** The machine accepts and reports a new config, but keeps running the old one until it reboots or heals. This simulates failing controllers. */
   | { readonly kind: 'config-ignored' }
@@ -86,6 +87,7 @@ export type MachineFault =
   /** DHCP assigns this address at the next boot, or immediately if `atOnce` is set. */
   | { readonly kind: 'address'; readonly ip: string; readonly atOnce: boolean };
 
+/** Holds the fault rules for API calls, and counts the calls. */
 export interface FaultBook {
   /** Counts the call and returns its fault. */
   next(machine: string, method: string): CallFault | undefined;

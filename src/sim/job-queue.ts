@@ -1,4 +1,4 @@
-/** Tracks the next due job of each simulated machine. A turn changes only its own machine's jobs, so the others need no rescan. */
+/** Tracks each machine's next due job. A simulation step changes only one machine's jobs, so the other machines need no rescan. */
 import type { Machine } from './machine/state.ts';
 
 export interface DueJob {

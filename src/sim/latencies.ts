@@ -9,7 +9,7 @@ export interface Latencies {
   readonly kernel: number;
   /** From the end of an install to the next kernel, by kexec. */
   readonly kexec: number;
-  /** machined reading the stored config from STATE. */
+  /** How long machined takes to read the stored config from STATE. */
   readonly loadConfig: number;
   /** From finding a config at boot until the secured API is up. */
   readonly secureApi: number;
@@ -23,7 +23,7 @@ export interface Latencies {
   readonly drain: number;
   /** Services stopping at a reboot, shutdown or reset (cri alone takes 7 s). */
   readonly stop: number;
-  /** Until apid stops answering after a Reboot. */
+  /** From a Reboot call until apid stops answering. */
   readonly apiGone: number;
   /** Wiping the partitions of a reset. */
   readonly wipe: number;
@@ -39,7 +39,7 @@ export interface Latencies {
   readonly etcdStart: number;
   /** From etcd's first answer until the service is healthy and EtcdMembers exists (measured 4 s). */
   readonly etcdHealth: number;
-  /** Until a second Bootstrap returns AlreadyExists instead of OK (measured 1 s). */
+  /** From the first Bootstrap call until a second one returns AlreadyExists instead of OK (measured 1 s). */
   readonly etcdDirectory: number;
   /** From etcd running on another node until this member is added as a learner (measured 1.6 s). */
   readonly etcdJoin: number;

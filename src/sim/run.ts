@@ -58,6 +58,7 @@ export interface RunSimulatorOptions {
 
 export interface RunningSimulator {
   readonly simulation: Simulation;
+  /** The socket transport that serves the machines' APIs. */
   readonly door: SocketDoor;
   close(): Promise<void>;
 }

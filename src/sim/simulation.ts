@@ -360,7 +360,7 @@ function summaryOf(view: MachineView): MachineSummary {
   };
 }
 
-/** The schematics that the machines' media carry. */
+/** The contents of the machines' boot images, keyed by schematic id. */
 function imagesOf(machines: readonly MachineDefinition[]): World['images'] {
   return Object.fromEntries(
     machines.flatMap(({ media }) => {

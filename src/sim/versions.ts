@@ -60,7 +60,7 @@ export function refusesApplyBeforeReboot(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.12') && !applyNeverReboots(version);
 }
 
-/** `mode=99` is an error instead of a reboot. */
+/** An unknown apply mode, such as 99, is rejected. Older versions reboot instead. */
 export function refusesUnknownApplyMode(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
@@ -158,7 +158,7 @@ export function handoverMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 300 : 500;
 }
 
-/** Whether the API answers during an install. Up to 1.12, the API starts only after the install. */
+/** Whether the API answers during an install. Up to Talos 1.12, the API starts only after the install. */
 export function hasApiDuringInstall(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.13');
 }
@@ -168,7 +168,7 @@ export function maintenanceStartMs(version: TalosVersion): number {
   return isAtLeastMinor(version.text, '1.13') ? 1_500 : 1_300;
 }
 
-/** The time from joining etcd as a learner until promotion to voter. Measured: 46 s before 1.13, 17 s on 1.13, and 3 s on 1.14. */
+/** The time from joining etcd as a learner until promotion to voter. Measured: 46 s before Talos 1.13, 17 s on 1.13, and 3 s on 1.14. */
 export function learnerPromotionMs(version: TalosVersion): number {
   if (isAtLeastMinor(version.text, '1.14')) return 3_000;
   return isAtLeastMinor(version.text, '1.13') ? 17_000 : 46_000;
@@ -193,7 +193,7 @@ export function installerSupportsHost(installer: TalosVersion, host: TalosVersio
   return installer.major === host.major && ahead <= 2 && ahead >= -1;
 }
 
-/** A reset by label deletes the partition, not just its content (siderolabs/talos pull request 12207, before 1.12.0). */
+/** A reset by label deletes the partition, not just its content (siderolabs/talos pull request 12207, before Talos 1.12.0). */
 export function dropsWipedPartitions(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.12');
 }

@@ -21,12 +21,12 @@ export const CHANGES = {
 
 export type KeyEntry = readonly [
   description: string,
-  /** YAML in backticks, or words: `none`, `required`. */
+  /** The default value: either YAML in backticks, or a description such as "none" or "required". */
   byDefault: string,
   /** The value as YAML on one line. A test checks it against the schema. */
   example: string,
   change: keyof typeof CHANGES,
-  /** A sentence that qualifies `change`. */
+  /** An extra sentence with details or exceptions to the effect in `change`. */
   changeNote?: string,
 ];
 

@@ -1,4 +1,4 @@
-/** The roles that may call each method, and the rules of a node in maintenance (recordings 02, 06, 07). */
+/** Access control: the roles for each method, and the rules in maintenance mode (recordings 02, 06, 07 in test/fixtures/talos-wire). */
 import { hasLifecycleService, maintenanceIsFullApi } from '../versions.ts';
 import { refuse, type Refusal } from '../machine/refusal.ts';
 import type { RunningView } from '../machine/resources/resource.ts';

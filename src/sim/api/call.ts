@@ -90,7 +90,7 @@ interface MetadataOnly {
 
 export type Unary<Q, M> = (request: Q, context: HandlerContext) => Promise<{ messages: (M | MetadataOnly)[] }>;
 
-/** A method whose reply is a list with one element per node. */
+/** Wraps a unary handler whose call can fan out to several nodes. The reply has one message per node. */
 export function unary<Q, M extends object>(
   served: ServedNode,
   name: MethodName,
@@ -113,7 +113,7 @@ export function unary<Q, M extends object>(
   };
 }
 
-/** A method whose reply is not a list: COSI and the newer services. */
+/** Wraps a unary handler whose call can target only one node, as in COSI and the newer services. */
 export function plain<Q, M>(
   served: ServedNode,
   name: MethodName,
@@ -130,7 +130,7 @@ export function plain<Q, M>(
   };
 }
 
-/** A method that streams its reply. */
+/** Wraps a handler that streams its reply. */
 export function streaming<Q, M extends object>(
   served: ServedNode,
   name: MethodName,
@@ -268,7 +268,7 @@ export function hang(signal: AbortSignal): Promise<never> {
   });
 }
 
-/** Only another node may impersonate a client. */
+/** Identifies the caller. The `talos-role` header overrides its roles only if it has os:impersonator, as other nodes do. */
 function callerOf(served: ServedNode, context: HandlerContext): Caller {
   const { caller } = peerOf(served, context);
   const asserted = context.requestHeader.get('talos-role');
@@ -363,7 +363,7 @@ function routeOf(served: ServedNode, context: HandlerContext, name: MethodName):
   return { kind: 'one', machine: resolve(served, node) };
 }
 
-/** Up to 1.12 the certificate is not valid for 127.0.0.1, so a node cannot proxy to itself at that address. */
+/** Up to Talos 1.12, the API certificate is not valid for 127.0.0.1, so a node cannot proxy to itself at that address. */
 function fanOutTarget(served: ServedNode, address: string): string | undefined {
   const own = served.simulation.view(served.machine);
   const fails = address === '127.0.0.1' && own.run !== undefined && !loopbackIsInCertificate(own.run.version);

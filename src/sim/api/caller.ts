@@ -1,4 +1,4 @@
-/** The caller: anonymous (maintenance), or with the roles of a client certificate. */
+/** Identifies the caller of an API method: anonymous in maintenance mode, otherwise by the roles in its client certificate. */
 import type { X509Certificate } from 'node:crypto';
 import { knowsRole, type TalosVersion } from '../versions.ts';
 import type { CertificateCache } from './certificate-book.ts';

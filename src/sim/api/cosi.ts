@@ -55,7 +55,7 @@ export function stateService(served: ServedNode): ServiceImpl<typeof State> {
   };
 }
 
-/** Whether the caller lacks write permission. The maintenance server of 1.11 and 1.12 does not check this (recordings 03, 08). */
+/** Whether the caller lacks write permission. The maintenance server of Talos 1.11 and 1.12 does not check this (recordings 03, 08). */
 function lacksWriteAccess(call: Call): boolean {
   const view = call.view();
   const isSmallServer = view.run.api.kind === 'maintenance' && !maintenanceIsFullApi(view.run.version);

@@ -123,7 +123,7 @@ export async function listAlarms(call: Call): Promise<Alarms> {
   return alarmsOf((await requireEtcd(call, 'etcd alarm list')).cluster);
 }
 
-/** Returns the cleared alarms. An alarm whose cause persists is raised again at once. */
+/** Clears etcd's alarms and returns them. An alarm whose cause persists is raised again at once. */
 export async function disarmAlarms(call: Call): Promise<Alarms> {
   const { cluster } = await requireEtcd(call, 'etcd alarm disarm');
   changeEtcd(call, (etcd) => raiseAlarms({ ...etcd, noSpace: [], corrupt: [] }));

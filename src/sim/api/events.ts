@@ -55,7 +55,7 @@ function helloId(call: Call): string {
   return call.view().run.events.at(-1)?.id ?? '0'.repeat(20);
 }
 
-/** The id after which the stream starts. */
+/** Returns the id of the last event to skip, based on the request's tail options. */
 function startingPoint(call: Call, request: EventsRequest): string {
   const { events } = call.view().run;
   const newest = events.at(-1)?.id ?? '';
@@ -130,7 +130,7 @@ function encodeData(data: TalosEventData): Packed {
   }
 }
 
-/** Go's zero time means "never". */
+/** Converts a health timestamp to protobuf. 0 becomes Go's zero time, which means "never". */
 export function healthTime(ms: number): Timestamp {
   return timestampFromMs(ms === 0 ? Date.parse('0001-01-01T00:00:00Z') : ms);
 }

@@ -279,7 +279,7 @@ async function* imageList(
   yield* storedImages(call);
 }
 
-/** Images of the CRI containerd; while that is not running the call hangs. */
+/** Lists the images in the CRI containerd. The call hangs if CRI is not running. */
 export async function* storedImages(call: Call): AsyncGenerator<{ name: string; digest: string; size: bigint }> {
   const { run, machine } = call.view();
   if (run.services['cri']?.state !== 'Running') await hang(call.signal);

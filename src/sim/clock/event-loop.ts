@@ -16,7 +16,7 @@ export interface EventLoopWatch {
 export function watchEventLoop(): EventLoopWatch {
   let seen = countEvents();
   let ignoredEvents = 0;
-  /** Requests that have been open for too long. */
+  /** The number of I/O requests that have been open for too long and are no longer waited for. */
   let ignoredRequests = 0;
 
   const hasNewEvents = (): boolean => {

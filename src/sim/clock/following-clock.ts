@@ -22,7 +22,7 @@ export function createFollowingClock(address: SocketAddress, speed: number): Clo
 interface PendingTimer {
   readonly ms: number;
   readonly callback: () => void;
-  /** Replaced when the timer moves to another clock. */
+  /** Cancels the timer. This function is replaced when the timer moves to another clock. */
   cancel: () => void;
 }
 

@@ -203,7 +203,7 @@ function answerList(
   return json(200, { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata, items: page.items });
 }
 
-/** Undefined for a kind that does not exist in this cluster. */
+/** Lists the objects of a kind. Returns undefined if the kind does not exist in this cluster. */
 function objectsOf(snapshot: ClusterSnapshot, kind: ObjectKind): readonly KubernetesObject[] | undefined {
   if (kind.apiVersion.startsWith('longhorn.io/') && kind.plural === 'nodes') return longhornNodes(snapshot);
   if (kind.apiVersion.startsWith('metrics.k8s.io/')) return nodeMetrics(snapshot);
@@ -391,7 +391,7 @@ function writeNode(simulation: Simulation, machine: string, { method, body = '' 
     : status(409, 'Conflict', `nodes "${name}": the UID in the precondition does not match the UID in record`);
 }
 
-/** Labels, annotations, taints and the cordon, as `kubectl label`, `annotate`, `taint`, `edit` and `cordon` send them. */
+/** Patches a Node's labels, annotations, taints or cordon, as sent by `kubectl label`, `annotate`, `taint`, `edit` and `cordon`. */
 function patchNode(simulation: Simulation, machine: string, url: URL, body: string): ApiReply {
   const name = /^\/api\/v1\/nodes\/([^/]+)$/.exec(url.pathname)?.[1] ?? '';
   const patch = nodePatch.safeParse(JSON.parse(body));

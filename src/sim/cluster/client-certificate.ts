@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 /** Caches the last result, because a caller sends thousands of requests with the same certificate. */
 let last: { readonly pem: string; readonly groups: readonly string[] } | undefined;
 
-/** The groups, Kubernetes' name for the organizations of a client certificate. */
+/** Returns the organizations of a client certificate, which Kubernetes treats as the user's groups. */
 export function certificateOrganizations(pem: string): readonly string[] {
   if (last?.pem !== pem) last = { pem, groups: readGroups(pem) };
   return last.groups;

@@ -34,7 +34,7 @@ export function discoveredLabels(snapshot: ClusterSnapshot, node: KubernetesNode
     : {};
 }
 
-/** Resource names that contain a slash count as devices. */
+/** Whether the node offers the devices that the pod needs. Any resource whose name contains a slash counts as a device. */
 export function hasDevicesFor(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const offered = devicesOf(snapshot, node);
   const wanted = listAt(pod, 'spec', 'containers').flatMap((container) =>
@@ -43,7 +43,7 @@ export function hasDevicesFor(snapshot: ClusterSnapshot, pod: Tree, node: Kubern
   return wanted.filter((name) => name.includes('/')).every((name) => name in offered);
 }
 
-/** Undefined if metrics-server is not installed, since nothing then serves the metrics API. */
+/** Lists the metrics of Ready nodes. Returns undefined without metrics-server, since nothing then serves the metrics API. */
 export function nodeMetrics(snapshot: ClusterSnapshot): readonly KubernetesObject[] | undefined {
   if (!objectsOfKind(snapshot, 'Deployment').some((object) => textAt(object, 'metadata', 'name') === 'metrics-server'))
     return undefined;

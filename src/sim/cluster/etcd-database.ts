@@ -16,10 +16,10 @@ const [META, LEAF] = [0x04, 0x02];
 const [ROOT_PAGE, KEYS_PAGE] = [2, 3];
 const KEY = '/simulated/kubernetes';
 const VALUE_HEAD = keyValueHead(KEY);
-/** An AlarmMember: a member's id, and the type NOSPACE. */
+/** A NOSPACE alarm, encoded as etcd's AlarmMember protobuf message: a member id and the alarm type. */
 const NO_SPACE = Buffer.of(0x08, 0x01, 0x10, 0x01);
 
-/** The cluster, and the control plane that is asked for its database. */
+/** The inputs for a database file: the cluster's state, and the config of the control plane that serves the file. */
 export interface DatabaseSource {
   readonly cluster: ClusterState;
   readonly facts: ConfigFacts | undefined;
@@ -60,7 +60,7 @@ function encodePages({ cluster: { kubernetes, etcd }, facts }: DatabaseSource): 
   return Buffer.concat([metaPage(0, pageCount), metaPage(1, pageCount), root, keys]);
 }
 
-/** Field 1 of a KeyValue, and the tag of field 5. The value's length follows as a varint. */
+/** Encodes the start of etcd's KeyValue message: the key (field 1) and the value's tag (field 5). The value's varint length must follow. */
 export function keyValueHead(key: string): Buffer {
   return Buffer.concat([Buffer.of(0x0a), varint(Buffer.byteLength(key)), Buffer.from(key), Buffer.of(0x2a)]);
 }

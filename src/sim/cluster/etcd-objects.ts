@@ -10,7 +10,7 @@ import type { KubernetesCluster } from './kubernetes.ts';
 
 export type StoredObject = readonly [key: string, value: Buffer];
 
-/** `facts` is the config of the control plane that serves the database. */
+/** Lists the Kubernetes objects as etcd stores them. `facts` is the config of the control plane that serves the database. */
 export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts | undefined): readonly StoredObject[] {
   if (facts === undefined || kubernetes.manifestsAppliedAt === undefined) return [];
   const nodes = Object.values(kubernetes.nodes);

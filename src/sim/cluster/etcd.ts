@@ -6,14 +6,14 @@
 export interface EtcdMember {
   /** 16 hex digits, as etcd prints it. */
   readonly id: string;
-  /** Empty until the member has started once. */
+  /** The member's name. Empty until the member has started once. */
   readonly name: string;
   /** The simulated machine that runs the member. */
   readonly machine: string;
   readonly peerUrl: string;
   readonly clientUrl: string;
   readonly isLearner: boolean;
-  /** The process runs and answers. */
+  /** True if the member's etcd process is running and responding. */
   readonly isUp: boolean;
   /** True if the member uses a different CA than its peers or its node. */
   readonly isShutOut?: boolean;

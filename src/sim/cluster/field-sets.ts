@@ -5,7 +5,7 @@
 import { isRecord } from '../../base/record.ts';
 import type { Tree } from '../machine/tree.ts';
 
-/** `["f:spec","f:containers","k:{\"name\":\"web\"}","f:image"]` as JSON. */
+/** The path to a field, as a JSON array of segments: `["f:spec","f:containers","k:{\"name\":\"web\"}","f:image"]`. */
 export type FieldPath = string;
 
 /** The merge keys that identify a list's items, by list name. A list may have several candidate sets of keys. */

@@ -8,7 +8,7 @@ import type { ObjectPath } from './kinds.ts';
 import { standInManifests } from './stand-ins.ts';
 import { deleteObject, write, writtenObject } from './written-objects.ts';
 
-/** Only the simulator serves this resource. Applying an object with `args` and `values` runs that command. */
+/** A simulator-only API resource for running Helm. Applying an object of this kind runs Helm with its `args` and `values`. */
 export const HELM_COMMANDS = { apiVersion: 'helm.simulated/v1', plural: 'commands' } as const;
 
 type Args = readonly string[];
@@ -25,7 +25,7 @@ export function helmOutput(args: Args, values: Tree): string {
   return manifest.replaceAll(/^---\n/gm, `---\n# Source: ${release}/templates/stand-in.yaml\n`);
 }
 
-/** Undefined for a pod that does not run Helm. */
+/** The Helm arguments of a pod, or undefined if the pod does not run Helm. */
 export function helmArgsOf(pod: Tree): Args | undefined {
   const [program, ...args] = listAt(listAt(pod, 'spec', 'containers')[0], 'args').map(String);
   return pod['kind'] === 'Pod' && program === 'helm' ? args : undefined;
@@ -99,7 +99,7 @@ function deploy(turn: Turn, record: Tree, { history, from, description }: Deploy
   return undefined;
 }
 
-/** Longhorn's pre-delete hook guards against an uninstall by mistake (longhorn-manager app/uninstall.go). */
+/** Uninstalls a release. Longhorn's pre-delete hook fails unless the deletion was confirmed (longhorn-manager app/uninstall.go). */
 function uninstall(turn: Turn, name: string, history: readonly Tree[]): string | undefined {
   if (name === 'longhorn' && textAt(named(turn, 'Setting', 'deleting-confirmation-flag'), 'value') !== 'true')
     return 'job longhorn-uninstall failed: BackoffLimitExceeded';

@@ -1,9 +1,9 @@
 /** The object kinds that the simulated API server knows, and its discovery endpoints. */
 
 export interface ObjectKind {
-  /** `apps/v1`, `v1`. */
+  /** The API group and version, such as `apps/v1` or `v1`. */
   readonly apiVersion: string;
-  /** As written in paths: `daemonsets`. */
+  /** The resource name in API paths, such as `daemonsets`. */
   readonly plural: string;
   readonly kind: string;
   readonly isNamespaced: boolean;
@@ -79,7 +79,7 @@ export interface ObjectPath {
   readonly name?: string;
 }
 
-/** `/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy`; undefined for a kind that is not known. */
+/** Parses an API path such as `/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy`. Undefined if the kind is unknown. */
 export function parseObjectPath(pathname: string, kinds: readonly ObjectKind[] = KINDS): ObjectPath | undefined {
   const match =
     /^\/(?:api|apis\/([^/]+))\/(v\d+(?:(?:alpha|beta)\d+)?)(?:\/namespaces\/([^/]+)(?=\/))?\/([a-z][a-z0-9]*)(?:\/([^/]+))?$/.exec(

@@ -23,7 +23,7 @@ export function storageClasses(snapshot: ClusterSnapshot): readonly KubernetesOb
   return [...storedObjects(snapshot, 'StorageClass'), ...(own === undefined ? [] : [made])];
 }
 
-/** Undefined if Longhorn is not installed, since its kinds then do not exist. */
+/** Lists Longhorn's Node objects. Returns undefined if Longhorn is not installed, since its kinds then do not exist. */
 export function longhornNodes(snapshot: ClusterSnapshot): readonly KubernetesObject[] | undefined {
   const manager = storedObjects(snapshot, 'DaemonSet').find(({ metadata }) => metadata.name === 'longhorn-manager');
   if (manager === undefined) return undefined;

@@ -30,7 +30,7 @@ interface Entry {
 }
 
 export interface Conflict {
-  /** `.spec.replicas` */
+  /** The path of the conflicting field, such as `.spec.replicas`. */
   readonly field: string;
   readonly manager: string;
 }
@@ -74,7 +74,7 @@ export function applied(live: Tree | undefined, sent: Tree, writer: Writer, forc
   return { object: withEntries(object, [...left, entry]) };
 }
 
-/** Any write other than apply. The writer becomes the owner of each field that it changes. */
+/** Handles any write other than server-side apply. The writer becomes the owner of each field that it changes. */
 export function updated(before: Tree | undefined, after: Tree, { manager, time }: Writer): Tree {
   const base = before ?? {};
   const present = fieldsOf(after);

@@ -27,7 +27,7 @@ export interface WirePatch {
   };
 }
 
-/** False when no cluster has a Node of that name. */
+/** Patches a Node. Returns false if no cluster has a Node of that name. */
 export function editNode(
   simulation: Simulation,
   name: string,

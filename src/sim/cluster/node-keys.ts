@@ -10,7 +10,7 @@ export interface Taint {
   readonly effect: string;
 }
 
-/** The keys that a config sets on a Node. */
+/** The labels, annotations and taints that a machine config sets on a Node. */
 export interface NodeKeys {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
@@ -32,7 +32,7 @@ export const NOTHING_OWNED: OwnedKeys = { labels: [], annotations: [], taints: [
 /** Talos' field manager name. client-go defaults it to the program's name. */
 const TALOS = 'machined';
 
-/** Returns the same object if nothing changes. */
+/** Applies the config's labels, annotations and taints to the Node. Returns the same object if nothing changes. */
 export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: number): KubernetesNode {
   if (isSettled(node, wanted)) return node;
   const labels = merge(node.labels, node.owned.labels, wanted.labels);

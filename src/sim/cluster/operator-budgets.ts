@@ -6,7 +6,10 @@ import { listAt, textAt, textMapAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
-/** `guarded`: the budget's pods. `ready`: all ready pods. `all`: every pod, including terminating ones. */
+/**
+ * Whether the operator has lifted the budget.
+ * In `pods`, `guarded` lists the budget's pods, `ready` all ready pods, and `all` every pod, including terminating ones.
+ */
 export function isLifted(
   snapshot: ClusterSnapshot,
   budget: KubernetesObject,

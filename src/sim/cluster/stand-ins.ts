@@ -5,7 +5,7 @@
 import { stringify } from 'yaml';
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 
-/** `named` is a release name such as `cilium`, or a manifest URL. */
+/** Returns the stand-in manifests for an add-on, given its release name (such as `cilium`) or its manifest URL. */
 export function standInManifests(named: string, namespace: string, values: Tree = {}): string {
   if (named.includes('tigera-operator')) return documents(calico());
   if (named === 'argocd')
@@ -80,7 +80,7 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
   longhorn,
 };
 
-/** No StorageClass is included, because Longhorn's driver creates it. */
+/** The Longhorn stand-in. It includes no StorageClass, because Longhorn's driver creates that. */
 function longhorn(namespace: string, values: Tree): readonly unknown[] {
   const placementOf = (valuesKey: string): Tree =>
     placementFromValues({ ...treeAt(values, 'global'), ...treeAt(values, valuesKey) });
@@ -93,7 +93,7 @@ function longhorn(namespace: string, values: Tree): readonly unknown[] {
   ];
 }
 
-/** A chart tolerates no taint and selects no node unless its values say so. */
+/** Reads tolerations and the node selector from chart values. By default, a chart has neither. */
 function placementFromValues(values: unknown): Tree {
   return { tolerations: listAt(values, 'tolerations'), nodeSelector: treeAt(values, 'nodeSelector') };
 }

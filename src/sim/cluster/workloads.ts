@@ -49,7 +49,7 @@ function isPodKey(key: string): boolean {
   return key.startsWith('v1 pods ');
 }
 
-/** Returns the same object if nothing changes. */
+/** Computes the pods after one reconciliation. Returns the same object if nothing changes. */
 function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
   const pods = new Map(Object.entries(before));
   let isChanged = false;

@@ -98,7 +98,7 @@ function withoutStringData(sent: unknown): unknown {
   return { ...rest, data: { ...treeAt(sent, 'data'), ...Object.fromEntries(encoded) } };
 }
 
-/** The owners of the fields are kept when an object is replaced as a whole. */
+/** Keeps the old `managedFields` when an object is replaced as a whole. */
 function keptMetadata(before: Tree | undefined, sent: Tree): Tree {
   const managedFields = listAt(before, 'metadata', 'managedFields');
   return { ...sent, metadata: { ...treeAt(sent, 'metadata'), managedFields } };
@@ -162,7 +162,7 @@ function withValue(tree: Tree, [key = '', ...rest]: readonly string[], value: un
   return value === undefined ? others : { ...tree, [key]: value };
 }
 
-/** `add` appends (`-`) or replaces. Inserting is not supported. */
+/** Sets or removes a list item for a JSON Patch. The index `-` appends; any other index replaces, since inserting is not supported. */
 function withItem(
   list: readonly unknown[],
   [key = '', ...rest]: readonly string[],
@@ -182,7 +182,7 @@ function withoutNulls(tree: Tree): Tree {
   );
 }
 
-/** Undefined if no client has written such an object. */
+/** Looks up a stored object. Returns undefined if no client has written it. */
 export function writtenObject(
   { kubernetes }: ClusterState,
   { kind, namespace, name = '' }: ObjectPath,
@@ -190,7 +190,7 @@ export function writtenObject(
   return kubernetes.written[keyOf(kind, kind.isNamespaced ? namespace : undefined, name)];
 }
 
-/** Returns whether the object existed. */
+/** Deletes an object, and returns whether it existed. */
 export function deleteObject(turn: Turn, { kind, namespace, name = '' }: ObjectPath): boolean {
   const cluster = clusterOf(turn);
   const key = keyOf(kind, kind.isNamespaced ? namespace : undefined, name);

@@ -46,9 +46,9 @@ export interface SimFactory {
   readonly requests: readonly string[];
   /** Looks up a submitted schematic by id. The public factory knows the vanilla schematic from the start. */
   schematic(id: string): Schematic | undefined;
-  /** Marks the schematic of this id as submitted; its content is not known here. */
+  /** Marks a schematic id as submitted, without supplying the schematic's content. */
   rememberId(id: string): void;
-  /** The refusal if the factory cannot build this schematic and Talos version. */
+  /** Returns the factory's error if it cannot build this schematic for this Talos version. */
   whyNone(id: string, talos: string): FactoryRefusal | undefined;
 }
 
@@ -260,7 +260,7 @@ function servePxe(state: State, context: Context): Response {
   return context.text(script.join('\n'));
 }
 
-/** `profile` is `<platform>-<arch>[-secureboot]`. */
+/** Builds the kernel arguments for a PXE boot. `profile` has the form `<platform>-<arch>[-secureboot]`. */
 function argumentsOf({ schematic, talos }: AssetRequest, profile: string): readonly string[] {
   const match = /^(.+)-(amd64|arm64)(-secureboot)?$/.exec(profile);
   const { extraKernelArgs = [], meta = [] } = schematic.customization ?? {};

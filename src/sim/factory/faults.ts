@@ -3,9 +3,9 @@ import { sleep } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
 
 export type FactoryFault =
-  /** 200 with a web page instead of the file, as captive portals and proxies do. */
+  /** Responds 200 with a web page instead of the file, as captive portals and proxies do. */
   | { readonly kind: 'web-page' }
-  /** 200 with these bytes instead of the file, such as a 9-byte "image". */
+  /** Responds 200 with these bytes instead of the file, such as a 9-byte "image". */
   | { readonly kind: 'content'; readonly content: string }
   /** The connection breaks after `afterBytes`. */
   | { readonly kind: 'reset'; readonly afterBytes: number }

@@ -23,7 +23,7 @@ export function unknownSchematic(id: string): FactoryRefusal {
   return { status: 404, text: `schematic ID ${JSON.stringify(id)} not found` };
 }
 
-/** `talos` must have a leading `v`. */
+/** Returns a 404 refusal if the factory does not offer this Talos version. `talos` must have a leading `v`. */
 export function whyNoVersion(talos: string, { versions }: FactoryOffer): FactoryRefusal | undefined {
   const isThere = versions === undefined ? isWholeVersion(talos) : versions.includes(talos);
   return isThere ? undefined : { status: 404, text: `version ${talos.replace(/^v/, '')} is not available` };

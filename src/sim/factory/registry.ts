@@ -9,11 +9,11 @@ export interface InstallerName {
   readonly schematicId: string;
   readonly platform: string;
   readonly secureboot: boolean;
-  /** Version with `v`, or a digest. */
+  /** The image tag (a Talos version with a leading `v`) or a digest. */
   readonly reference: string;
 }
 
-/** `/v2/metal-installer-secureboot/<id>/manifests/v1.13.9` and the like; undefined for anything else. */
+/** Parses a registry path such as `/v2/metal-installer-secureboot/<id>/manifests/v1.13.9`. Undefined if it is not an installer path. */
 export function installerOf(path: string): (InstallerName & { readonly kind: 'manifests' | 'blobs' }) | undefined {
   const match = /^\/v2\/(?:([a-z0-9-]+?)-)?installer(-secureboot)?\/([0-9a-f]{64})\/(manifests|blobs)\/([^/]+)$/.exec(
     path,

@@ -59,7 +59,7 @@ export interface DhcpReply {
   readonly control?: number;
   /** True if the boot menu's first item is "local boot" and is chosen without a prompt. */
   readonly isLocalBoot: boolean;
-  /** Sub-option 1 of iPXE's option 175; 0 where it is absent. */
+  /** The offer's iPXE priority (sub-option 1 of option 175). Defaults to 0. */
   readonly priority: number;
 }
 

@@ -4,7 +4,7 @@
  */
 
 export interface IpxeMachine {
-  /** `netX/mac`, `uuid`, `serial` … */
+  /** The iPXE settings that scripts can read, such as `netX/mac`, `uuid` and `serial`. */
   readonly settings: Readonly<Record<string, string>>;
   readonly fetch: (url: string) => Promise<Response>;
   /** Waits out a prompt's timeout; no key is ever pressed. If absent, prompts return at once. */
@@ -111,7 +111,7 @@ async function runLine(run: Run, line: string, depth: number): Promise<Step> {
   return step;
 }
 
-/** An unknown setting is empty, as in iPXE. */
+/** Expands `${…}` settings in the text. An unknown setting expands to nothing, as in iPXE. */
 function expanded({ settings }: Run, text: string): string {
   return text.replaceAll(/\$\{([^}:]+)(?::(\w+))?\}/g, (_whole, name: string, form?: string) => {
     const value = settings[name] ?? '';

@@ -22,7 +22,7 @@ export type NetworkBoot =
       readonly kind: 'image';
       readonly talos: string;
       readonly schematic: string;
-      /** Absent for a signed image, whose command line is built in. */
+      /** The kernel arguments. Absent for a signed image, whose command line is built in. */
       readonly commandLine?: readonly string[];
       readonly lease: DhcpReply;
     }
@@ -137,7 +137,7 @@ interface Exchange {
   readonly to?: string;
 }
 
-/** Ends as soon as there are enough replies to continue. */
+/** Sends a DHCP message and collects the replies. Returns as soon as there are enough to continue. */
 async function replies(
   { port, clock }: NetworkBootDependencies,
   { xid, message, type, ms, to }: Exchange,

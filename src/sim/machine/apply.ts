@@ -26,7 +26,7 @@ export interface ApplyRequest {
   readonly text: string;
   readonly mode: ApplyMode;
   readonly isDryRun: boolean;
-  /** Absent: one minute. */
+  /** How long a config applied in try mode lasts before it is rolled back. Defaults to one minute. */
   readonly tryTimeoutMs?: number;
 }
 
@@ -138,7 +138,7 @@ function endTrial(turn: Turn): void {
   endJob(turn, 'end-trial');
 }
 
-/** The maintenance server of 1.11 and 1.12. Every supported mode just loads the config, and the reply has no details. */
+/** The maintenance server of Talos 1.11 and 1.12. Every supported mode just loads the config, and the reply has no details. */
 function applyOnLegacyMaintenanceServer(
   turn: Turn,
   request: ApplyRequest,

@@ -1,4 +1,4 @@
-/** The settings of the control plane's components in a config, with the version that their resources and static pods show. */
+/** Each control plane component's settings, and the config version that appears in its resource and static pod. */
 import { seededHex } from '../seeded.ts';
 import type { ConfigFacts } from './config.ts';
 
@@ -34,7 +34,7 @@ export function componentImage({ images }: ConfigFacts, component: Component): s
   }[component];
 }
 
-/** A version derived from the content. Real versions count up, so callers may rely only on inequality. */
+/** A config version, hashed from the component's settings. Real versions count up, so callers may only check whether two differ. */
 export function componentVersion(facts: ConfigFacts, component: Component): number {
   return 1 + Number.parseInt(seededHex('config-version', JSON.stringify(componentSpec(facts, component)), 3), 16);
 }

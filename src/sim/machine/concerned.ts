@@ -2,7 +2,7 @@
 import { fieldsOf } from '../../base/record.ts';
 import type { ClusterState, World } from './turn.ts';
 
-/** Workers do not react to changes in other machines' Nodes. */
+/** Lists the machines that a cluster change affects. Workers do not react to changes in other machines' Nodes. */
 export function affectedMachines(before: World['clusters'], { clusters, machines }: World): readonly string[] {
   const owners = new Set<string | undefined>();
   if (Object.values(clusters).every((cluster) => differInLeasesOnly(before[cluster.id], cluster))) return [];

@@ -1,4 +1,4 @@
-/** The settings of the kubelet and the control plane's components in a config, in v1alpha1 or in the documents of 1.14. */
+/** Reads the settings of the kubelet and the control plane components, from v1alpha1 or from the config documents of Talos 1.14. */
 import type { Component } from './component-config.ts';
 import { at, textMapAt, treeAt, type Tree } from './tree.ts';
 

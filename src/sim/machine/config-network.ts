@@ -1,5 +1,5 @@
 /**
- * Reads the desired network from v1alpha1's `machine.network` and from the network documents of 1.12 and later. Bonds, bridges and VLANs
+ * Reads the desired network from v1alpha1's `machine.network` and from the network documents of Talos 1.12 and later. Bonds, bridges and VLANs
  * become separate links, and member links lose their addresses.
  */
 import { isRecord, optional } from '../../base/record.ts';
@@ -25,7 +25,7 @@ export interface DesiredLink {
   readonly vip?: string | undefined;
 }
 
-/** Either field may be empty. */
+/** A route from the config. Its destination or its gateway may be empty. */
 export interface DesiredRoute {
   readonly destination: string;
   readonly gateway: string;

@@ -1,4 +1,4 @@
-/** The tokens and keys of a config, from the fields of v1alpha1 or the documents of 1.14 (siderolabs/talos secrets/root.go). */
+/** Reads a config's tokens and keys, from v1alpha1 or from the config documents of Talos 1.14 (siderolabs/talos secrets/root.go). */
 import { at, listAt, textAt, textsAt, type Tree } from './tree.ts';
 import { seededHex } from '../seeded.ts';
 

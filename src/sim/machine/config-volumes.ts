@@ -1,4 +1,4 @@
-/** The volumes of a config, in the form in which Talos' VolumeConfigController turns the documents into VolumeConfigs. */
+/** Reads the volumes from a config's documents, as Talos' VolumeConfigController does when it builds VolumeConfigs. */
 import { createHash } from 'node:crypto';
 import { parseSize } from '../../spec/size.ts';
 import { at, flagAt, listAt, textAt, type Tree } from './tree.ts';
@@ -16,7 +16,7 @@ export interface DesiredVolume {
   readonly grow: boolean;
   readonly filesystem: string;
   readonly isEncrypted: boolean;
-  /** Digests of its encryption keys. */
+  /** Digests of the volume's encryption keys. */
   readonly keys?: readonly string[];
   /** The mount point, if the volume is mounted. */
   readonly target?: string;

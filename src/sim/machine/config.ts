@@ -13,7 +13,7 @@ import { secretFacts, type SecretFacts } from './config-secrets.ts';
 
 export interface PemPairFacts {
   readonly crt: string;
-  /** Absent on workers. */
+  /** The private key. Absent in a worker's config. */
   readonly key?: string;
 }
 
@@ -93,7 +93,7 @@ export interface ConfigFacts extends DesiredComponents {
   readonly inlineManifests: readonly Tree[];
 }
 
-/** Throws the error of the YAML library for text that is not YAML. */
+/** Parses a config into its documents. Throws the YAML library's error if the text is invalid. */
 export function parseDocuments(text: string): readonly Tree[] {
   return readDocuments(text)
     .map(({ value }) => value)
@@ -306,7 +306,7 @@ function cniOf(
   return kind('KubeExternalManifestConfig') === undefined ? 'none' : 'custom';
 }
 
-/** `key: value:Effect` or `key: Effect`. */
+/** Parses taints written as `key: value:Effect` or `key: Effect`, and adds the control plane taint if `keepsWorkloadsOff` is set. */
 function taintsOf(taints: Readonly<Record<string, string>>, keepsWorkloadsOff: boolean): readonly TaintFacts[] {
   const all = Object.entries(taints).map(([key, text]): TaintFacts => {
     const colon = text.lastIndexOf(':');

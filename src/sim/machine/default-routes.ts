@@ -4,9 +4,9 @@ import { isIP } from 'node:net';
 export interface DefaultRoute {
   readonly link: string;
   readonly gateway: string;
-  /** Absent: Talos' default. */
+  /** The route metric. If absent, Talos' default metric applies. */
   readonly metric?: number | undefined;
-  /** From META or a cloud-init drive. */
+  /** True if the route comes from META or a cloud-init drive. */
   readonly isOfPlatform?: boolean;
 }
 

@@ -7,13 +7,13 @@
 export interface Partition {
   /** The partition number, starting at 1. */
   readonly index: number;
-  /** GPT name: `EPHEMERAL`, `u-data`. */
+  /** The GPT partition name, such as `EPHEMERAL` or `u-data`. */
   readonly label: string;
   readonly offset: number;
   readonly size: number;
   /** The content that Talos' blkid recognises: `xfs`, `vfat`, `talosmeta`, `luks`; empty when it is blank or not known to Talos. */
   readonly content: string;
-  /** Digests of the keys in its LUKS header. Absent: any key opens it. */
+  /** Digests of the keys in the partition's LUKS header. If absent, any key opens the partition. */
   readonly keys?: readonly string[];
   /** GPT type GUID. */
   readonly type: string;

@@ -7,7 +7,7 @@ import { partitionName, type Partition } from './disk-content.ts';
 import { diskLinks, reportedSerial } from './disk-links.ts';
 import { glob } from './network.ts';
 
-/** An expression that cannot be evaluated matches nothing. `isSystemDisk`: undefined while no disk is the system disk. */
+/** Whether the disk matches; false if the expression cannot be evaluated. `isSystemDisk` is undefined while there is no system disk. */
 export function evaluateDiskExpression(
   expression: string,
   disk: DiskDefinition,

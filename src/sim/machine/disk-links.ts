@@ -6,7 +6,7 @@ export function reportedSerial({ name, transport, serial }: DiskDefinition): str
   return name.startsWith('sd') && ['virtio', 'sata', 'sas', 'usb'].includes(transport) ? undefined : serial;
 }
 
-/** The udev names of a disk that people write into configs. */
+/** The disk's udev symlinks below /dev/disk that configs commonly use. */
 export function diskLinks(disk: DiskDefinition): readonly string[] {
   const links: string[] = [...(disk.links ?? [])];
   const model = (disk.model ?? '').trim().replaceAll(' ', '_');

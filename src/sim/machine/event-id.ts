@@ -6,7 +6,7 @@
 export interface EventOrigin {
   /** Milliseconds since the epoch, by the machine's own clock. */
   readonly at: number;
-  /** Ten hexadecimal digits for machine and process. */
+  /** The machine and process ids of the xid, as ten hexadecimal digits. */
   readonly process: string;
 }
 
@@ -23,7 +23,7 @@ export function nextEventId({ at, process }: EventOrigin, last?: string): string
   return (bits << PADDING_BITS).toString(32).padStart(20, '0');
 }
 
-/** The first seven digits hold 35 bits. The top 32 of them are the timestamp. */
+/** Extracts an xid's timestamp in seconds: the top 32 of the 35 bits in its first seven digits. */
 function secondsOf(id: string): number {
   return Math.floor(Number.parseInt(id.slice(0, 7), 32) / 8);
 }

@@ -13,7 +13,7 @@ import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 /** Cached, since one request reads the file list several times. */
 const known = new WeakMap<RunningView, ReadonlyMap<string, string>>();
 
-/** Contents by path; devices are files without content. */
+/** The machine's file contents by path. Device nodes appear as empty files. */
 export function filesOf(view: RunningView): ReadonlyMap<string, string> {
   const files = known.get(view) ?? readFiles(view);
   known.set(view, files);
@@ -121,7 +121,7 @@ export function foldersOf(view: RunningView): readonly string[] {
 
 const KUBELET_PKI = '/var/lib/kubelet/pki';
 
-/** The file names follow client-go's certificate store. The keys in the files do not matter here. */
+/** The kubelet's certificate files, named as in client-go's certificate store. Their private keys are irrelevant here. */
 function kubeletCertificates({
   machine,
   run,

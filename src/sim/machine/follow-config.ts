@@ -17,7 +17,9 @@ const FOLLOW_MS = 500;
 
 /** A service or static pod that restarts when its config changes. Extension services are keyed by id. Times use the machine's clock. */
 export interface TrackedComponent {
+  /** The config version that the component should run. */
   readonly wanted: string;
+  /** When `wanted` last changed. */
   readonly wantedAt: number;
   /** The config version that the component started with. Absent before it starts. */
   readonly started?: string;

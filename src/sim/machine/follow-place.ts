@@ -16,7 +16,7 @@ import type { MachineView } from './view.ts';
 export const NODE_IP = 'node-ip';
 export const CERTIFICATE_NAMES = 'certificate-names';
 
-/** `before` lists the certificate names so far. Names are never removed while the machine runs. */
+/** The node's hostname, IPs and certificate names. `before` lists the earlier certificate names, which are kept until a reboot. */
 export function desiredNodeIdentity(turn: Turn, before: string | undefined): Readonly<Record<string, string>> {
   const { hostname } = networkOf(machineOf(turn), runOf(turn).config?.facts.network, turn.world.seed);
   const own = ownAddresses(turn);
@@ -82,7 +82,7 @@ export function reconcilePeerUrl(turn: Turn): void {
   updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { peerUrl: url }) });
 }
 
-/** Undefined if no address is in the advertised subnets, in which case Talos keeps the old URL (etcd/spec.go). */
+/** The etcd peer URL. Undefined if no address is in the advertised subnets; Talos then keeps the old URL (etcd/spec.go). */
 export function peerUrlOf(turn: Turn): string | undefined {
   const ip = advertisedIp(turn);
   return ip === undefined ? undefined : `https://${ip.includes(':') ? `[${ip}]` : ip}:2380`;

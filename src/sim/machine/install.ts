@@ -22,7 +22,7 @@ import {
 } from './turn.ts';
 import { settleVolumes } from './volumes.ts';
 
-/** Starts the install sequence; false when it has nothing to do and the boot goes on. */
+/** Starts the install sequence. Returns false if there is nothing to install, so that the boot continues. */
 export function startInstall(turn: Turn): boolean {
   const desired = runOf(turn).config?.facts.install;
   emit(turn, { kind: 'sequence', sequence: 'install', action: 'start' });
@@ -91,7 +91,7 @@ export function writeBootEntry(turn: Turn, current: BootImage): void {
     });
 }
 
-/** Since 1.14 a controller installs in parallel with the boot. It starts once a disk matches, and retries after a failure. */
+/** Since Talos 1.14 a controller installs in parallel with the boot. It starts once a disk matches, and retries after a failure. */
 export function reconcileInstall(turn: Turn): void {
   const desired = runOf(turn).config?.facts.install;
   if (desired === undefined || machineOf(turn).installation !== undefined || !isUnattended(turn, desired)) return;

@@ -4,7 +4,7 @@ import { freshSystemDisk, imageOf, whyUpgradeFails, writeBootEntry } from './ins
 import type { InstallerRequest, Machine } from './state.ts';
 import { logLine, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
 
-/** Returns the error with which the installer will end, if it fails. */
+/** Starts the installer. If it is going to fail, returns its error. */
 export function startInstaller(turn: Turn, order: InstallerRequest): string | undefined {
   const { installation } = machineOf(turn);
   const { reference } = order;
@@ -49,7 +49,7 @@ export function finishInstaller(turn: Turn): void {
   });
 }
 
-/** Since 1.14 a failed copy exits with code 7. The code for a failed pre-flight check is assumed. */
+/** Since Talos 1.14 a failed copy exits with code 7. The code for a failed pre-flight check is assumed. */
 export function installerExitCode({ run, installError }: Machine, error: string | undefined): number {
   if (error === undefined) return 0;
   return error === installError && run !== undefined && hasInstallerExitCodes(run.version) ? 7 : 1;

@@ -19,7 +19,7 @@ export interface DocumentWithLine {
   readonly isOther: boolean;
 }
 
-/** Throws the error of the YAML library for text that is not YAML. */
+/** Parses a config into documents with their line numbers. Throws the YAML library's error if the text is invalid. */
 export function readDocumentsWithLines(text: string): readonly DocumentWithLine[] {
   return readDocuments(text)
     .filter(({ value }) => value !== null)
@@ -65,7 +65,7 @@ function named({ tree, line }: DocumentWithLine, message: string, version: Talos
     : message;
 }
 
-/** `apiVersion/kind/name`; the document without a kind counts as kind v1alpha1. */
+/** Identifies a document as `apiVersion/kind/name`. The legacy document has no kind, and counts as kind v1alpha1. */
 function identity(tree: Tree): string {
   const kind = textAt(tree, 'kind');
   return kind === undefined

@@ -339,7 +339,7 @@ function matchesAlias(match: string, link: LinkDefinition): boolean {
   return driver !== null && driver[1] === (link.driver ?? 'virtio_net');
 }
 
-/** github.com/ryanuber/go-glob, which Talos uses, knows only `*`. */
+/** Matches a glob pattern. Only `*` is supported, as in Talos' library github.com/ryanuber/go-glob. */
 export function glob(pattern: string, text: string): boolean {
   const expression = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '.*');
   return new RegExp(`^${expression}$`).test(text);

@@ -8,7 +8,7 @@ import type { RunningView } from './resources/resource.ts';
 export const DAY_MS = 86_400_000;
 export const YEAR_MS: number = 365 * DAY_MS;
 
-/** A SEQUENCE of two UTCTimes. */
+/** The DER bytes that start a certificate's validity period, an ASN.1 SEQUENCE of two UTCTimes. */
 const VALIDITY = Buffer.of(0x30, 0x1e, 0x17, 0x0d);
 
 /** A certificate issued at `since` and renewed every `renewMs`. Empty for a node without a config. */

@@ -118,7 +118,7 @@ export function abortReset(turn: Turn): void {
   failSequence(turn, `failed to leave cluster: ${whyMayNotLeave(turn) ?? UNHEALTHY}`);
 }
 
-/** `reason` is absent if the fault has healed meanwhile. The boot still fails, and the node reboots. */
+/** Fails the boot and reboots the node, even if the fault has been cleared meanwhile. In that case no `reason` is passed. */
 export function failBoot(turn: Turn, reason = 'context canceled'): void {
   if (runOf(turn).sequence?.name === 'boot') failSequence(turn, reason);
 }

@@ -45,7 +45,7 @@ export interface ServiceNote {
 
 export interface Service {
   readonly state: ServiceState;
-  /** Absent while unknown. */
+  /** The result of the service's health check. Absent while its health is unknown. */
   readonly healthy?: boolean;
   readonly healthMessage: string;
   readonly healthChanged: number;
@@ -98,7 +98,7 @@ export interface TalosEvent {
   readonly data: TalosEventData;
 }
 
-/** A declared volume as the volume manager of this run sees it. */
+/** The volume manager's state for a declared volume during this boot. */
 export interface VolumeState {
   readonly phase: 'waiting' | 'failed' | 'missing' | 'ready';
   readonly preFailPhase?: 'waiting' | 'provisioned';
@@ -115,7 +115,7 @@ export interface Installation {
   readonly current: BootImage;
   /** The boot entry that a Rollback goes back to. */
   readonly previous?: BootImage;
-  /** An upgrade has written `current` since the last boot. */
+  /** True if an upgrade has written the `current` image but the machine has not booted it yet. */
   readonly isUnbooted?: true;
   /** The config on the STATE partition, exactly as it was sent. Absent if STATE is empty. */
   readonly config?: string;
@@ -145,7 +145,7 @@ export type EtcdPhase =
   | 'waiting'
   | 'starting'
   | 'running'
-  /** Left the cluster; stays down until a reboot. */
+  /** The member has left the cluster, and etcd stays down until a reboot. */
   | 'left'
   | 'failed';
 
@@ -173,7 +173,7 @@ export interface SequenceOptions {
   readonly powerCycle?: boolean;
   /** If true, this sequence preempts any running sequence. */
   readonly takesOver?: boolean;
-  /** A shutdown that does not drain. */
+  /** If true, a shutdown skips the drain. */
   readonly force?: boolean;
   /** The image to install. */
   readonly install?: { readonly disk: string; readonly image: BootImage; readonly wipe: boolean };
@@ -234,7 +234,7 @@ export interface Run {
   readonly revisions?: Partial<Readonly<Record<'active' | 'persistent', Revision>>>;
   /** The last pull of an installer image. */
   readonly pull?: { readonly image: string; readonly since: number };
-  /** An apply has started the reboot that is under way. */
+  /** True while the machine is rebooting because of a config apply. */
   readonly isApplyRebooting?: boolean;
   /** True while the machine downloads its config from `talos.config`. The API is down meanwhile. */
   readonly isFetchingConfig?: boolean;
@@ -244,6 +244,7 @@ export interface Run {
   /** The running LifecycleService installer, which is independent of any sequence. */
   readonly installer?: InstallerRequest;
   readonly etcd: EtcdPhase;
+  /** True if etcd's data directory exists. */
   readonly etcdDirectory: boolean;
   /** The subnets on which etcd listens for peers, fixed when it started. Empty means all. */
   readonly etcdListensOn?: readonly string[];
@@ -257,8 +258,9 @@ export interface Run {
   /** The images pulled through ImageService, each with its store. */
   readonly pulled?: readonly string[];
   readonly staticPods: Readonly<Record<string, 'pulling' | 'running' | 'crashing'>>;
+  /** The desired and running config version of each component that restarts on a config change. */
   readonly following: TrackedComponents;
-  /** Bootstrap was accepted in this run: the boot sequence need not wait for etcd any more. */
+  /** True once a Bootstrap call was accepted in this boot. The boot sequence then stops waiting for etcd. */
   readonly isBootstrapping: boolean;
   /** Set if the Bootstrap must restore the uploaded database. */
   readonly recoversEtcd?: { readonly skipsHashCheck: boolean };
@@ -268,6 +270,7 @@ export interface Run {
   readonly images: readonly string[];
   /** Lines of the `machined` log other than events. */
   readonly log: readonly { readonly at: number; readonly text: string }[];
+  /** True once the node has held the VIP in this boot. Its certificates then include the VIP. */
   readonly hadVip: boolean;
   /** True if no time server has answered in this boot. Absent until the machine has a config. */
   readonly lacksTime?: boolean;
@@ -286,7 +289,7 @@ export interface Machine {
   readonly power: boolean;
   readonly run?: Run;
   readonly installation?: Installation;
-  /** Content of the disks, by kernel name; a disk that is not named is blank. */
+  /** The content of each disk, by kernel name. Disks without an entry are blank. */
   readonly contents: Readonly<Record<string, DiskContent>>;
   readonly meta: Readonly<Record<string, string>>;
   /** Addresses that DHCP or the platform gives at this moment; faults may change them. */
@@ -302,22 +305,22 @@ export interface Machine {
   /** True while META and EPHEMERAL are reported at offset 0. */
   readonly hasZeroOffsets?: boolean;
   readonly clockSkewMs: number;
-  /** Additional lines of the kernel log, until the machine heals. */
+  /** Additional lines of the kernel log, until the fault is cleared. */
   readonly kernelLog: readonly string[];
   readonly writtenFiles: readonly WrittenFile[];
-  /** Name prefixes of images that cannot be pulled, until the machine heals. */
+  /** Name prefixes of images that cannot be pulled, until the fault is cleared. */
   readonly missingImages: readonly string[];
   /** True while the machine cannot get the keys of its encrypted volumes. */
   readonly areKeysUnavailable?: boolean;
   /** True while a config that is applied without a reboot has no effect. */
   readonly ignoresConfig?: boolean;
-  /** Time servers that do not answer, until the machine heals. */
+  /** Time servers that do not answer, until the fault is cleared. */
   readonly silentTimeServers?: readonly string[];
-  /** Images that fill EPHEMERAL, until the machine heals. */
+  /** Images that fill EPHEMERAL, until the fault is cleared. */
   readonly imageLoad: ImageLoad | undefined;
-  /** The error with which installs fail, until the machine heals. */
+  /** The error with which installs fail, until the fault is cleared. */
   readonly installError?: string;
-  /** The Talos version whose boots fail, and the error, until the machine heals. */
+  /** The Talos version whose boots fail, and the error, until the fault is cleared. */
   readonly bootError: { readonly talos: string; readonly message: string } | undefined;
   /** True if the machine accepts connections but never answers. */
   readonly isSilent: boolean;

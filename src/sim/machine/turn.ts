@@ -21,7 +21,7 @@ export interface ClusterState {
   readonly kubernetes: KubernetesCluster;
 }
 
-/** Content of an image besides Talos. */
+/** The customisations in a Talos image: extensions, kernel arguments and overlay. */
 export interface ImageContent {
   /** The Talos version, for references that lack one, such as digests. */
   readonly talos?: string;
@@ -37,6 +37,7 @@ export type PulledImage =
   /** `why` is the registry client's error text. */
   | { readonly kind: 'missing'; readonly why: string };
 
+/** The whole state of a simulation: its machines, clusters and images. */
 export interface World {
   /** Factory-built and custom images, keyed by schematic id, installer image name or full image reference. */
   readonly images: Readonly<Record<string, ImageContent>>;

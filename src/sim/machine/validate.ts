@@ -11,6 +11,7 @@ import { kubernetesImageErrors } from './kubernetes-image.ts';
 import { findLoadError, loadErrorText, readDocumentsWithLines, type DocumentWithLine } from './load-error.ts';
 import { at, flagAt, textAt, treeAt, type Tree } from './tree.ts';
 
+/** The result of validating a machine config. */
 export type Verdict =
   | { readonly kind: 'valid'; readonly facts: ConfigFacts; readonly warnings: readonly string[] }
   | { readonly kind: 'unreadable'; readonly message: string }

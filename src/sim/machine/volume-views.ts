@@ -101,7 +101,7 @@ function located(machine: Machine, id: string, otherwise: 'missing' | 'waiting')
   };
 }
 
-/** Device of the volume; undefined while it has none. */
+/** The volume's device path, or undefined if it has no device yet. */
 export function locationOf(view: VolumeView): string | undefined {
   return view.disk === undefined ? undefined : devPathOf(view.disk, view.partition?.index);
 }

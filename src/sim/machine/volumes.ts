@@ -181,7 +181,7 @@ function mismatch(desired: DesiredVolume, content: string): string {
   return `filesystem type mismatch: ${content} != ${desired.filesystem}`;
 }
 
-/** 67 sectors for GPT and MBR on a disk that has no table yet. */
+/** The space that a new partition table takes on an empty disk: 67 sectors for GPT and MBR. */
 const EMPTY_DISK_OVERHEAD = 67 * 512;
 
 function provision(settling: VolumePass, desired: DesiredVolume): VolumeState {

@@ -12,7 +12,7 @@ export function wipeSystemDisk(turn: Turn): void {
   updateMachine(turn, { meta: {} });
 }
 
-/** A full reset also wipes every disk that holds one of these volumes (GetSystemDiskPaths). The last four exist since 1.14. */
+/** A full reset also wipes every disk that holds one of these volumes (GetSystemDiskPaths). The last four exist since Talos 1.14. */
 const SYSTEM_VOLUMES = ['STATE', 'EPHEMERAL', 'ETCD', 'KUBELET', 'CRI', 'LOG'];
 
 /** Returns the disks' kernel names. */
@@ -30,7 +30,7 @@ export function wipeDisk(turn: Turn, disk: string): void {
 }
 
 /**
- * Wipes partitions by volume id. Up to 1.11 a wiped partition keeps its size; since 1.12 it is deleted, and the next config recreates it
+ * Wipes partitions by volume id. Up to Talos 1.11 a wiped partition keeps its size; since 1.12 it is deleted, and the next config recreates it
  * (siderolabs/talos pull request 12207; internal/pkg/partition/wipe.go).
  */
 export function wipePartitions(turn: Turn, labels: readonly string[], isDropped: boolean): void {

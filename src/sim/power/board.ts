@@ -58,7 +58,7 @@ export class Board {
     this.simulation.act(this.#name, (turn) => updateMachine(turn, { virtualMedia }));
   }
 
-  /** The override that the firmware has not used yet. */
+  /** The one-time boot override, if the firmware has not used it yet. */
   get nextBoot(): string | undefined {
     return this.machine.nextBoot?.name;
   }

@@ -128,7 +128,7 @@ function mappings({ definition }: ProxmoxState, { kind, 'check-node': node = '' 
   );
 }
 
-/** An interface has `mtu` only if its configuration sets one. */
+/** Lists the host's bridges. An entry has `mtu` only if the bridge's configuration sets one. */
 function network({ definition: { bridges = {} } }: ProxmoxState): ApiReply {
   return data(
     Object.entries(bridges).map(([iface, mtu]) => ({

@@ -17,7 +17,7 @@ export interface ProxmoxDefinition {
   }[];
   /** Privileges that no token has, for any path. */
   readonly lacks?: readonly string[];
-  /** Default 9.1. */
+  /** The Proxmox VE version. Defaults to 9.1. */
   readonly version?: string;
   /** True if the token's VM permissions are granted on a pool, and so cover only that pool's VMs. */
   readonly isPoolToken?: boolean;
@@ -47,7 +47,7 @@ export interface ProxmoxDefinition {
 
 export interface SimulatedStorage {
   readonly name: string;
-  /** `iso`, `images` … */
+  /** The content types that the storage accepts, such as `iso` and `images`. */
   readonly content: readonly string[];
 }
 

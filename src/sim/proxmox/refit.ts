@@ -21,7 +21,7 @@ export function updateHardware(turn: Turn, defined: MachineDefinition, lost: rea
   if (definition.media !== undefined) registerImage(turn, definition.media);
 }
 
-/** A disk image is an installed Talos without a config. EPHEMERAL is created once a config arrives. */
+/** Copies a disk image onto a disk, which yields an installed Talos without a config. EPHEMERAL is created once a config arrives. */
 export function copyImage(turn: Turn, definedName: string, image: BootImage): void {
   const name = currentDiskName(machineOf(turn), definedName);
   const { definition, contents } = machineOf(turn);

@@ -26,14 +26,14 @@ export interface Vm {
   readonly pending: Record<string, string | null>;
   /** The config that each snapshot has saved, by the snapshot's name. */
   snapshots?: Record<string, VmConfig>;
-  /** The id of its replication job: `301-0`. */
+  /** The id of the VM's replication job, such as `301-0`. */
   replicationJob?: string;
   lock?: string | undefined;
   /** The state that HA enforces. */
   ha?: 'started' | 'stopped';
   /** True for a running guest that is not a simulated machine. */
   readonly isRunning?: boolean;
-  /** Kernel names of its disks, by volume. */
+  /** The kernel names of the VM's disks, by volume. */
   disks: ReadonlyMap<string, string>;
 }
 

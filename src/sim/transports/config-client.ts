@@ -15,7 +15,7 @@ export interface ConfigFetchContext {
   readonly clock: Clock;
   readonly signal: AbortSignal;
   ask(request: TalosHttpRequest): Promise<Reply>;
-  /** A line on the machine's console. */
+  /** Prints a line on the machine's console. */
   print(line: string): void;
 }
 

@@ -25,7 +25,7 @@ export function methodsOf(routes: (router: ConnectRouter) => void): ReadonlyMap<
 
 export interface IncomingCall {
   readonly path: string;
-  /** Evaluated lazily, at most once. */
+  /** Returns the request's gRPC metadata. Called lazily, at most once. */
   readonly metadata: () => Headers;
   readonly values: ContextValues;
   readonly signal: AbortSignal;

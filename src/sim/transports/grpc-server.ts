@@ -120,7 +120,7 @@ async function onlyMessage(
   return fromBinary(schema, request.subarray(PREFIX_BYTES));
 }
 
-/** Undefined until the whole prefix has arrived. */
+/** Reads the message length from a gRPC frame's prefix. Returns undefined until the whole prefix has arrived. */
 function lengthOfFrame(bytes: Buffer, maxMessageBytes: number): number | undefined {
   if (bytes.length < PREFIX_BYTES) return undefined;
   if (bytes.readUInt8(0) !== 0) throw new ConnectError('compressed requests are not served', Code.Unimplemented);

@@ -130,7 +130,7 @@ async function send(
 
 const ETCD_PORTS = [2_379, 2_383];
 
-/** Simulates only the handshake and `/readyz` on etcd's client port. Since 1.14, port 2379 speaks only gRPC. */
+/** Simulates only the handshake and `/readyz` on etcd's client port. Since Talos 1.14, port 2379 speaks only gRPC. */
 function probeEtcd(
   view: RunningView | undefined,
   port: number,
@@ -165,7 +165,7 @@ interface Handshake {
   readonly host: string;
 }
 
-/** trustd asks for no client certificate. */
+/** Connects to a control plane's trustd, which requires no client certificate. */
 function connectTrustd(
   { simulation, certificateCache, host }: Omit<Handshake, 'view'>,
   caller: InProcessCaller,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { SocketAddress } from '../../base/world.ts';
 
-/** The TLS server for one generation of a machine's API. It is handed raw connections. */
+/** A TLS server for a machine's API, replaced whenever the API's certificate or mode changes. It is handed raw connections. */
 export interface ServerGeneration {
   take(socket: Socket): void;
   /** Stops accepting requests, but lets open streams finish. */

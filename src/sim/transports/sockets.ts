@@ -47,6 +47,7 @@ export interface SocketsOptions {
   readonly onProblem?: (message: string) => void;
 }
 
+/** The open socket transport, which serves the simulated machines' APIs. */
 export interface SocketDoor {
   /** Resolves once all APIs that should currently be up are listening. */
   settled(): Promise<void>;
@@ -86,7 +87,7 @@ class SocketTransport {
             ...(options.clock === undefined ? {} : { clock: options.clock }),
             ...(options.factory === undefined ? {} : { factory: options.factory }),
           });
-    // With no machines yet, nothing else would write the file.
+    // Write the world file now if there are no machines yet, because nothing else would trigger the write.
     if (options.simulation.names.length === 0) this.#world?.write({});
     this.#unsubscribe = options.simulation.onChange(() => this.#scheduleReconcile());
     this.#scheduleReconcile();

@@ -209,7 +209,7 @@ function controlPlane(
   return view.run.config?.facts.isComplete === true && view.run.config.facts.role === 'controlplane' ? make(view) : [];
 }
 
-/** Since 1.14 the static pods are built from the `final-` variant of this resource. */
+/** A component's config resources. Since Talos 1.14, static pods are built from the variant with the prefix `final-`. */
 function componentConfig(view: RunningView, component: Component): readonly ResourceDraft[] {
   return controlPlane(view, ({ run: { config, version } }) => {
     if (config === undefined) return [];

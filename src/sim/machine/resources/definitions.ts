@@ -179,7 +179,7 @@ function encodeDefinition(spec: DefinitionSpec): Uint8Array {
       ...spec.printColumns.map((column) =>
         protoField(6, Buffer.concat([protoField(1, column.name), protoField(2, column.jsonPath)])),
       ),
-      // An enum: 1 is sensitive.
+      // Sensitivity is a protobuf enum in field 7, where 1 means sensitive.
       ...(spec.sensitivity === undefined ? [] : [Buffer.from([(7 << 3) | 0, 1])]),
     ]),
   );

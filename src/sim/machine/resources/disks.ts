@@ -174,7 +174,7 @@ function volumeStatuses(view: RunningView): readonly ResourceDraft[] {
 }
 
 function mountLocation({ run }: RunningView, volume: VolumeView, location: string): string {
-  // Since 1.12, the device mapper name starts with the encryption provider.
+  // Since Talos 1.12, the device mapper name starts with the encryption provider.
   if (!volume.isEncrypted) return location;
   return `/dev/mapper/${hasVolumeOffsets(run.version) ? 'luks2-' : ''}${volume.id}`;
 }

@@ -31,12 +31,12 @@ export function memberProto(member: MemberSpec): Uint8Array {
   );
 }
 
-/** VolumeStatusSpec. */
+/** Encodes a VolumeStatusSpec. */
 export function volumeProto(location = '', sizeBytes = 0): Uint8Array {
   return new Uint8Array(Buffer.concat([protoField(2, location), protoInteger(9, sizeBytes)]));
 }
 
-/** MachineStatusSpec. */
+/** Encodes a MachineStatusSpec. */
 export function machineStatusProto({ stage, ready, unmet }: Pick<Run, 'stage' | 'ready' | 'unmet'>): Uint8Array {
   const conditions = unmet.map(({ name, reason }) =>
     protoField(2, Buffer.concat([protoField(1, name), protoField(2, reason)])),

@@ -4,22 +4,22 @@ import { StructSchema } from '@bufbuild/protobuf/wkt';
 import type { Tree } from '../tree.ts';
 import { protoField, protoInteger } from './proto-field.ts';
 
-/** ManifestSpec. */
+/** Encodes a ManifestSpec. */
 export function manifestProto(objects: readonly Tree[]): Uint8Array {
   return joined(objects.map((object) => protoField(1, protoField(1, struct(object)))));
 }
 
-/** StaticPodSpec. */
+/** Encodes a StaticPodSpec. */
 export function staticPodProto(pod: Tree): Uint8Array {
   return joined([protoField(1, struct(pod))]);
 }
 
-/** KubeletSpecSpec. */
+/** Encodes a KubeletSpecSpec, the spec of the KubeletSpec resource. */
 export function kubeletProto(image: string, args: readonly string[]): Uint8Array {
   return joined([protoField(1, image), ...args.map((text) => protoField(2, text))]);
 }
 
-/** ServiceSpec. */
+/** Encodes a ServiceSpec. */
 export function serviceProto(isHealthy: boolean | undefined): Uint8Array {
   return joined([
     protoInteger(1, 1),

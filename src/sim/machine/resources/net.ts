@@ -70,7 +70,7 @@ function overlaysOf(run: RunningView['run']): typeof OVERLAYS {
   return OVERLAYS.filter(({ service }) => run.services[service]?.state === 'Running');
 }
 
-/** Talos counts a link as physical only if it has no kind. */
+/** The fields of a container's veth link. It has a `kind`, so Talos does not count it as physical. */
 const VETH = { kind: 'veth', driver: 'veth', permanentAddr: '', busPath: undefined } as const;
 
 const TUNNEL = {

@@ -243,7 +243,7 @@ function extensions({ run }: RunningView): readonly ResourceDraft[] {
   return [...real, schematic];
 }
 
-/** The MachineConfig resources. Their spec is the config itself on 1.11, and a YAML string that holds the config since 1.12. */
+/** The MachineConfig resources. Their spec is the config itself on Talos 1.11, and a YAML string that holds the config since 1.12. */
 function machineConfigs({ run }: RunningView): readonly ResourceDraft[] {
   const { active, persistent } = run.revisions ?? {};
   const draft = (id: string, text: string, revision: Revision | undefined): ResourceDraft => ({

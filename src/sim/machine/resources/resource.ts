@@ -1,13 +1,13 @@
-/** The form of one COSI resource as a simulated node shows it, before it gets a version and times. */
+/** Drafts of COSI resources: their content, before the store assigns a version and timestamps. */
 import type { MachineView } from '../view.ts';
 import type { Run } from '../state.ts';
 
 export interface ResourceDraft {
   readonly id: string;
-  /** A string spec is output verbatim, as for MachineTypes and for MachineConfigs in 1.11. */
+  /** A string spec is output verbatim, as for MachineTypes and for MachineConfigs in Talos 1.11. */
   readonly spec: unknown;
   readonly owner?: string;
-  /** Set if the version must match one shown elsewhere. Otherwise the version counts up. */
+  /** A fixed resource version, for when it must match a version shown elsewhere. By default, the version counts up. */
   readonly version?: number;
   /** When the content last changed. Defaults to when the change was first read. */
   readonly updatedMs?: number | undefined;
