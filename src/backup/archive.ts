@@ -126,7 +126,8 @@ export async function* unpackArchive(
     if (reason instanceof IchorError || reason instanceof DamagedBackup) throw reason;
     throw new DamagedBackup(`is truncated or damaged: ${messageOf(reason)}`);
   }
-  if (snapshots !== 1) throw new DamagedBackup(`is truncated, or not a backup: the archive does not contain ${SNAPSHOT}`);
+  if (snapshots !== 1)
+    throw new DamagedBackup(`is truncated, or not a backup: the archive does not contain ${SNAPSHOT}`);
   const manifest = parseManifest(members.get(MANIFEST)?.toString() ?? '', location);
   if (manifest === undefined) throw new DamagedBackup(`is truncated or damaged: it has no valid ${MANIFEST}`);
   const files = manifest.files.map(({ path, sha256, namedAs }) => {

@@ -51,9 +51,13 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
     for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
     if (stored.digest() === sent.digest()) return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
     const isDeleted = await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
-    throw new IchorError('failed', `${location} failed verification: the data read back differs from the data written`, {
-      hint: `${isDeleted ? 'The damaged backup was deleted' : 'The damaged backup is locked and cannot be deleted'}. Check that storage, or choose another backup destination.`,
-    });
+    throw new IchorError(
+      'failed',
+      `${location} failed verification: the data read back differs from the data written`,
+      {
+        hint: `${isDeleted ? 'The damaged backup was deleted' : 'The damaged backup is locked and cannot be deleted'}. Check that storage, or choose another backup destination.`,
+      },
+    );
   };
 }
 

@@ -8,7 +8,13 @@ export const viewFlags = {
     optional: true,
     placeholder: 'FILE',
   },
-  tlsKey: { kind: 'parsed', parse: String, brief: 'The private key for --tls-cert', optional: true, placeholder: 'FILE' },
+  tlsKey: {
+    kind: 'parsed',
+    parse: String,
+    brief: 'The private key for --tls-cert',
+    optional: true,
+    placeholder: 'FILE',
+  },
   insecureHttp: {
     kind: 'boolean',
     brief: 'Serve the web view without TLS on a non-loopback address: anyone on the network can read its token',

@@ -65,7 +65,8 @@ export const RECORDS = {
     on: 'Pod, Secret, ServiceAccount, ClusterRoleBinding and Job',
     version: 1,
     holds: 'Helm and its values, if this computer has no Helm',
-    removed: 'when Helm ends. If Ichor is killed, the next run removes them, or Kubernetes removes all but the ClusterRoleBinding after 15 minutes',
+    removed:
+      'when Helm ends. If Ichor is killed, the next run removes them, or Kubernetes removes all but the ClusterRoleBinding after 15 minutes',
   },
   cordonedBy: {
     name: 'ichor.dev/cordoned-by',

@@ -42,7 +42,11 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
   entry('labels', ['labels', 'nodeDrift'], 'The labels of the Node.'),
   entry('annotations', ['annotations', 'nodeDrift'], 'The annotations of the Node.'),
   entry('rebootMode', ['config', 'notInEffect'], 'The sysctl that disables kexec.'),
-  entry('certSANs', ['certificateNames'], 'The names for which Talos issues the certificates of the Talos and Kubernetes APIs.'),
+  entry(
+    'certSANs',
+    ['certificateNames'],
+    'The names for which Talos issues the certificates of the Talos and Kubernetes APIs.',
+  ),
   entry(
     'patches variables',
     ['config', 'notInEffect'],

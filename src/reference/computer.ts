@@ -13,7 +13,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
   ICHOR_VOLUME:
     'A persistent directory for `STATE/snapshots/` and `STATE/bundles/`, so that they outlive the pod. Used with a shared store.',
   ICHOR_WORLD_STORE: 'Replaces `ICHOR_STORE` when the machines are simulated. `ICHOR_STORE` is then ignored.',
-  ICHOR_UI_TOKEN: 'A fixed access token for the web view. Ichor does not print it. By default, Ichor generates a new token at each start.',
+  ICHOR_UI_TOKEN:
+    'A fixed access token for the web view. Ichor does not print it. By default, Ichor generates a new token at each start.',
   JOURNAL_STREAM:
     'Set by systemd. Under systemd or in a pod, `ichor watch` prints no token, since it would stay in the logs.',
   'SOPS_AGE_KEY, SOPS_AGE_KEY_FILE, SOPS_AGE_KEY_CMD':
@@ -72,7 +73,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'You lose these backups, which may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],
-  'CACHE/releases.json': ['The versions that `ichor outdated` last found.', 'When offline, Ichor falls back to its built-in version list.'],
+  'CACHE/releases.json': [
+    'The versions that `ichor outdated` last found.',
+    'When offline, Ichor falls back to its built-in version list.',
+  ],
   'CACHE/code/': ['Compiled code, for a faster start.', 'Ichor compiles it again.'],
   '$XDG_RUNTIME_DIR, /dev/shm or the temporary directory': [
     '15-minute credentials, while `ichor kubectl` or `ichor talosctl` runs.',

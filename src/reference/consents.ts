@@ -34,11 +34,15 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'The interruptions and revocations that `ichor rotate SECRET` causes. `interrupt:all` is for `ichor rotate all`.',
   ],
   'overwrite:secrets': ['Rotating secrets on simulated machines. This rewrites the real secrets bundle.'],
-  'forget:KEY': ['Deleting an old encryption key for Secrets, such as `key2`. Snapshots that Ichor does not know about may still need it.'],
+  'forget:KEY': [
+    'Deleting an old encryption key for Secrets, such as `key2`. Snapshots that Ichor does not know about may still need it.',
+  ],
   'install:NODE': [
     'An upgrade to the installer image in the cluster file, if Ichor cannot tell whether the node already runs that image.',
   ],
-  'adopt:NODE/installer': ["Recording that the node already runs the cluster file's installer image, instead of upgrading it."],
+  'adopt:NODE/installer': [
+    "Recording that the node already runs the cluster file's installer image, instead of upgrading it.",
+  ],
   'send:KIND': [
     'Changing a document kind or a field, such as `machine.x`, when Ichor does not know how the change affects a running node.',
   ],
@@ -70,7 +74,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the cluster file's `gates`."],
   'skip:gates': ['Not waiting for any gate.', 'gates'],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
-  'overwrite:etcd': ['Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.'],
+  'overwrite:etcd': [
+    'Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.',
+  ],
   'skip:backup/NODE': ['A wipe or restore although the etcd database of that node could not be saved.', 'unsaved/NODE'],
   'adopt:NODE': [
     'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',

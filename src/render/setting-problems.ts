@@ -49,10 +49,14 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
   const where = positionInLinks(cluster, node, problem.path) ?? cluster.originOf(from)?.where;
   const key = String(problem.path.at(-1));
   const hint = Object.hasOwn(KEY_SUGGESTIONS, key) ? `Write \`${KEY_SUGGESTIONS[key]}\`.` : problem.hint;
-  return new IchorError('invalid-input', `\`${key}\` of \`${node.name}\`: Talos ${node.talos} has no such key in this section`, {
-    ...(hint !== undefined && { hint }),
-    ...(where !== undefined && { where }),
-  });
+  return new IchorError(
+    'invalid-input',
+    `\`${key}\` of \`${node.name}\`: Talos ${node.talos} has no such key in this section`,
+    {
+      ...(hint !== undefined && { hint }),
+      ...(where !== undefined && { where }),
+    },
+  );
 }
 
 /** Finds the position of the longest suffix of `path` that exists under one of the node's links or VLANs. */

@@ -117,7 +117,8 @@ export const DEFAULT_LATENCIES: Latencies = {
 
 /** Validates latency overrides, given as milliseconds by name. Throws an error that names the invalid entry. */
 export function parseLatencies(value: unknown): Partial<Latencies> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('the value is not a JSON object');
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new Error('the value is not a JSON object');
   for (const [name, ms] of Object.entries(value)) {
     if (!(name in DEFAULT_LATENCIES)) throw new Error(`there is no latency named ${name}`);
     if (typeof ms !== 'number' || !Number.isFinite(ms) || ms < 0)

@@ -165,7 +165,9 @@ test('a new Talos CA revokes the old talosconfig, and an encrypted bundle stays 
   ).toBe(false);
   expect((await lab.ichor(rotate('etcd-ca'), 4)).text).toContain('`ichor rotate talos-ca` has not finished');
   await lab.addNodes('w-2');
-  expect((await lab.ichor('apply --yes', 4)).text).toContain('w-2 would get secrets that the other nodes are replacing');
+  expect((await lab.ichor('apply --yes', 4)).text).toContain(
+    'w-2 would get secrets that the other nodes are replacing',
+  );
 
   expect((await lab.ichor(rotate('talos-ca'))).text).toContain('the old Talos CA is refused by cp-1, w-1');
 

@@ -150,12 +150,16 @@ class Decision {
 
   async #conclude(result: Attempt): Promise<boolean> {
     if (result.kind === 'interrupted') {
-      this.#turn.host.say("The run was interrupted. The next `ichor watch` that takes over this cluster will finish it.");
+      this.#turn.host.say(
+        'The run was interrupted. The next `ichor watch` that takes over this cluster will finish it.',
+      );
       return false;
     }
     if (result.kind !== 'failed') await this.#write('begun');
     if (result.kind === 'superseded') {
-      this.#turn.host.say('The run was stopped, because newer files change this cluster. The next plan will use those files.');
+      this.#turn.host.say(
+        'The run was stopped, because newer files change this cluster. The next plan will use those files.',
+      );
       return true;
     }
     if (result.kind === 'ended') {

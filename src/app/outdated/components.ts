@@ -70,7 +70,8 @@ function talosOf(nodes: Group, observation: Observation | undefined): Component 
     running: [...new Set(running)].toSorted(compareVersions),
     feed: { kind: 'factory', url: image.factory ?? 'https://factory.talos.dev' },
     releases: RELEASES.map(({ patch, latest = patch }) => ({ version: latest })),
-    unwritable: pinned && `the installer image of ${pinned.name} pins the version, so change the image and the version by hand`,
+    unwritable:
+      pinned && `the installer image of ${pinned.name} pins the version, so change the image and the version by hand`,
   };
 }
 

@@ -60,7 +60,8 @@ export async function writeVersions(
 function changeAt(cluster: Cluster, path: readonly string[], keys: readonly string[], value: string): ValueChange {
   const where = cluster.originOf(path)?.where;
   if (where !== undefined) return { where, keys, value };
-  if (path.length === 0) throw new IchorError('internal', `no position to write ${keys.join('.')} was found in ${cluster.file}`);
+  if (path.length === 0)
+    throw new IchorError('internal', `no position to write ${keys.join('.')} was found in ${cluster.file}`);
   return changeAt(cluster, path.slice(0, -1), [...path.slice(-1), ...keys], value);
 }
 

@@ -213,7 +213,8 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
   const barred = barringFindings(plan);
-  if (barred.some(({ rule }) => rule === 'bundle-outdated')) return 'Nothing is planned, because the secrets bundle is outdated.';
+  if (barred.some(({ rule }) => rule === 'bundle-outdated'))
+    return 'Nothing is planned, because the secrets bundle is outdated.';
   if (barred.some(({ node }) => node !== undefined)) return `Nothing is planned for ${named(barred)}: see the errors.`;
   if (barred.length > 0)
     return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file: see the errors.';

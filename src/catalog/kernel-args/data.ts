@@ -271,7 +271,11 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     source: KERNEL,
   },
   { key: 'default_hugepagesz', meaning: 'Size of huge pages when a program specifies none.', source: KERNEL },
-  { key: 'i915.enable_guc', meaning: 'Selects the Intel graphics firmware to load; 3 loads all of it.', source: KERNEL },
+  {
+    key: 'i915.enable_guc',
+    meaning: 'Selects the Intel graphics firmware to load; 3 loads all of it.',
+    source: KERNEL,
+  },
   {
     key: 'i915.force_probe',
     meaning: 'Forces the i915 driver to bind to this Intel GPU id, or with ! to ignore it.',

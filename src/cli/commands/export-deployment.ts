@@ -26,10 +26,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
       },
       namespace: {
         kind: 'parsed',
-        parse: matching(
-          /^(?!default$|kube-)[a-z\d]([a-z\d-]{0,55}[a-z\d])?$/,
-          'a dedicated namespace, such as ichor',
-        ),
+        parse: matching(/^(?!default$|kube-)[a-z\d]([a-z\d-]{0,55}[a-z\d])?$/, 'a dedicated namespace, such as ichor'),
         brief: 'A dedicated namespace for Ichor; its state is kept in a second one, NAME-store (default: ichor)',
         optional: true,
         placeholder: 'NAME',

@@ -19,11 +19,17 @@ export const alerts = buildCommand<ExportAlertsFlags, [], IchorContext>({
       },
     },
   },
-  docs: docsOf('Print Prometheus alert rules for `ichor watch`', 'The rules work for any cluster, and need no cluster file.'),
+  docs: docsOf(
+    'Print Prometheus alert rules for `ichor watch`',
+    'The rules work for any cluster, and need no cluster file.',
+  ),
 });
 
 export const dashboard = buildCommand<Record<never, never>, [], IchorContext>({
   loader: async () => (await import('./export-monitoring.run.ts')).runExportDashboard,
   parameters: {},
-  docs: docsOf('Print a Grafana dashboard for `ichor watch`', 'The dashboard works for any cluster, and needs no cluster file.'),
+  docs: docsOf(
+    'Print a Grafana dashboard for `ichor watch`',
+    'The dashboard works for any cluster, and needs no cluster file.',
+  ),
 });

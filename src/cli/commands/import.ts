@@ -122,9 +122,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
   parameters: {
     flags: {
       ...projectFlags,
-      envFile: listFlag(
-        'Variable files, as for `talhelper genconfig --env-file` (default: talenv.yaml …)',
-      ),
+      envFile: listFlag('Variable files, as for `talhelper genconfig --env-file` (default: talenv.yaml …)'),
       secretFile: listFlag(
         'The secrets, as `talhelper genconfig --secret-file` takes them (default: talsecret.yaml …)',
       ),

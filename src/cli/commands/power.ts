@@ -95,7 +95,8 @@ const boot = buildCommand<BootFlags, [string], IchorContext>({
       url: {
         kind: 'parsed',
         parse: String,
-        brief: "With --from cd: the ISO (default: the node's ISO at the Image Factory). With --from http: the boot file",
+        brief:
+          "With --from cd: the ISO (default: the node's ISO at the Image Factory). With --from http: the boot file",
         optional: true,
         placeholder: 'URL',
       },

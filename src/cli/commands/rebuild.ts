@@ -75,7 +75,11 @@ export const destroyCommand = buildCommand<DestroyFlags, [], IchorContext>({
   parameters: {
     flags: {
       ...wipeFlags,
-      off: { kind: 'boolean', brief: 'Power bare-metal machines off instead of leaving them in maintenance mode', default: false },
+      off: {
+        kind: 'boolean',
+        brief: 'Power bare-metal machines off instead of leaving them in maintenance mode',
+        default: false,
+      },
     },
     aliases,
   },

@@ -18,6 +18,9 @@ test('a rehearsal waits for conditions that need a CNI, but not for a device plu
 
 test('a rehearsal that ends with a failed condition fails and names the condition', () => {
   expect(outcomeOf(0, [condition('ready', 'succeeded'), condition('parts', 'waiting')])).toEqual({ exit: 0 });
-  expect(outcomeOf(0, [condition('ready', 'failed')])).toEqual({ exit: 3, message: 'these checks failed: x (the lines with ✗)' });
+  expect(outcomeOf(0, [condition('ready', 'failed')])).toEqual({
+    exit: 3,
+    message: 'these checks failed: x (the lines with ✗)',
+  });
   expect(outcomeOf(130, [condition('ready', 'failed')])).toEqual({ exit: 130 });
 });

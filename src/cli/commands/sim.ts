@@ -85,7 +85,8 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
       },
       realAddresses: {
         kind: 'boolean',
-        brief: 'Listen on the nodes’ real addresses, so that talosctl and kubectl work (needs a network namespace with those addresses)',
+        brief:
+          'Listen on the nodes’ real addresses, so that talosctl and kubectl work (needs a network namespace with those addresses)',
         default: false,
       },
       kernelArgs: {

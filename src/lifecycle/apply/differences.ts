@@ -223,7 +223,9 @@ function whyInert(
     ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),
     ...(isManifest
-      ? ['its inline manifests already contain every object in the file; they differ only in formatting or by extra objects']
+      ? [
+          'its inline manifests already contain every object in the file; they differ only in formatting or by extra objects',
+        ]
       : []),
   ].join('; ');
 }

@@ -35,7 +35,9 @@ export async function keepTriedConfig(
   const goal = { config: held.active.text, nodeName };
   const preferred = await withGatewaysPreferred(node, held);
   if (preferred === undefined) return keepIfWorking(node, held, goal, context);
-  context.report(`${name} also gets its old gateway from its platform, so it tries the new gateway with a lower route metric`);
+  context.report(
+    `${name} also gets its old gateway from its platform, so it tries the new gateway with a lower route metric`,
+  );
   await node.session
     .applyConfiguration({ config: held.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
     .catch(ignoreConnectionLoss);

@@ -97,7 +97,11 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       const { why } = found;
       if (profile !== undefined) {
         const text = profileScript(profile, [], options.server);
-        return { gives: 'talos', why: `it matches groups/${visibleText(profile.group)}.json in the matchbox folder`, text };
+        return {
+          gives: 'talos',
+          why: `it matches groups/${visibleText(profile.group)}.json in the matchbox folder`,
+          text,
+        };
       }
       // A router or a USB stick sent this unknown machine here.
       if (options.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };

@@ -123,7 +123,9 @@ function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): Choic
       file: localBootFile(server, client),
       note: `it has repeated its boot request ${MAX_BOOT_ATTEMPTS} times within a minute after being offered ${files.join(' and ')}, so network boot seems to fail on this machine`,
     };
-  return file === files[0] ? { file } : { file, note: `it keeps repeating its boot request after being offered ${files[0]}` };
+  return file === files[0]
+    ? { file }
+    : { file, note: `it keeps repeating its boot request after being offered ${files[0]}` };
 }
 
 /** The candidate boot files, in the order to try them. */

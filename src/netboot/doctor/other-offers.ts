@@ -36,7 +36,11 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
     // A UEFI client that requests the BIOS binary gets the right one (`tftp/boot-file.ts`). The reverse mistake cannot be detected from a
     // request.
     if (file === biosFile && firmware.name !== 'bios')
-      return { message: `${sends}, but BIOS machines get the same offer and cannot run that file`, hint: HINT, symptom: 'PXE-6' };
+      return {
+        message: `${sends}, but BIOS machines get the same offer and cannot run that file`,
+        hint: HINT,
+        symptom: 'PXE-6',
+      };
   }
   return undefined;
 }

@@ -104,7 +104,8 @@ class TftpCore {
       this.#options.emit({ kind: 'refused', address: from.address, file, why });
     };
     if (packet.kind === 'write') return refuse(TFTP_ERROR.denied, 'this TFTP server is read-only');
-    if (packet.mode !== 'octet') return refuse(TFTP_ERROR.illegal, `transfer mode ${packet.mode} is not supported; use octet`);
+    if (packet.mode !== 'octet')
+      return refuse(TFTP_ERROR.illegal, `transfer mode ${packet.mode} is not supported; use octet`);
     const key = `${from.address}:${from.port}`;
     if (this.#running.has(key)) return;
     if (this.#running.size >= MAX_TRANSFERS) return refuse(TFTP_ERROR.undefined, 'too many transfers at once');

@@ -88,7 +88,8 @@ class RedfishSystem {
       ...parameters.flatMap((one) => listField(fieldsOf(one), 'AllowableValues')),
     ];
     const type = types.find((one) => allowed.length === 0 || allowed.includes(one));
-    if (type === undefined) throw this.#client.error('unsupported', `it supports none of the reset types ${types.join(', ')}`);
+    if (type === undefined)
+      throw this.#client.error('unsupported', `it supports none of the reset types ${types.join(', ')}`);
     const target = textField(action, 'target') ?? `${path}/Actions/ComputerSystem.Reset`;
     const reply = await this.#client.post(target, { ResetType: type }, signal);
     if (!isAccepted(reply)) throw this.#client.refusal(type, reply);

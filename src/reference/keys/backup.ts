@@ -53,7 +53,12 @@ export const BACKUP_KEYS: KeyEntries = {
     '24',
     'none',
   ],
-  'backup.retention.daily': ['Keeps the newest backup of each day, for the last N days that have a backup.', 'none', '7', 'none'],
+  'backup.retention.daily': [
+    'Keeps the newest backup of each day, for the last N days that have a backup.',
+    'none',
+    '7',
+    'none',
+  ],
   'backup.retention.weekly': [
     'Keeps the newest backup of each week, for the last N weeks that have a backup.',
     'none',

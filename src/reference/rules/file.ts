@@ -38,11 +38,7 @@ export const FILE_RULES = {
   ],
   'missing-key': ['error', 'A required key is missing.', 'Add it. `ichor explain KEY` shows an example.'],
   'no-effect': ['warning', 'The key has no effect together with the other settings.', 'Remove it.'],
-  'not-acted-on': [
-    'warning',
-    'Ichor accepts the key, but applies only part of it.',
-    'Do the remaining part yourself.',
-  ],
+  'not-acted-on': ['warning', 'Ichor accepts the key, but applies only part of it.', 'Do the remaining part yourself.'],
   'not-in-container': ['warning', 'The key has no effect on a node that runs in a container.', 'Remove it.'],
   'null-removes-nothing': [
     'warning',

@@ -64,7 +64,11 @@ export const IMAGE_RULES = {
     'A patch writes a list of extensions to a file that Talos does not read.',
     'Use `image.extensions`.',
   ],
-  'gtt-hugepages': ['notice', 'Huge pages reduce the memory that the GPU can use.', 'Check that the node has enough memory for both the huge pages and the GPU.'],
+  'gtt-hugepages': [
+    'notice',
+    'Huge pages reduce the memory that the GPU can use.',
+    'Check that the node has enough memory for both the huge pages and the GPU.',
+  ],
   'gtt-sizes-differ': [
     'warning',
     '`amdgpu.gttsize` and `ttm.pages_limit` specify different sizes.',

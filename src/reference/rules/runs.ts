@@ -48,7 +48,11 @@ export const RUN_RULES = {
     '`--confirm` names a PodDisruptionBudget that does not exist.',
     '`kubectl get pdb -A` lists them.',
   ],
-  'canary-passed': ['warning', 'The nodes selected with `--node` would change before the canary node.', 'Include the canary.'],
+  'canary-passed': [
+    'warning',
+    'The nodes selected with `--node` would change before the canary node.',
+    'Include the canary.',
+  ],
   'cni-differs-from-git': [
     'warning',
     '`network.cni` differs from the chart in Git. Ichor installs the chart from Git.',

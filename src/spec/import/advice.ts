@@ -32,7 +32,9 @@ function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[
 function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
   return nodes
     .filter(({ values }) => 'links' in values)
-    .map(({ name }) => check(name, '`links`', 'no class defines these links, so they must be repeated for each new node'));
+    .map(({ name }) =>
+      check(name, '`links`', 'no class defines these links, so they must be repeated for each new node'),
+    );
 }
 
 /** Suggests `features.nvidia` for GPU nodes. The kernel module reveals a GPU even if the image is known only by its schematic id. */

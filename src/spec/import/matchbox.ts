@@ -59,7 +59,8 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
       return machineOf({ file, id: node, group: value, profile: profiles.get(name)?.value, profileName: name }, notes);
     });
   for (const [id, { file }] of profiles)
-    if (!used.has(id)) notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group uses this profile' });
+    if (!used.has(id))
+      notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group uses this profile' });
   for (const { file, id, value } of read) {
     const written = asText(value['id']);
     if (written === undefined || written === id) continue;

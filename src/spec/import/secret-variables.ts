@@ -99,7 +99,8 @@ export function revealedNotes(text: string, encrypted: readonly SecretVariable[]
       kind: 'secret',
       place: file,
       what: `\`${key}\``,
-      reason: 'the value was encrypted, but is plain text in the cluster file because its key does not accept a reference',
+      reason:
+        'the value was encrypted, but is plain text in the cluster file because its key does not accept a reference',
     }));
 }
 

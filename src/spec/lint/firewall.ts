@@ -50,7 +50,13 @@ const NEEDS: readonly RequiredPort[] = [
     from: 'controlplane',
     effectIfClosed: 'no control plane can join etcd',
   },
-  { protocol: 'tcp', port: 2380, on: 'controlplane', from: 'controlplane', effectIfClosed: 'etcd members cannot reach each other' },
+  {
+    protocol: 'tcp',
+    port: 2380,
+    on: 'controlplane',
+    from: 'controlplane',
+    effectIfClosed: 'etcd members cannot reach each other',
+  },
   { protocol: 'tcp', port: 50_001, on: 'controlplane', from: 'worker', effectIfClosed: 'workers get no certificate' },
   {
     protocol: 'tcp',
@@ -62,7 +68,11 @@ const NEEDS: readonly RequiredPort[] = [
 ];
 
 /** KubeSpan carries all other traffic between nodes, and Talos does not filter inside the tunnel. */
-const KUBESPAN: RequiredPort = { protocol: 'udp', port: 51_820, effectIfClosed: 'KubeSpan cannot connect the two nodes' };
+const KUBESPAN: RequiredPort = {
+  protocol: 'udp',
+  port: 51_820,
+  effectIfClosed: 'KubeSpan cannot connect the two nodes',
+};
 
 function requiredPorts(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: EffectiveConfig): readonly RequiredPort[] {
   if (kubeSpan) return [KUBESPAN];

@@ -228,7 +228,9 @@ export const nodeSchema = z
     ...classShape,
     address: address.optional(),
     dnsName: z.string().regex(DNS_NAME, 'expected a DNS name such as cp-1.example.net, without a port').optional(),
-    hostname: z.literal('unmanaged', 'expected unmanaged (omit the key to use the node’s name as its host name)').optional(),
+    hostname: z
+      .literal('unmanaged', 'expected unmanaged (omit the key to use the node’s name as its host name)')
+      .optional(),
     mac: oneOrMore(mac, 'expected a MAC address such as "00:23:24:00:00:01", or a list of them').optional(),
     uuid: z
       .string()

@@ -218,7 +218,8 @@ class Migrator {
       return;
     }
     if (value.toString().includes('$$patch')) {
-      const message = 'is not migrated: `$$` is how talhelper writes `$`; run `ichor import talhelper` and migrate its output';
+      const message =
+        'is not migrated: `$$` is how talhelper writes `$`; run `ichor import talhelper` and migrate its output';
       this.#notices.push({ path, line, message });
       return;
     }
@@ -226,7 +227,11 @@ class Migrator {
     const refused = outcome.targets.find(({ kind }) => this.#refused.has(kind));
     if (refused !== undefined) {
       const why = this.#refused.get(refused.kind) ?? '';
-      this.#notices.push({ path, line, message: `is not migrated: Talos would refuse the ${refused.kind} here: ${why}` });
+      this.#notices.push({
+        path,
+        line,
+        message: `is not migrated: Talos would refuse the ${refused.kind} here: ${why}`,
+      });
       return;
     }
     for (const message of outcome.notices ?? []) this.#notices.push({ path, line, message });

@@ -101,7 +101,11 @@ function component(path: string, kind: string): readonly MigrationRule[] {
     moved('1.14', `${path}.image`, kind, 'image'),
     moved('1.14', `${path}.env`, kind, 'env'),
     moved('1.14', `${path}.resources`, kind, 'resources'),
-    noticeRule('1.14', `${path}.extraVolumes`, `is not migrated: Talos 1.14 has no equivalent, and refuses ${path} beside a ${kind}`),
+    noticeRule(
+      '1.14',
+      `${path}.extraVolumes`,
+      `is not migrated: Talos 1.14 has no equivalent, and refuses ${path} beside a ${kind}`,
+    ),
   ];
 }
 

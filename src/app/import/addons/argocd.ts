@@ -91,7 +91,11 @@ function rootApplication({ installations, note }: AddonReading): LiveObject | un
   );
   const [root] = [roots, parents].find(({ length }) => length === 1) ?? [];
   if (root === undefined && all.length > 0)
-    note('lost', 'the repository', 'Ichor could not identify a single root Application that syncs one Git folder; set `repo` and `path`');
+    note(
+      'lost',
+      'the repository',
+      'Ichor could not identify a single root Application that syncs one Git folder; set `repo` and `path`',
+    );
   return root;
 }
 

@@ -42,7 +42,11 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     valueAt(values, 'encryption', 'enabled') === true &&
     (textAt(values, 'encryption', 'type') ?? 'ipsec') === 'ipsec'
   )
-    note('check', 'IPsec', 'after a rebuild, Cilium needs the Secret with the IPsec keys: list that Secret under `keep.secrets`');
+    note(
+      'check',
+      'IPsec',
+      'after a rebuild, Cilium needs the Secret with the IPsec keys: list that Secret under `keep.secrets`',
+    );
   noteRenamedRelease(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
   await noteOwnObjects(reading, 'cilium.io', [
     'ciliumloadbalancerippools',

@@ -53,7 +53,11 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
   const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
   if (first === undefined) {
     if (kind === 'none')
-      reading.note('check', 'none', 'no known CNI is running; set `network.cni`, or a rebuilt cluster will have no CNI');
+      reading.note(
+        'check',
+        'none',
+        'no known CNI is running; set `network.cni`, or a rebuilt cluster will have no CNI',
+      );
     return undefined;
   }
   if (kind === 'none' && second === undefined) return unlessInstalledByTalos(reading, first);
@@ -75,6 +79,10 @@ function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | und
 
 function unlessInstalledByTalos({ kubernetes, note }: AddonReading, found: Found): Found | undefined {
   if (!manifestsInstall(kubernetes.manifests, found.product)) return found;
-  note('check', found.product, 'it is installed by a manifest in the machine config patches, so a rebuild installs the version in that manifest');
+  note(
+    'check',
+    found.product,
+    'it is installed by a manifest in the machine config patches, so a rebuild installs the version in that manifest',
+  );
   return undefined;
 }

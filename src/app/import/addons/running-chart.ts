@@ -168,5 +168,10 @@ export function mirrorKeys(location: ChartLocation | undefined, published: strin
 /** Notes that a rebuild would use Ichor's fixed release name and namespace instead of the current ones. */
 export function noteRenamedRelease({ note }: AddonReading, workload: LiveObject, release: string, own: string): void {
   const place = `${workload.metadata.namespace}/${release}`;
-  if (place !== own) note('changed', `the release ${place}`, `a rebuild installs this release as ${own}, with the values in the cluster file`);
+  if (place !== own)
+    note(
+      'changed',
+      `the release ${place}`,
+      `a rebuild installs this release as ${own}, with the values in the cluster file`,
+    );
 }

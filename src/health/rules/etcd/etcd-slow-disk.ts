@@ -15,7 +15,10 @@ export const etcdSlowDisk: Rule = {
     const slow = logOf(node, 'etcd', 10 * 60_000).filter((line) => line.includes('slow fdatasync'));
     return (
       slow.length >= 3 && {
-        evidence: [`${slow.length} writes in the last ten minutes took more than a second`, ...lastQuotedLines(slow, 1)],
+        evidence: [
+          `${slow.length} writes in the last ten minutes took more than a second`,
+          ...lastQuotedLines(slow, 1),
+        ],
       }
     );
   }),

@@ -9,7 +9,8 @@ export const probeNotRun: Rule = {
   reads: ['probe'],
   title: "The probe's pod did not run",
   why: 'Pod traffic, Services and DNS were not tested from this node.',
-  remedy: 'Fix the reported error. If the nodes cannot pull busybox, set `podImages.test` to a copy of the image that they can pull.',
+  remedy:
+    'Fix the reported error. If the nodes cannot pull busybox, set `podImages.test` to a copy of the image that they can pull.',
   find: (evidence) =>
     (evidence.probe ?? []).flatMap((result) =>
       result.kind === 'tested'

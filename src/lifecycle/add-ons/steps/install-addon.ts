@@ -157,9 +157,13 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const missing =
     recipe.name === 'cni' ? await missingLinks({ ...context, ...(held && { values: held.source.values }) }) : undefined;
   if (missing !== undefined)
-    throw new IchorError('refused', `${recipe.title} would find no network interface to use: in its values, ${missing}`, {
-      hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
-    });
+    throw new IchorError(
+      'refused',
+      `${recipe.title} would find no network interface to use: in its values, ${missing}`,
+      {
+        hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
+      },
+    );
   const obstacle = await findUnmetPrerequisite(recipe.name, context);
   if (obstacle !== undefined) return { kind: 'retry', why: obstacle };
   if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {

@@ -259,7 +259,8 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0) return due(`${name} to take ${left.map(changeText).join(', ')}`);
-  if (notInEffect.kind === 'unread') return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
+  if (notInEffect.kind === 'unread')
+    return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
   const restarts = step.args.restarts;
   const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
   if (isFresh && (restarts.length > 0 || step.args.writesNode === true))

@@ -87,7 +87,8 @@ function judge(step: ServiceStep, observation: Observation): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
   const { notInEffect } = node.facts;
-  if (notInEffect.kind === 'unread') return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
+  if (notInEffect.kind === 'unread')
+    return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
   const late = laggingComponents(node).find(({ part }) => part === service);
   if (late === undefined) return done(`${service} on ${name} works`);
   return faulty(

@@ -70,7 +70,12 @@ export function planUnstagingBefore(draft: Draft, first: Step): void {
   const places = traitsOf(first).sends ?? [];
   const isItsOwn = stored.length === places.length && stored.every(({ place = '' }) => places.includes(place));
   if (seen === undefined || stored.length === 0 || isItsOwn) return;
-  addStep(draft, seen, { changes: stored.map(changeText), isWanted: true }, 'other config changes must be applied before the staged ones');
+  addStep(
+    draft,
+    seen,
+    { changes: stored.map(changeText), isWanted: true },
+    'other config changes must be applied before the staged ones',
+  );
 }
 
 function addStep(draft: Draft, seen: NodeObservation, args: UnstageStep['args'], because: string): void {

@@ -30,7 +30,8 @@ export interface Restarts {
 /** Done when all components run stably with the current config. The evidence lists only observed restarts. */
 export function judgeRestarts(node: NodeObservation, { components, before, evidence }: Restarts): Judgement {
   const { notInEffect, apiServer, starts, services } = node.facts;
-  if (notInEffect.kind === 'unread') return pending(`${node.node} to report which settings are in effect (${notInEffect.why})`);
+  if (notInEffect.kind === 'unread')
+    return pending(`${node.node} to report which settings are in effect (${notInEffect.why})`);
   const earlier = before && nodeIn(before, node.node)?.facts;
   const cri = valueOf(services)?.find(({ id, health }) => id === 'cri' && health !== 'healthy');
   const late = [

@@ -153,7 +153,12 @@ function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waiting
   const volume = valueOf(facts.volumes)?.find(({ id }) => id === step.args.volume);
   if (volume?.phase !== 'ready' || !mustBeErased(volume, step)) return pending(waitingFor);
   const message = `${node} has rebooted and still has ${volume.id} as before: it was not wiped`;
-  return { kind: 'failed', code: 'failed', message, hint: 'A step of the reset failed. The machine console shows which step.' };
+  return {
+    kind: 'failed',
+    code: 'failed',
+    message,
+    hint: 'A step of the reset failed. The machine console shows which step.',
+  };
 }
 
 function admitOn(step: RemakeStep, node: NodeObservation | undefined): Admission {

@@ -32,7 +32,9 @@ export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts 
     const disks = seen && valueOf(seen.facts.disks)?.filter(({ cdrom, readonly }) => !cdrom && !readonly);
     if (seen === undefined || disks === undefined || disks.some(({ isUnread }) => isUnread))
       return pending(`${node} to report its disks`);
-    return isOnOtherDisk(seen, args.volumes) ? due(`${node} to drop the partitions`) : done('these volumes are gone from the other disks');
+    return isOnOtherDisk(seen, args.volumes)
+      ? due(`${node} to drop the partitions`)
+      : done('these volumes are gone from the other disks');
   },
   action: {
     run: onNode(

@@ -96,7 +96,8 @@ const PROTECTED_KUBELET_FIELDS = [
 
 export function protectedFields(config: Field, context: RuleContext): void {
   for (const [name, field] of entries(config)) {
-    if (PROTECTED_KUBELET_FIELDS.includes(name)) context.error(field, `the kubelet setting ${name} is managed by Talos`);
+    if (PROTECTED_KUBELET_FIELDS.includes(name))
+      context.error(field, `the kubelet setting ${name} is managed by Talos`);
   }
 }
 
@@ -131,7 +132,8 @@ function authorizer(document: Field, context: RuleContext): void {
     context.error(type, `the type must be one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
   const webhook = at(document, 'webhook');
   const hasWebhook = entries(webhook).length > 0;
-  if (text(type) === 'Webhook' && !hasWebhook) context.error(webhook, 'an authorizer of type Webhook needs the webhook field');
+  if (text(type) === 'Webhook' && !hasWebhook)
+    context.error(webhook, 'an authorizer of type Webhook needs the webhook field');
   if (text(type) !== 'Webhook' && hasWebhook)
     context.warning(webhook, 'webhook is for authorizers of type Webhook only');
 }

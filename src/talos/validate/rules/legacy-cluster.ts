@@ -154,7 +154,8 @@ export function cniSection(document: Field, context: RuleContext): void {
     context.error(at(cni, 'name'), `the CNI must be flannel, custom or none, not ${quote(name)}`);
     return;
   }
-  if (name !== 'custom' && items(urls).length > 0) context.error(urls, `urls is valid only for a custom CNI, not for ${name}`);
+  if (name !== 'custom' && items(urls).length > 0)
+    context.error(urls, `urls is valid only for a custom CNI, not for ${name}`);
   if (name === 'custom') customCni(urls, context);
   if (name === 'flannel') return;
   if (items(at(cni, 'flannel', 'extraArgs')).length > 0)

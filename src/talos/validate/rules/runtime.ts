@@ -185,8 +185,10 @@ function imagePattern(field: Field, context: RuleContext): void {
   // These warnings were added in an unknown patch release of 1.13.
   if (context.minor === '1.13' && context.patch === 0) return;
   const slash = pattern.indexOf('/');
-  if (pattern.includes('@')) context.warning(field, 'the pattern contains a digest, but images are matched without their digest');
-  if (slash >= 0 && pattern.slice(slash).includes(':')) context.warning(field, 'the pattern contains a tag, but images are matched without their tag');
+  if (pattern.includes('@'))
+    context.warning(field, 'the pattern contains a digest, but images are matched without their digest');
+  if (slash >= 0 && pattern.slice(slash).includes(':'))
+    context.warning(field, 'the pattern contains a tag, but images are matched without their tag');
   if (since(context, '1.14') ? matchesNothing(pattern) : slash < 0 && pattern !== '*') {
     context.warning(
       field,
