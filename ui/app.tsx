@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Shell } from './shell.tsx';
-import { onToken, setToken, startToken, token, tokenIn } from './token.ts';
+import { onToken, setToken, initToken, token, tokenIn } from './token.ts';
 
 function App() {
   const [{ current, wasRefused }, setState] = useState({ current: token(), wasRefused: false });
@@ -44,5 +44,5 @@ function SignIn({ wasRefused }: { readonly wasRefused: boolean }) {
   );
 }
 
-startToken();
+initToken();
 render(<App />, document.body);

@@ -27,15 +27,15 @@ export function tokenIn(text: string): string {
   return text.trim().replace(/^.*#token=/, '');
 }
 
-export function startToken(): void {
-  const take = (): void => {
+export function initToken(): void {
+  const readTokenFromUrl = (): void => {
     const { hash } = location;
     if (!hash.startsWith('#token=')) return;
     history.replaceState(null, '', '#/');
     setToken(tokenIn(hash));
   };
-  take();
-  addEventListener('hashchange', take);
+  readTokenFromUrl();
+  addEventListener('hashchange', readTokenFromUrl);
   tabs.addEventListener('message', ({ data }: MessageEvent<string | null>) => {
     const own = token();
     if (data === null && own !== undefined) tabs.postMessage(own);

@@ -29,7 +29,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
             ...locateChart({ chart: 'argo-cd', repository: 'https://argoproj.github.io/argo-helm' }, mirror),
             release: 'argocd',
             namespace: NAMESPACE,
-            values: merge({ ...valuesOf(wants), ...(hasPullSecrets && { global: { imagePullSecrets } }) }, values),
+            values: merge({ ...chartValues(wants), ...(hasPullSecrets && { global: { imagePullSecrets } }) }, values),
           }
         : {
             kind: 'files',
@@ -58,7 +58,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
 /** Argo CD's built-in schema lacks fields of newer Kubernetes versions. Without server-side diff, such fields make the sync status Unknown. */
 const SERVER_SIDE_DIFF = { 'controller.diff.server.side': 'true' };
 
-function valuesOf({ credentials: { knownHosts } = {} }: ArgoCdWants): Readonly<Record<string, unknown>> {
+function chartValues({ credentials: { knownHosts } = {} }: ArgoCdWants): Readonly<Record<string, unknown>> {
   return {
     fullnameOverride: 'argocd',
     redisSecretInit: { enabled: false },

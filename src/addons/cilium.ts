@@ -38,7 +38,7 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     title: 'Cilium',
     ...(version === undefined ? {} : { version }),
     // A local chart gets no default version, because it declares its own.
-    ...(isPath(mirror?.chart ?? '') ? {} : { latest: ciliumFor(cluster.kubernetes) }),
+    ...(isPath(mirror?.chart ?? '') ? {} : { latest: defaultCiliumVersion(cluster.kubernetes) }),
     source: sourceWith(AGENT_CAPABILITIES),
     // Charts before 1.19 do not grant SYSLOG.
     sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),
@@ -70,7 +70,7 @@ export function missingForTalos({ network }: Cluster, values: Fields): readonly 
 }
 
 /** The default Cilium release for a Kubernetes version, chosen from the releases that upstream tests against that version. */
-export function ciliumFor(kubernetes: string): string {
+export function defaultCiliumVersion(kubernetes: string): string {
   if (isAtLeastMinor(kubernetes, '1.36')) return '1.20.0';
   return isAtLeastMinor(kubernetes, '1.34') ? '1.19.6' : '1.18.12';
 }

@@ -24,12 +24,12 @@ export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, im
     title: name,
     ...(version === undefined ? {} : { version }),
     source: sourceOf(name, addon, wants),
-    objects: [...(isPrivileged ? [privilegedNamespace(namespace)] : []), ...objects.flatMap(manifestOf)],
+    objects: [...(isPrivileged ? [privilegedNamespace(namespace)] : []), ...objects.flatMap(asManifest)],
     ...(secrets.length === 0
       ? {}
       : { secrets: secrets.map((secret) => ({ ...secret, namespace, file, ...EMPTY_SECRET_FIELDS })) }),
     ...(needsNoNetwork ? { needsNoNetwork } : {}),
-    proof: proofOf(name, proof, { image, nodes: addon.nodes ?? uses.map(({ node }) => node.name) }),
+    proof: buildProof(name, proof, { image, nodes: addon.nodes ?? uses.map(({ node }) => node.name) }),
   };
 }
 
@@ -58,7 +58,7 @@ function sourceOf(name: string, addon: FeatureAddon, wants: AddonInstallOptions)
     kind: 'files',
     places,
     namespace,
-    changes: changes.flatMap(manifestOf),
+    changes: changes.flatMap(asManifest),
     ...optional('movedFrom', movedFrom),
   };
 }
@@ -82,7 +82,7 @@ function privilegedNamespace(name: string): Manifest {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };
 }
 
-export function manifestOf(document: FeatureDocument): readonly Manifest[] {
+export function asManifest(document: FeatureDocument): readonly Manifest[] {
   const { apiVersion, kind, metadata } = document;
   if (typeof apiVersion !== 'string' || typeof kind !== 'string' || !isRecord(metadata)) return [];
   return typeof metadata['name'] === 'string'
@@ -95,7 +95,7 @@ interface ProofTargets {
   readonly nodes: readonly string[];
 }
 
-function proofOf(name: string, proof: FeatureProof, { image, nodes }: ProofTargets): RecipeProof {
+function buildProof(name: string, proof: FeatureProof, { image, nodes }: ProofTargets): RecipeProof {
   const { what } = proof;
   if ('plural' in proof) {
     const { apiVersion, plural } = proof;
@@ -113,7 +113,7 @@ function proofOf(name: string, proof: FeatureProof, { image, nodes }: ProofTarge
   const of = (names: readonly string[]): Proof => ({
     name,
     rounds: [
-      ...(storageClass === undefined ? [] : [() => names.map((_, index) => claim(claimOf(index), storageClass))]),
+      ...(storageClass === undefined ? [] : [() => names.map((_, index) => volumeClaim(claimOf(index), storageClass))]),
       ...scripts.map((script, step) => (earlier: readonly LiveObject[]): readonly Manifest[] => {
         const earlierMessages = terminationMessages(earlier);
         return names.map((node, index) =>
@@ -164,7 +164,7 @@ function nodeAfter(
   return group[(group.indexOf(node) + steps) % group.length] ?? node;
 }
 
-function claim(name: string, storageClassName: string): Manifest {
+function volumeClaim(name: string, storageClassName: string): Manifest {
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

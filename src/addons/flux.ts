@@ -20,13 +20,13 @@ export function fluxRecipe(cluster: Cluster, wants: FluxWants): Recipe {
       places: manifests ?? ['https://github.com/fluxcd/flux2/releases/download/vVERSION/install.yaml'],
       namespace: NAMESPACE,
     },
-    objects: repo === undefined ? [] : sync({ ...wants, repo }),
+    objects: repo === undefined ? [] : syncObjects({ ...wants, repo }),
     secrets: secretsOf(wants),
     next: '`kubectl get kustomizations,helmreleases -A` shows the state of Flux',
   };
 }
 
-function sync({
+function syncObjects({
   repo,
   path = '.',
   revision = 'main',

@@ -30,7 +30,9 @@ export function addonFiles(
   const steps = [
     // The script runs from any folder, and stops before the first change if a secret is missing.
     'cd "$(dirname "$0")"',
-    ...secrets.flatMap((secret) => Object.keys(secret.references).map((key) => `: "\${${variableOf(secret, key)}:?}"`)),
+    ...secrets.flatMap((secret) =>
+      Object.keys(secret.references).map((key) => `: "\${${shellVariableName(secret, key)}:?}"`),
+    ),
     ...(before.length === 0 ? [] : ['kubectl apply --server-side -f namespace.yaml']),
     // Use a separate field manager, so that applying the manifests does not remove these settings.
     ...(changes.length === 0
@@ -71,7 +73,7 @@ function secretCommand(secret: SecretRecipe): string {
   const literals = [
     ...(registry === undefined ? [] : [`--docker-server=${shellWord(registry)}`]),
     ...Object.entries(text).map(([key, value]) => `${flag}${key}=${shellWord(value)}`),
-    ...Object.keys(references).map((key) => `${flag}${key}="$${variableOf(secret, key)}"`),
+    ...Object.keys(references).map((key) => `${flag}${key}="$${shellVariableName(secret, key)}"`),
     ...passwords.map((key) => `--from-literal=${key}="$(openssl rand -hex 24)"`),
   ];
   const place = `secret ${name} --namespace ${namespace}`;
@@ -85,6 +87,6 @@ function secretCommand(secret: SecretRecipe): string {
   ].join('\n');
 }
 
-function variableOf({ name }: SecretRecipe, key: string): string {
+function shellVariableName({ name }: SecretRecipe, key: string): string {
   return `${name}_${key}`.toUpperCase().replaceAll(/[^A-Z0-9]+/g, '_');
 }

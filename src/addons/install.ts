@@ -3,7 +3,7 @@ import { IchorError } from '../base/errors.ts';
 import { optional } from '../base/record.ts';
 import { writeAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { applyAddon, type Addon, type AddonOutcome } from '../kubernetes/addons/apply.ts';
-import { Kinds } from '../kubernetes/addons/kinds.ts';
+import { KindResolver } from '../kubernetes/addons/kinds.ts';
 import { objectKey, referenceOf } from '../kubernetes/addons/manifests.ts';
 import { baselineOf } from '../kubernetes/addons/stale-pods.ts';
 import type { Manifest } from '../kubernetes/port.ts';
@@ -11,8 +11,8 @@ import { RECORD_FIELDS } from '../kubernetes/records.ts';
 import { isLocalChart, type ChartRequest, type ChartPreview } from './helm/commands.ts';
 import { removeRecords, storageOf } from './helm/records.ts';
 import { restoreObjects, uninstallRelease, upgradeRelease, type HelmRun } from './helm/release.ts';
-import { findReleased, isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
-import { extraObjects, isMissing, readersOf } from './observe.ts';
+import { findReleaseObjects, isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
+import { extraObjects, isMissing, addonConfigReaders } from './observe.ts';
 import { immutableChanges, immutableText, lostEdits, refuseEdits, refuseForeignObjects } from './obstacles.ts';
 import type { Recipe } from './recipe.ts';
 import { buildChartRequest, isOtherVersion, releaseChanges, wantedVersion } from './release-changes.ts';
@@ -45,11 +45,11 @@ export async function install(run: Installation): Promise<AddonOutcome> {
   const { recipe, addon, session, signal, adopts } = run;
   const { objects: server } = session;
   const isForeign = addon.otherOwner !== undefined && !adopts;
-  const core = isForeign ? unchanged(addon) : await coreOf(run);
+  const core = isForeign ? unchangedCore(addon) : await prepareCore(run);
   const manifests = [...core.objects, ...(isForeign ? extraObjects(recipe) : recipe.objects)];
   const secrets = await Promise.all(
     (recipe.secrets ?? []).map(async (secret) => {
-      const { live } = await new Kinds(server).find(referenceOf(secretManifest(secret)), { signal });
+      const { live } = await new KindResolver(server).find(referenceOf(secretManifest(secret)), { signal });
       return secretToApply(secret, live, run.sources);
     }),
   );
@@ -60,7 +60,7 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     title: version === undefined ? recipe.product : `${recipe.product} ${version}`,
     digest: (isForeign || run.onlyRepairs ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
     objects: [...manifests, ...secrets],
-    baseline: baselineOf(readersOf(addon), addon.inventory?.baseline ?? {}, run.digest),
+    baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
     takes: (live) => adopts || (!isForeign && isOwnObject(addon, live)),
     ...optional('onlyMissing', recipe.onlyMissing),
     ...optional('defaultedBy', recipe.defaultedBy),
@@ -75,11 +75,11 @@ export async function install(run: Installation): Promise<AddonOutcome> {
   return applyAddon(server, wanted, { signal, force: run.overwrites || adopts });
 }
 
-function unchanged({ inventory }: LiveAddon): Core {
+function unchangedCore({ inventory }: LiveAddon): Core {
   return { objects: [], retains: () => true, releases: inventory?.releases ?? [] };
 }
 
-async function coreOf(run: Installation): Promise<Core> {
+async function prepareCore(run: Installation): Promise<Core> {
   const { recipe, addon, session, signal } = run;
   const chartRequest = buildChartRequest(recipe, addon);
   const removeRelease: Core['removeRelease'] = async (place) => void (await uninstallRelease(place, run));
@@ -89,10 +89,12 @@ async function coreOf(run: Installation): Promise<Core> {
       ...(await (needsHelm(chartRequest, run) ? prepareUpgrade(chartRequest, run) : prepareRepair(run))),
     };
   const isUpToDate = addon.inventory?.digest === run.recipeDigest && !addon.plain.some(isMissing);
-  if (isUpToDate && !run.overwrites && !run.adopts) return unchanged(addon);
+  if (isUpToDate && !run.overwrites && !run.adopts) return unchangedCore(addon);
   const { objects } = await run.render();
   const found =
-    recipe.onlyMissing === true || addon.plain.length === 0 ? [] : await locate([...objects, ...recipe.objects], run);
+    recipe.onlyMissing === true || addon.plain.length === 0
+      ? []
+      : await findLiveObjects([...objects, ...recipe.objects], run);
   await refuseImmutable(
     found.filter(({ live }) => live && (run.adopts || isOwnObject(addon, live))),
     run,
@@ -124,7 +126,7 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
   const preview = await run.render();
   for (const [kind, warning] of Object.entries(recipe.usesKinds ?? {}))
     if (!preview.servedApis.includes(kind)) run.report(warning);
-  const objects = await locate(preview.objects, run, chartRequest.namespace);
+  const objects = await findLiveObjects(preview.objects, run, chartRequest.namespace);
   if (!adopts) refuseForeignObjects(addon, objects, { name: chartRequest.release, namespace: chartRequest.namespace });
   if (!adopts && !run.overwrites) refuseEdits(addon, objects);
   await refuseImmutable(objects, run);
@@ -166,12 +168,12 @@ function editedKeys(addon: LiveAddon, objects: readonly AddonObject[]): readonly
   return objects.filter((object) => lostEdits(addon, object).length > 0).map(({ reference }) => objectKey(reference));
 }
 
-function locate(
+function findLiveObjects(
   objects: readonly Manifest[],
   { session, signal }: Installation,
   namespace = 'default',
 ): Promise<readonly AddonObject[]> {
-  return findReleased(new Kinds(session.objects), objects, namespace, signal);
+  return findReleaseObjects(new KindResolver(session.objects), objects, namespace, signal);
 }
 
 async function refuseImmutable(objects: readonly AddonObject[], { session, signal }: Installation): Promise<void> {

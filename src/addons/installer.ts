@@ -6,25 +6,25 @@ import { tryParseVersion } from '../catalog/version.ts';
 import type { AddonOutcome } from '../kubernetes/addons/apply.ts';
 import { handOver } from '../kubernetes/addons/hand-over.ts';
 import { writeInventory } from '../kubernetes/addons/inventory.ts';
-import { Kinds } from '../kubernetes/addons/kinds.ts';
+import { KindResolver } from '../kubernetes/addons/kinds.ts';
 import { referenceOf } from '../kubernetes/addons/manifests.ts';
 import { listWorkloads, type AddonPreview } from '../kubernetes/addons/observe.ts';
 import { removeAddon, type RemovalOutcome, type AddonRemovalOptions } from '../kubernetes/addons/remove.ts';
-import { baselineOf, hasNewConfig, rollsOut } from '../kubernetes/addons/stale-pods.ts';
+import { baselineOf, hasNewConfig, rollsOutAutomatically } from '../kubernetes/addons/stale-pods.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './helm/commands.ts';
 import { createPodHelm, removeHelmPod, type ReadNodeFile } from './helm/pod.ts';
 import type { Helm } from './helm/port.ts';
 import { uninstallRelease, type HelmRun } from './helm/release.ts';
 import { install, type InstallOptions } from './install.ts';
-import { findReleased, isOwnObject, readLiveAddon, type LiveAddon } from './live-addon.ts';
-import { readersOf, staleReaders } from './observe.ts';
+import { findReleaseObjects, isOwnObject, readLiveAddon, type LiveAddon } from './live-addon.ts';
+import { addonConfigReaders, staleReaders } from './observe.ts';
 import { immutableChanges } from './obstacles.ts';
 import { readPlainManifests } from './plain-manifests.ts';
 import type { Recipe } from './recipe.ts';
 import { buildChartRequest, wantedVersion } from './release-changes.ts';
 import type { AddonSources } from './sources.ts';
-import { isSync, syncNow } from './sync-now.ts';
+import { isSyncObject, syncNow } from './sync-now.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -34,7 +34,7 @@ export interface AddonCall {
 }
 
 /** The time limit for a preview, so that a slow chart repository cannot stall a plan. */
-const PREVIEW_MS = 30_000;
+const PREVIEW_TIMEOUT_MS = 30_000;
 
 export class AddonInstaller {
   readonly sources: AddonSources;
@@ -58,12 +58,12 @@ export class AddonInstaller {
     parent: AbortSignal,
   ): Promise<AddonPreview> {
     const { helm } = this.sources;
-    const signal = timeoutSignal(PREVIEW_MS, parent);
+    const signal = timeoutSignal(PREVIEW_TIMEOUT_MS, parent);
     try {
       const chartRequest = buildChartRequest(recipe, addon);
       const { objects } = await this.#render(recipe, addon, { helm, session, signal });
-      const found = await findReleased(
-        new Kinds(session.objects),
+      const found = await findReleaseObjects(
+        new KindResolver(session.objects),
         [...objects, ...recipe.objects],
         (chartRequest ?? recipe.source).namespace,
         signal,
@@ -87,7 +87,7 @@ export class AddonInstaller {
   }
 
   async install(recipe: Recipe, installOptions: InstallOptions, call: AddonCall): Promise<AddonOutcome> {
-    const run = await this.#begin(call);
+    const run = await this.#prepareHelm(call);
     const addon = await this.#read(recipe.name, recipe, call);
     const render = (): Promise<ChartPreview> => this.#render(recipe, addon, run);
     const outcome = await install({
@@ -113,8 +113,8 @@ export class AddonInstaller {
     const addon = await this.#read(recipe.name, recipe, call);
     const stale = await staleReaders(addon, { server, signal, sources: this.sources, digest: this.#digest });
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(this.#clock.now()).toISOString() };
-    for (const { name, workload } of stale.filter(rollsOut)) {
-      const address = await new Kinds(server).addressOf(referenceOf(workload), { signal });
+    for (const { name, workload } of stale.filter(rollsOutAutomatically)) {
+      const address = await new KindResolver(server).addressOf(referenceOf(workload), { signal });
       if (address !== undefined)
         await server.merge(address, { spec: { template: { metadata: { annotations } } } }, { signal });
       call.report(`restarting ${name}`);
@@ -126,7 +126,7 @@ export class AddonInstaller {
     wants: Pick<AddonRemovalOptions, 'provisioner' | 'announcement'>,
     call: AddonCall,
   ): Promise<RemovalOutcome> {
-    const run = await this.#begin(call);
+    const run = await this.#prepareHelm(call);
     const { released } = await this.#read(name, undefined, call);
     return removeAddon(call.session.objects, name, call.signal, {
       ...wants,
@@ -147,7 +147,7 @@ export class AddonInstaller {
     const after = await this.#read(recipe.name, recipe, call);
     if (after.inventory === undefined) return;
     const { baseline = {} } = after.inventory;
-    const due = readersOf(after).filter((reader) => hasNewConfig(reader, baseline, this.#digest));
+    const due = addonConfigReaders(after).filter((reader) => hasNewConfig(reader, baseline, this.#digest));
     await writeInventory(
       server,
       recipe.name,
@@ -157,8 +157,8 @@ export class AddonInstaller {
     const known = [...before.plain.flatMap(({ live }) => live ?? []), ...(before.inventory?.foreign ?? [])];
     const secretsOf = ({ plain }: LiveAddon): string =>
       JSON.stringify(plain.flatMap(({ live }) => (live?.kind === 'Secret' ? [live['data']] : [])));
-    if (recipe.name !== 'gitops' || secretsOf(before) === secretsOf(after) || !known.some(isSync)) return;
-    const syncs = await findReleased(new Kinds(server), recipe.objects, recipe.source.namespace, signal);
+    if (recipe.name !== 'gitops' || secretsOf(before) === secretsOf(after) || !known.some(isSyncObject)) return;
+    const syncs = await findReleaseObjects(new KindResolver(server), recipe.objects, recipe.source.namespace, signal);
     if (!(await syncNow(server, syncs, this.#clock, signal)))
       call.report(`warning: ${recipe.title} has not tried the new credentials yet`);
   }
@@ -191,7 +191,7 @@ export class AddonInstaller {
   }
 
   /** Removes any Helm pod left by a killed run. Returns a Helm that runs locally and falls back to a pod. */
-  async #begin(call: AddonCall): Promise<HelmRun> {
+  async #prepareHelm(call: AddonCall): Promise<HelmRun> {
     await this.#runExclusively(() => removeHelmPod(call.session.objects, call.signal));
     const inPod = createPodHelm({
       clock: this.#clock,

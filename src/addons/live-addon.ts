@@ -2,7 +2,7 @@
 import { readAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { markedRelease } from '../kubernetes/addons/claim.ts';
 import { readInventory, type Inventory } from '../kubernetes/addons/inventory.ts';
-import { Kinds, type FoundObject } from '../kubernetes/addons/kinds.ts';
+import { KindResolver, type FoundObject } from '../kubernetes/addons/kinds.ts';
 import { NEVER_PRUNED, objectKey, referenceOf, WORKLOADS } from '../kubernetes/addons/manifests.ts';
 import { productOf, workloadVersion } from '../kubernetes/addons/observe.ts';
 import { ownerOf, type Owner } from '../kubernetes/addons/owner.ts';
@@ -43,12 +43,12 @@ export interface AddonQuery {
 
 export async function readLiveAddon(server: ObjectServer, query: AddonQuery, signal: AbortSignal): Promise<LiveAddon> {
   const { name, recipe, workloads } = query;
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const inventory = await readInventory(server, name, { signal });
   const main = recipe && workloads.find((workload) => isMainWorkload(recipe, workload));
-  const history = await findHistory(server, releasePlaces(inventory, recipe, main), signal);
+  const history = await findHistory(server, candidateReleases(inventory, recipe, main), signal);
   const release = runningRevision(history);
-  const released = release ? await findReleased(kinds, releaseOutline(release), release.namespace, signal) : [];
+  const released = release ? await findReleaseObjects(kinds, releaseOutline(release), release.namespace, signal) : [];
   const listed = inventory?.objects ?? [];
   const manifests = listed.length === 0 ? [] : await readAppliedManifests(server, name, { signal });
   const applied = new Map(manifests.map((object) => [objectKey(referenceOf(object)), object]));
@@ -74,8 +74,8 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
 }
 
 /** Looks up the live object for each manifest. As in Helm, the namespace defaults to the release's. */
-export function findReleased(
-  kinds: Kinds,
+export function findReleaseObjects(
+  kinds: KindResolver,
   manifests: readonly Manifest[],
   namespace: string,
   signal: AbortSignal,
@@ -107,7 +107,7 @@ function isMainWorkload({ name, product, source }: Recipe, workload: LiveObject)
   );
 }
 
-function releasePlaces(inventory?: Inventory, recipe?: Recipe, main?: LiveObject): readonly NamespacedName[] {
+function candidateReleases(inventory?: Inventory, recipe?: Recipe, main?: LiveObject): readonly NamespacedName[] {
   const marked = main && markedRelease(main);
   const fluxNamespace = main?.metadata.labels?.['helm.toolkit.fluxcd.io/namespace'];
   return [

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { optional } from '../base/record.ts';
 import { editText } from '../kubernetes/addons/conflicts.ts';
 import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';
-import { Kinds } from '../kubernetes/addons/kinds.ts';
+import { KindResolver } from '../kubernetes/addons/kinds.ts';
 import {
   objectKey,
   objectText,
@@ -18,7 +18,7 @@ import {
   configReaders,
   hasNewConfig,
   hasOlderPods,
-  rollsOut,
+  rollsOutAutomatically,
   type ConfigReader,
 } from '../kubernetes/addons/stale-pods.ts';
 import { stateOf } from '../kubernetes/addons/state.ts';
@@ -32,7 +32,7 @@ import type { AddonSources } from './sources.ts';
 import { recipeText } from './recipes.ts';
 import { FROM_GIT } from '../kubernetes/addons/inventory.ts';
 
-export interface ObserveTools {
+export interface ObserveDeps {
   readonly server: ObjectServer;
   readonly sources: Pick<AddonSources, 'secret'> | undefined;
   readonly digest: (text: string) => string;
@@ -43,26 +43,28 @@ export interface ObserveTools {
 export async function observeAddon(
   addon: LiveAddon,
   recipe: Recipe | undefined,
-  tools: ObserveTools,
+  tools: ObserveDeps,
 ): Promise<AddonObservation | undefined> {
   const { inventory, version, otherOwner } = addon;
   if (inventory === undefined) return undefined;
-  const objects = keptObjects(addon, recipe).toSorted((one, other) => rankOf(one.reference) - rankOf(other.reference));
+  const objects = maintainedObjects(addon, recipe).toSorted(
+    (one, other) => installRank(one.reference) - installRank(other.reference),
+  );
   const live = objects.flatMap((object) => object.live ?? []);
   const extras = await compareExtras(addon, recipe, tools);
-  const edits = [...objects.flatMap((object) => editOf(addon, object, recipe)), ...extras.edits];
+  const edits = [...objects.flatMap((object) => describeEdits(addon, object, recipe)), ...extras.edits];
   // A restart would roll out a manual edit that is not in the cluster file.
   const stale = edits.length > 0 ? [] : await staleReaders(addon, tools);
-  const handedOver = handedOverOf(addon);
+  const handedOver = describeHandovers(addon);
   const details = {
     changes: recipe === undefined || otherOwner !== undefined ? [] : releaseChanges(recipe, addon),
     ...extras,
     edits,
-    readers: readersOf(addon)
-      .filter(rollsOut)
+    readers: addonConfigReaders(addon)
+      .filter(rollsOutAutomatically)
       .map((reader) => reader.name),
-    stale: stale.filter(rollsOut).map((reader) => reader.name),
-    staleUntilDeleted: stale.filter((reader) => !rollsOut(reader)).map((reader) => reader.name),
+    stale: stale.filter(rollsOutAutomatically).map((reader) => reader.name),
+    staleUntilDeleted: stale.filter((reader) => !rollsOutAutomatically(reader)).map((reader) => reader.name),
   };
   return {
     ...runningAddon(addon),
@@ -133,7 +135,10 @@ export function isMissing({ live, reference }: AddonObject): boolean {
 }
 
 /** The objects that Ichor maintains. If the add-on has another owner, these are just Ichor's extras: credentials and sync objects. */
-function keptObjects({ otherOwner, released, plain }: LiveAddon, recipe: Recipe | undefined): readonly AddonObject[] {
+function maintainedObjects(
+  { otherOwner, released, plain }: LiveAddon,
+  recipe: Recipe | undefined,
+): readonly AddonObject[] {
   if (otherOwner === undefined) return [...released, ...plain];
   const extras =
     recipe === undefined
@@ -149,21 +154,25 @@ export function extraObjects({ name, objects }: Recipe): Recipe['objects'] {
 }
 
 /** Objects that have a new owner but are still in Ichor's inventory. */
-function takenObjects(addon: LiveAddon): readonly AddonObject[] {
+function handedOverObjects(addon: LiveAddon): readonly AddonObject[] {
   const listed = new Set(addon.inventory?.objects.map(objectKey));
   return [...addon.released, ...addon.plain].filter(
     ({ reference, live }) => listed.has(objectKey(reference)) && live !== undefined && !isOwnObject(addon, live),
   );
 }
 
-function handedOverOf(addon: LiveAddon): readonly string[] {
-  return takenObjects(addon).flatMap(({ reference, live }) =>
+function describeHandovers(addon: LiveAddon): readonly string[] {
+  return handedOverObjects(addon).flatMap(({ reference, live }) =>
     live === undefined ? [] : `${objectText(reference)} belongs to ${ownerText(ownerOf(live))}`,
   );
 }
 
 /** Describes manual edits of an object. Reports none during an unfinished change, when objects match neither the old nor the new manifests. */
-function editOf(addon: LiveAddon, { applied, live, reference }: AddonObject, recipe?: Recipe): readonly string[] {
+function describeEdits(
+  addon: LiveAddon,
+  { applied, live, reference }: AddonObject,
+  recipe?: Recipe,
+): readonly string[] {
   if (!applied || !live || addon.inventory?.digest === undefined || !isOwnObject(addon, live)) return [];
   const fields = editedFields(applied, live, recipe?.defaultedBy);
   return fields.length === 0 ? [] : [editText(reference, fields)];
@@ -171,12 +180,12 @@ function editOf(addon: LiveAddon, { applied, live, reference }: AddonObject, rec
 
 type ExtrasState = Record<'extraChanges' | 'edits' | 'notCompared' | 'foreignSecrets', string[]>;
 
-async function compareExtras(addon: LiveAddon, recipe: Recipe | undefined, tools: ObserveTools): Promise<ExtrasState> {
+async function compareExtras(addon: LiveAddon, recipe: Recipe | undefined, tools: ObserveDeps): Promise<ExtrasState> {
   const state: ExtrasState = { extraChanges: [], edits: [], notCompared: [], foreignSecrets: [] };
   const { server, sources, signal } = tools;
   if (recipe === undefined || sources === undefined || addon.plain.length + addon.released.length === 0) return state;
   if (addon.otherOwner !== undefined) state.extraChanges.push(...changedObjects(addon, recipe));
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   for (const secret of recipe.secrets ?? []) {
     const { data, unread } = await comparableContent(secret, sources);
     const wanted = secretManifest(secret, data);
@@ -210,17 +219,17 @@ function changedObjects(addon: LiveAddon, recipe: Recipe): readonly string[] {
   });
 }
 
-export function readersOf({ released, plain }: LiveAddon): readonly ConfigReader[] {
+export function addonConfigReaders({ released, plain }: LiveAddon): readonly ConfigReader[] {
   return configReaders([...released, ...plain].flatMap(({ live }) => live ?? []));
 }
 
 /** The workloads whose pods run an outdated config. Empty if the add-on has another owner, which handles restarts. */
 export async function staleReaders(
   addon: LiveAddon,
-  { server, digest, signal }: ObserveTools,
+  { server, digest, signal }: ObserveDeps,
 ): Promise<readonly ConfigReader[]> {
   const stale: ConfigReader[] = [];
-  for (const reader of addon.otherOwner === undefined ? readersOf(addon) : [])
+  for (const reader of addon.otherOwner === undefined ? addonConfigReaders(addon) : [])
     if (
       hasNewConfig(reader, addon.inventory?.baseline ?? {}, digest) ||
       (await hasOlderPods(server, reader, { signal }))
@@ -230,6 +239,6 @@ export async function staleReaders(
 }
 
 /** Sorts in install order. Flux sources come first, since their dependents only report that the source is missing. */
-function rankOf(object: ObjectReference): number {
+function installRank(object: ObjectReference): number {
   return STAGES.indexOf(stageOf(object)) - (object.apiVersion.startsWith('source.toolkit.fluxcd.io/') ? 0.5 : 0);
 }

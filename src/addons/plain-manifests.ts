@@ -1,5 +1,5 @@
 /** Reads the manifests of an add-on that has no chart, and puts their objects into their namespaces. */
-import { Kinds } from '../kubernetes/addons/kinds.ts';
+import { KindResolver } from '../kubernetes/addons/kinds.ts';
 import { readManifests, referenceOf } from '../kubernetes/addons/manifests.ts';
 import type { KubernetesSession, Manifest, ObjectServer } from '../kubernetes/port.ts';
 import { isRecord } from '../base/record.ts';
@@ -24,13 +24,14 @@ export async function readPlainManifests(
       return readManifests(await sources.readFile(named, signal), named);
     }),
   );
-  const objects = texts.flat().map((object) => changed(object, changes));
-  const own = movedFrom === undefined ? objects : objects.map((object) => moved(object, movedFrom, namespace));
+  const objects = texts.flat().map((object) => applyChanges(object, changes));
+  const own =
+    movedFrom === undefined ? objects : objects.map((object) => moveToNamespace(object, movedFrom, namespace));
   return withNamespaces(own, namespace, session.objects, signal);
 }
 
 /** Changes the namespace as kustomize does: on the Namespace itself, its objects, and the subjects of bindings. */
-function moved(object: Manifest, from: string, to: string): Manifest {
+function moveToNamespace(object: Manifest, from: string, to: string): Manifest {
   const { kind, metadata, subjects } = object;
   if (kind === 'Namespace') return metadata.name === from ? { ...object, metadata: { ...metadata, name: to } } : object;
   const follow = (subject: unknown): unknown =>
@@ -42,7 +43,7 @@ function moved(object: Manifest, from: string, to: string): Manifest {
   };
 }
 
-function changed(object: Manifest, changes: readonly Manifest[]): Manifest {
+function applyChanges(object: Manifest, changes: readonly Manifest[]): Manifest {
   const own = changes.find(({ kind, metadata }) => kind === object.kind && metadata.name === object.metadata.name);
   return own === undefined ? object : { ...object, ...merge(object, own), metadata: metadataOf(object, own) };
 }
@@ -63,7 +64,7 @@ async function withNamespaces(
   server: ObjectServer,
   signal: AbortSignal,
 ): Promise<readonly Manifest[]> {
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const own = new Map(
     objects.flatMap((object) => {
       const defined = definedKind(object);

@@ -49,7 +49,7 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
 
 /** Describes each difference between the values, such as `change Helm value hubble.enabled`. */
 export function changedValues(running: Fields, wanted: Fields): readonly string[] {
-  const [old, fresh] = [new Map(leaves(running)), new Map(leaves(wanted))];
+  const [old, fresh] = [new Map(flattenValues(running)), new Map(flattenValues(wanted))];
   return [
     ...[...fresh].flatMap(([name, value]) =>
       isDeepStrictEqual(old.get(name), value) ? [] : `${old.has(name) ? 'change' : 'set'} Helm value ${name}`,
@@ -59,9 +59,9 @@ export function changedValues(running: Fields, wanted: Fields): readonly string[
 }
 
 /** Flattens the values. A list counts as one value, as in Helm. Skips empty maps, which set nothing, and nulls, which Helm may not record. */
-function leaves(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
+function flattenValues(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
   return Object.entries(values).flatMap(([key, value]) => {
-    if (isRecord(value)) return leaves(value, `${prefix}${key}.`);
+    if (isRecord(value)) return flattenValues(value, `${prefix}${key}.`);
     return value === undefined || value === null ? [] : [[prefix + key, JSON.parse(JSON.stringify(value))] as const];
   });
 }

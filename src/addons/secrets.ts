@@ -10,7 +10,7 @@ import type { AddonSources } from './sources.ts';
 
 type Resolve = (reference: SecretReference) => Promise<string>;
 
-interface Content {
+interface SecretContent {
   /** Base64-encoded values. */
   readonly data: Readonly<Record<string, string>>;
   /** The keys whose values could not be read. */
@@ -19,14 +19,14 @@ interface Content {
 
 export function secretManifest(
   { name, namespace, labels, registry }: SecretRecipe,
-  data: Content['data'] = {},
+  data: SecretContent['data'] = {},
 ): Manifest {
   const type = registry === undefined ? {} : { type: 'kubernetes.io/dockerconfigjson' };
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace, labels }, ...type, data };
 }
 
 /** Resolves the Secret's values for a comparison. Skips ephemeral references, so that no single-use value is consumed. */
-export function comparableContent(secret: SecretRecipe, sources: Pick<AddonSources, 'secret'>): Promise<Content> {
+export function comparableContent(secret: SecretRecipe, sources: Pick<AddonSources, 'secret'>): Promise<SecretContent> {
   return contentOf(secret, async (reference) => {
     if (reference.isEphemeral === true) throw new IchorError('secret-unavailable', 'its reference is ephemeral');
     return sources.secret(reference);
@@ -50,11 +50,11 @@ export async function secretToApply(
     if (present[key] === undefined) throw error;
     data[key] = present[key];
   }
-  for (const key of secret.passwords) data[key] = present[key] ?? encoded(sources.password());
+  for (const key of secret.passwords) data[key] = present[key] ?? toBase64(sources.password());
   return secretManifest(secret, data);
 }
 
-async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<Content> {
+async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<SecretContent> {
   const { references, data = {}, file = '', registry } = secret;
   const values = { ...secret.text };
   const unread = new Map<string, IchorError>();
@@ -70,7 +70,7 @@ async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<Conten
   const whole =
     registry === undefined ? values : { '.dockerconfigjson': JSON.stringify({ auths: { [registry]: values } }) };
   const read = Object.entries(whole).filter(([key]) => !unread.has(key));
-  return { data: Object.fromEntries(read.map(([key, value]) => [key, encoded(value)])), unread };
+  return { data: Object.fromEntries(read.map(([key, value]) => [key, toBase64(value)])), unread };
 }
 
 async function withSecrets(value: unknown, file: string, resolve: Resolve): Promise<unknown> {
@@ -84,6 +84,6 @@ async function withSecrets(value: unknown, file: string, resolve: Resolve): Prom
   return Object.fromEntries(await Promise.all(entries));
 }
 
-function encoded(text: string): string {
+function toBase64(text: string): string {
   return Buffer.from(text).toString('base64');
 }

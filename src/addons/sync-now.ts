@@ -10,7 +10,7 @@ const ARGO_REQUEST = 'argocd.argoproj.io/refresh';
 const KINDS = ['GitRepository', 'Kustomization', 'Application'];
 const SYNC_TIMEOUT_MS = 60_000;
 
-export function isSync({ kind }: { readonly kind: string }): boolean {
+export function isSyncObject({ kind }: { readonly kind: string }): boolean {
   return KINDS.includes(kind);
 }
 
@@ -27,7 +27,7 @@ export async function syncNow(
     if (address === undefined || live === undefined || map(live, 'spec')['suspend'] === true) continue;
     const annotations = live.kind === 'Application' ? { [ARGO_REQUEST]: 'hard' } : { [FLUX_REQUEST]: mark };
     await server.merge(address, { metadata: { annotations } }, { signal });
-    while (!isHandled(await server.get(address, { signal }), mark)) {
+    while (!isRequestHandled(await server.get(address, { signal }), mark)) {
       if (monotonic(clock) >= deadline) return false;
       await sleep(clock, 1_000, signal);
     }
@@ -35,7 +35,7 @@ export async function syncNow(
   return true;
 }
 
-function isHandled(live: LiveObject | undefined, mark: string): boolean {
+function isRequestHandled(live: LiveObject | undefined, mark: string): boolean {
   if (live === undefined || live.kind === 'Application')
     return live?.metadata.annotations?.[ARGO_REQUEST] === undefined;
   return map(live, 'status')['lastHandledReconcileAt'] === mark;

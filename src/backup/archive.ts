@@ -48,11 +48,15 @@ export async function* packArchive(
 ): AsyncGenerator<Uint8Array> {
   const { readable, controller } = createTarPacker();
   const source = snapshot instanceof VerifiedSnapshot ? snapshot : new VerifiedSnapshot(snapshot, 'file');
-  fill(controller, source, packing).catch((reason: unknown) => controller.error(reason));
+  writeArchiveMembers(controller, source, packing).catch((reason: unknown) => controller.error(reason));
   yield* readable;
 }
 
-async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing: PackOptions): Promise<void> {
+async function writeArchiveMembers(
+  tar: TarPackController,
+  snapshot: VerifiedSnapshot,
+  packing: PackOptions,
+): Promise<void> {
   const { cluster, takenAt, project } = packing;
   const add = async (name: string, size: number, chunks: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<void> => {
     const writer = tar.add({ name, size, mode: 0o600, mtime: new Date(takenAt) }).getWriter();
@@ -75,7 +79,7 @@ async function fill(tar: TarPackController, snapshot: VerifiedSnapshot, packing:
     revision,
     missingKey: await packing.findMissingKey(contents.secretKeys),
     ...project,
-    files: project.files.map(({ path, content, namedAs }) => ({ path, sha256: digestOf(content), namedAs })),
+    files: project.files.map(({ path, content, namedAs }) => ({ path, sha256: sha256Hex(content), namedAs })),
   };
   const text = Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`);
   await add(MANIFEST, text.length, [text]);
@@ -109,7 +113,7 @@ export async function* unpackArchive(
   location: string,
 ): AsyncGenerator<Uint8Array, Archive> {
   const members = new Map<string, Buffer>();
-  let [held, snapshots] = [0, 0];
+  let [bufferedBytes, snapshots] = [0, 0];
   try {
     for await (const { header, body } of ReadableStream.from(chunks).pipeThrough(createTarDecoder({ strict: true }))) {
       const name = header.name.replace(/^\.\//, '');
@@ -118,8 +122,9 @@ export async function* unpackArchive(
         yield* body;
         continue;
       }
-      held += header.size;
-      if (held > MAX_PROJECT_BYTES) throw new DamagedBackup('is a tar file, but not a backup: its files are too large');
+      bufferedBytes += header.size;
+      if (bufferedBytes > MAX_PROJECT_BYTES)
+        throw new DamagedBackup('is a tar file, but not a backup: its files are too large');
       members.set(name, await buffer(body));
     }
   } catch (reason) {
@@ -132,12 +137,12 @@ export async function* unpackArchive(
   if (manifest === undefined) throw new DamagedBackup(`is truncated or damaged: it has no valid ${MANIFEST}`);
   const files = manifest.files.map(({ path, sha256, namedAs }) => {
     const content = members.get(`${FILES}${path}`);
-    if (content !== undefined && digestOf(content) === sha256) return { path, content, namedAs };
+    if (content !== undefined && sha256Hex(content) === sha256) return { path, content, namedAs };
     throw new DamagedBackup(`is damaged: its copy of ${path} is ${content === undefined ? 'missing' : 'changed'}`);
   });
   return { manifest, files };
 }
 
-function digestOf(content: Uint8Array): string {
+function sha256Hex(content: Uint8Array): string {
   return createHash('sha256').update(content).digest('hex');
 }

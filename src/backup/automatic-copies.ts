@@ -6,9 +6,9 @@ import { backupsIn, timeForName } from './names.ts';
 import type { BackupPlace } from './places/port.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from './write-backup.ts';
 
-const KEPT = 3;
+const COPIES_TO_KEEP = 3;
 /** Matches the file names that may be pruned. `.db` is for earlier Ichor versions, which saved a bare snapshot. */
-const EXPIRING = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.(db|tar)(\.age)?(\.part)?$/;
+const PRUNABLE_NAME = /^etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d(-resumed)?\.(db|tar)(\.age)?(\.part)?$/;
 
 /** Saves a copy and reads it back, then prunes older copies. Prunes nothing if the secrets bundle cannot decrypt the new copy's Secrets. */
 export async function saveAutomaticCopy(
@@ -20,7 +20,7 @@ export async function saveAutomaticCopy(
   const write = await openBackupWriter({ ...settings, nameAt: (time) => `etcd-${timeForName(time)}${ending}` });
   const taken = await write(snapshot);
   const name = basename(taken.location);
-  if (EXPIRING.test(name) && taken.manifest.missingKey === undefined) await pruneCopies(settings.place, name);
+  if (PRUNABLE_NAME.test(name) && taken.manifest.missingKey === undefined) await pruneCopies(settings.place, name);
   return taken;
 }
 
@@ -32,10 +32,10 @@ function suffixFor({ isBeforeRecovery, isBeforeWipe, isResumed }: SnapshotOccasi
 
 /** Keeps the last three good copies, not counting those of resumed upgrades. The new copy stays even if the clock was set back. */
 async function pruneCopies(place: BackupPlace, newName: string): Promise<void> {
-  const others = (await backupsIn(place, undefined)).filter(({ name }) => EXPIRING.test(name) && name !== newName);
+  const others = (await backupsIn(place, undefined)).filter(({ name }) => PRUNABLE_NAME.test(name) && name !== newName);
   const kept = others
     .filter(({ name, isMissingKey }) => isMissingKey !== true && !name.includes('-resumed'))
-    .slice(0, newName.includes('-resumed') ? KEPT : KEPT - 1);
+    .slice(0, newName.includes('-resumed') ? COPIES_TO_KEEP : COPIES_TO_KEEP - 1);
   for (const copy of others) if (!kept.includes(copy)) await removeBackup(place, copy);
-  for (const name of (await place.listUnfinished?.()) ?? []) if (EXPIRING.test(name)) await place.remove(name);
+  for (const name of (await place.listUnfinished?.()) ?? []) if (PRUNABLE_NAME.test(name)) await place.remove(name);
 }

@@ -1,13 +1,13 @@
 /** Stream helpers shared by the readers of backups. */
 
-export interface Peeked {
+export interface PeekedStream {
   /** The start of the stream: at least the requested number of bytes, unless the stream is shorter. */
   readonly head: Buffer;
   /** The whole stream, from its first byte. Breaking out of the iteration closes the source. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Promise<Peeked> {
+export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Promise<PeekedStream> {
   const iterator = source[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (head.length < bytes) {

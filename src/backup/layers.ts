@@ -33,7 +33,7 @@ export async function* extractSnapshot(
   let layer = await peek(stored, HEAD_BYTES);
   const isEncrypted = isAgeFile(layer.head);
   if (isEncrypted) layer = await peek(decryptAgeStream(layer.chunks, location, await identities()), HEAD_BYTES);
-  if (layer.head.toString('hex', 0, 4) === ZSTD_MAGIC) layer = await peek(decompressed(layer.chunks), HEAD_BYTES);
+  if (layer.head.toString('hex', 0, 4) === ZSTD_MAGIC) layer = await peek(decompressZstd(layer.chunks), HEAD_BYTES);
   const { isTar, unpackArchive } = await import('./archive.ts');
   let archive: Archive | undefined;
   if (isTar(layer.head)) archive = yield* unpackArchive(layer.chunks, location);
@@ -42,7 +42,7 @@ export async function* extractSnapshot(
 }
 
 /** Decompresses zstd with a library, since Node.js 20 has no built-in support. */
-async function* decompressed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* decompressZstd(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { Decompress } = await import('fzstd');
   const ready: Uint8Array[] = [];
   const zstd = new Decompress((data) => void ready.push(data.slice()));

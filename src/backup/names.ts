@@ -16,7 +16,7 @@ export interface ListedBackup extends Pick<StoredFile, 'name' | 'sizeBytes'> {
   readonly isMissingKey?: boolean;
 }
 
-const OURS = /^(.+)-(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d)Z\.tar(?:\.age)?$/;
+const ICHOR_BACKUP = /^(.+)-(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d)Z\.tar(?:\.age)?$/;
 /** `CLUSTER-TIME.snap[.zst][.age]`, with the time in RFC 3339. */
 const TALOS_BACKUP = /^(.+)-(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d))\.snap(?:\.zst)?(?:\.age)?$/;
 
@@ -37,7 +37,7 @@ export function timeForName(time: number): string {
 export function parseBackupName(
   name: string,
 ): { readonly cluster?: string; readonly source: BackupSource; readonly takenAt: number } | undefined {
-  const [, ours, day, ...clock] = OURS.exec(name) ?? [];
+  const [, ours, day, ...clock] = ICHOR_BACKUP.exec(name) ?? [];
   const [, theirs, time = ''] = TALOS_BACKUP.exec(name) ?? [];
   const cluster = ours ?? theirs;
   const takenAt =

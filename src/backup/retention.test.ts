@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { newestFirst } from './names.ts';
-import { retained } from './retention.ts';
+import { selectRetainedBackups } from './retention.ts';
 
 const HOUR_MS = 3_600_000;
 const backups = fc
@@ -12,12 +12,12 @@ const retention = fc.record({ hourly: fc.nat(5), daily: fc.nat(5), weekly: fc.in
 test('retention keeps the newest backup, stays within the configured counts, and is idempotent', () => {
   fc.assert(
     fc.property(backups, retention, (all, rules) => {
-      const kept = retained(all, rules);
+      const kept = selectRetainedBackups(all, rules);
       const left = all.filter((backup) => kept.has(backup));
 
       expect(left[0]).toBe(all[0]);
       expect(left.length).toBeLessThanOrEqual(rules.hourly + rules.daily + rules.weekly);
-      expect(retained(left, rules)).toEqual(kept);
+      expect(selectRetainedBackups(left, rules)).toEqual(kept);
     }),
   );
 });
@@ -26,5 +26,5 @@ test('a week ends on Sunday at midnight in UTC', () => {
   const monday = Date.parse('2026-03-09T00:00:00Z');
   const all = [monday + HOUR_MS, monday, monday - 1, monday - HOUR_MS].map((takenAt) => ({ takenAt }));
 
-  expect([...retained(all, { weekly: 9 }).keys()]).toEqual([all[0], all[2]]);
+  expect([...selectRetainedBackups(all, { weekly: 9 }).keys()]).toEqual([all[0], all[2]]);
 });

@@ -18,7 +18,7 @@ const PERIOD_OF = {
  * Maps each retained backup to the rules that keep it; the others may be deleted. `backups` must be newest first. Periods without a backup do
  * not count, so old backups do not expire while no new ones are taken.
  */
-export function retained<T extends { readonly takenAt: number }>(
+export function selectRetainedBackups<T extends { readonly takenAt: number }>(
   backups: readonly T[],
   retention: Retention,
 ): ReadonlyMap<T, readonly string[]> {

@@ -10,7 +10,7 @@ import { IchorError } from '../base/errors.ts';
 import { monotonic, sleep, timeoutSignal, type Clock } from '../base/system.ts';
 import type { WholeSnapshot } from './verify-snapshot.ts';
 
-export interface Trial {
+export interface EtcdTrialOptions {
   /** The path of `etcd`. */
   readonly program: string;
   readonly chunks: AsyncIterable<Uint8Array>;
@@ -21,22 +21,22 @@ export interface Trial {
   readonly signal: AbortSignal;
 }
 
-export interface Served {
+export interface EtcdTrialResult {
   readonly version: string;
   readonly count: number;
   readonly values: ReadonlyMap<string, Buffer>;
 }
 
 /** The startup timeout is long, because etcd reads the whole database before it answers. */
-const START_MS = 5 * 60_000;
+const START_TIMEOUT_MS = 5 * 60_000;
 const MEMORY_FOLDER = '/dev/shm';
 const INDEX = Buffer.from('consistent_index');
 
-export async function tryInEtcd(trial: Trial): Promise<Served> {
+export async function tryInEtcd(trial: EtcdTrialOptions): Promise<EtcdTrialResult> {
   const folder = await mkdtemp(join(await scratchFolder(trial.snapshot.sizeBytes), 'ichor-rehearsal-'));
   try {
     await mkdir(join(folder, 'member', 'snap'), { recursive: true, mode: 0o700 });
-    await writeFile(join(folder, 'member', 'snap', 'db'), withoutIndex(trial.chunks), { mode: 0o600 });
+    await writeFile(join(folder, 'member', 'snap', 'db'), zeroConsistentIndex(trial.chunks), { mode: 0o600 });
     return await serve(folder, trial);
   } finally {
     await rm(folder, { recursive: true, force: true });
@@ -53,7 +53,7 @@ async function scratchFolder(sizeBytes: number): Promise<string> {
  * Zeroes the database's consistent index. A new member starts a new log, and etcd ignores log entries up to that index, so it would never
  * become ready. `etcdutl` does the same, but is often not installed.
  */
-async function* withoutIndex(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* zeroConsistentIndex(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let rest = Buffer.alloc(0);
   for await (const chunk of chunks) {
     const bytes = Buffer.concat([rest, chunk]);
@@ -65,7 +65,7 @@ async function* withoutIndex(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<
   yield rest;
 }
 
-async function serve(folder: string, { program, keys, clock, signal }: Trial): Promise<Served> {
+async function serve(folder: string, { program, keys, clock, signal }: EtcdTrialOptions): Promise<EtcdTrialResult> {
   const [client = '', peer = ''] = await freeAddresses(2);
   const flags = {
     name: 'rehearsal',
@@ -86,7 +86,7 @@ async function serve(folder: string, { program, keys, clock, signal }: Trial): P
     .catch((reason: unknown) => (log = String(reason)))
     .then(() => (hasEnded = true));
   try {
-    const until = monotonic(clock) + START_MS;
+    const until = monotonic(clock) + START_TIMEOUT_MS;
     for (;;) {
       const served = await queryEtcd(client, keys, signal).catch(() => undefined);
       if (served !== undefined) return served;
@@ -105,7 +105,7 @@ const range = z.object({
 });
 
 /** Queries etcd's JSON gateway, which encodes bytes as base64. */
-async function queryEtcd(address: string, keys: readonly string[], stop: AbortSignal): Promise<Served> {
+async function queryEtcd(address: string, keys: readonly string[], stop: AbortSignal): Promise<EtcdTrialResult> {
   const call = async (path: string, body?: object): Promise<unknown> => {
     const signal = timeoutSignal(30_000, stop);
     const answer = await fetch(`${address}${path}`, {

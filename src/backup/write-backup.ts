@@ -45,7 +45,7 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
         if (made.missingKey !== undefined) await markMissingKey(place, name, made.missingKey);
       },
     });
-    const [sent, stored] = [new Tally(), new Tally()];
+    const [sent, stored] = [new StreamHasher(), new StreamHasher()];
     await place.write(name, sent.through(recipients.length === 0 ? tar : await encryptAgeStream(tar, recipients)));
     if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
     for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
@@ -69,7 +69,7 @@ async function chooseName({ place, now, nameAt }: BackupSettings) {
   }
 }
 
-class Tally {
+class StreamHasher {
   readonly #hash = createHash('sha256');
   sizeBytes = 0;
 

@@ -2,10 +2,10 @@
 
 /** Decimal and binary side by side: `2000.4 GB (1863.0 GiB)`. */
 export function decimalAndBinarySize(bytes: bigint): string {
-  return `${tenths(bytes, 10n ** 9n)} GB (${tenths(bytes, 2n ** 30n)} GiB)`;
+  return `${formatWithOneDecimal(bytes, 10n ** 9n)} GB (${formatWithOneDecimal(bytes, 2n ** 30n)} GiB)`;
 }
 
-function tenths(bytes: bigint, unit: bigint): string {
+function formatWithOneDecimal(bytes: bigint, unit: bigint): string {
   const sign = bytes < 0n ? '-' : '';
   const value = ((bytes < 0n ? -bytes : bytes) * 10n + unit / 2n) / unit;
   return `${sign}${value / 10n}.${value % 10n}`;

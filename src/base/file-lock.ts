@@ -52,7 +52,7 @@ export function isProcessAlive(pid: number): boolean {
     return true;
   } catch (reason) {
     // EPERM means that the process exists but belongs to another user.
-    return codeOf(reason) === 'EPERM';
+    return systemErrorCode(reason) === 'EPERM';
   }
 }
 
@@ -86,7 +86,7 @@ async function create(path: string, own: Entry): Promise<boolean> {
     await link(draft, path);
     return true;
   } catch (reason) {
-    if (codeOf(reason) === 'EEXIST') return false;
+    if (systemErrorCode(reason) === 'EEXIST') return false;
     throw reason;
   } finally {
     await rm(draft, { force: true });
@@ -98,7 +98,7 @@ async function readEntry(path: string): Promise<Entry | undefined> {
   try {
     text = await readFile(path, 'utf8');
   } catch (reason) {
-    if (codeOf(reason) === 'ENOENT') return undefined;
+    if (systemErrorCode(reason) === 'ENOENT') return undefined;
     throw reason;
   }
   const value = tryParseJson(text);
@@ -120,19 +120,19 @@ async function removeStaleLock(path: string, dead: Entry): Promise<void> {
   try {
     await rename(path, aside);
   } catch (reason) {
-    if (codeOf(reason) === 'ENOENT') return;
+    if (systemErrorCode(reason) === 'ENOENT') return;
     throw reason;
   }
   const moved = await readEntry(aside);
-  if (!isSame(moved, dead)) await link(aside, path).catch(() => undefined);
+  if (!isSameLock(moved, dead)) await link(aside, path).catch(() => undefined);
   await rm(aside, { force: true });
 }
 
 async function release(path: string, own: Entry): Promise<void> {
-  if (isSame(await readEntry(path), own)) await rm(path, { force: true });
+  if (isSameLock(await readEntry(path), own)) await rm(path, { force: true });
 }
 
-function isSame(left: Entry | undefined, right: Entry): boolean {
+function isSameLock(left: Entry | undefined, right: Entry): boolean {
   return left?.id === right.id && left?.pid === right.pid && left.since === right.since;
 }
 
@@ -155,6 +155,6 @@ function isEntry(value: unknown): value is Entry {
   );
 }
 
-function codeOf(reason: unknown): string | undefined {
+function systemErrorCode(reason: unknown): string | undefined {
   return reason instanceof Error && 'code' in reason && typeof reason.code === 'string' ? reason.code : undefined;
 }

@@ -18,13 +18,13 @@ interface Mistake {
   readonly what: string;
 }
 
-type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma' | 'end';
+type ExpectedToken = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma' | 'end';
 
 /** Finds the first syntax error. `JSON.parse` gives no position for some errors, and quotes the text for others. */
 function firstSyntaxError(text: string): Mistake | undefined {
   const token = /[ \t\r\n]*(?:([[\]{}:,]|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|")|$)/y;
   const open: string[] = [];
-  let expected: Expected = 'value';
+  let expected: ExpectedToken = 'value';
   for (let at = 0, previous = 0; ;) {
     token.lastIndex = at;
     const match = token.exec(text);
@@ -45,7 +45,7 @@ function firstSyntaxError(text: string): Mistake | undefined {
   }
 }
 
-const NAMES: Readonly<Record<Expected, string>> = {
+const NAMES: Readonly<Record<ExpectedToken, string>> = {
   value: 'a value',
   'first value': 'a value',
   key: 'a key in quotes',
@@ -56,8 +56,8 @@ const NAMES: Readonly<Record<Expected, string>> = {
 };
 
 /** The parser state after a token; undefined if the token is not allowed here. `open` is the stack of expected closing brackets. */
-function nextState(expected: Expected, word: string, open: string[]): Expected | undefined {
-  const done = (): Expected => (open.length === 0 ? 'end' : 'comma');
+function nextState(expected: ExpectedToken, word: string, open: string[]): ExpectedToken | undefined {
+  const done = (): ExpectedToken => (open.length === 0 ? 'end' : 'comma');
   if (word === open.at(-1) && (expected === 'comma' || expected.startsWith('first'))) {
     open.pop();
     return done();

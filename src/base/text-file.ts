@@ -33,9 +33,9 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
   const handle = openSync(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
   try {
     const stats = fstatSync(handle);
-    if (stats.isDirectory()) throw notText(named, 'is a folder', 'Specify a file in that folder.');
+    if (stats.isDirectory()) throw notTextError(named, 'is a folder', 'Specify a file in that folder.');
     if (stats.size > maxBytes)
-      throw notText(
+      throw notTextError(
         named,
         `is ${Math.round(stats.size / 1e6)} MB large`,
         `At most ${limit} are read. ${WRONG_FILE_HINT}`,
@@ -43,7 +43,7 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
     const bytes = readToEnd(handle, named, stats.isFIFO(), maxBytes);
     if (bytes !== undefined) return bytes;
     const what = stats.isCharacterDevice() ? 'is a device that produces endless data' : `is larger than ${limit}`;
-    throw notText(named, what, WRONG_FILE_HINT);
+    throw notTextError(named, what, WRONG_FILE_HINT);
   } finally {
     closeSync(handle);
   }
@@ -60,7 +60,7 @@ export async function readTextStream(
   for await (const chunk of stream) {
     total += chunk.length;
     if (total > maxBytes)
-      throw notText(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the maximum size`, WRONG_FILE_HINT);
+      throw notTextError(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the maximum size`, WRONG_FILE_HINT);
     chunks.push(chunk);
   }
   return decodeText(Buffer.concat(chunks), named);
@@ -77,7 +77,7 @@ function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: num
     const count = readSome(handle, chunk);
     if (count === 0 && !(isPipe && total === 0 && waitedMs < NO_WRITER_MS)) break;
     if (count === undefined && waitedMs >= SILENT_WRITER_MS)
-      throw notText(named, `is a pipe that delivered no data for ${SILENT_WRITER_MS / 1000} seconds`, PIPE_HINT);
+      throw notTextError(named, `is a pipe that delivered no data for ${SILENT_WRITER_MS / 1000} seconds`, PIPE_HINT);
     if (count === undefined || count === 0) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
       waitedMs += PAUSE_MS;
@@ -89,7 +89,7 @@ function readToEnd(handle: number, named: string, isPipe: boolean, maxBytes: num
     if (total > maxBytes) return undefined;
   }
   if (isPipe && total === 0 && waitedMs >= NO_WRITER_MS)
-    throw notText(named, 'is a pipe that nobody writes to', PIPE_HINT);
+    throw notTextError(named, 'is a pipe that nobody writes to', PIPE_HINT);
   return Buffer.concat(chunks);
 }
 
@@ -111,21 +111,22 @@ function readSome(handle: number, chunk: Buffer): number | undefined {
  */
 export function decodeText(bytes: Uint8Array, named: string): string {
   const encoding = encodingOf(bytes);
-  if (encoding === 'utf-32') throw notText(named, 'is UTF-32', SAVE_AS);
+  if (encoding === 'utf-32') throw notTextError(named, 'is UTF-32', SAVE_AS);
   let text: string;
   try {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    if (encoding !== 'utf-8') throw notText(named, `is damaged ${encoding.slice(0, 6).toUpperCase()} text`, SAVE_AS);
-    if (bytes.includes(0)) throw notText(named, 'is a binary file', WRONG_FILE_HINT);
+    if (encoding !== 'utf-8')
+      throw notTextError(named, `is damaged ${encoding.slice(0, 6).toUpperCase()} text`, SAVE_AS);
+    if (bytes.includes(0)) throw notTextError(named, 'is a binary file', WRONG_FILE_HINT);
     const hint = `${SAVE_AS} From a Windows code page: iconv -f WINDOWS-1252 -t UTF-8.`;
-    throw notText(
+    throw notTextError(
       named,
       `is not UTF-8 text: line ${lineOfBadByte(bytes)} has a character from a legacy code page`,
       hint,
     );
   }
-  if (text.includes('\0')) throw notText(named, 'is a binary file', WRONG_FILE_HINT);
+  if (text.includes('\0')) throw notTextError(named, 'is a binary file', WRONG_FILE_HINT);
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
@@ -160,7 +161,7 @@ function lineOfBadByte(bytes: Uint8Array): number {
   }
 }
 
-function notText(named: string, what: string, hint: string): IchorError {
+function notTextError(named: string, what: string, hint: string): IchorError {
   return new IchorError('invalid-input', `${named} ${what}`, { hint });
 }
 

@@ -23,7 +23,7 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
     await rename(temporary, target);
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw cannotWrite(path, cause);
+    throw cannotWriteError(path, cause);
   }
 }
 
@@ -37,7 +37,7 @@ export async function createFile(path: string, content: string | Uint8Array, mod
     return true;
   } catch (cause) {
     if (hasCode(cause, 'EEXIST')) return false;
-    throw cannotWrite(path, cause);
+    throw cannotWriteError(path, cause);
   } finally {
     await rm(temporary, { force: true });
   }
@@ -98,7 +98,7 @@ async function writeTemporaryFile(
     return temporary;
   } catch (cause) {
     await rm(temporary, { force: true });
-    throw cannotWrite(path, cause);
+    throw cannotWriteError(path, cause);
   }
 }
 
@@ -112,11 +112,11 @@ async function writeToDevice(path: string, content: string | Uint8Array): Promis
       await file.close();
     }
   } catch (cause) {
-    throw cannotWrite(path, cause);
+    throw cannotWriteError(path, cause);
   }
 }
 
-function cannotWrite(path: string, cause: unknown): IchorError {
+function cannotWriteError(path: string, cause: unknown): IchorError {
   return new IchorError('invalid-input', `${path} cannot be written: ${describeFileError(cause)}`, {
     hint: hasCode(cause, 'ENOSPC')
       ? 'Free some disk space, or choose another path. Any existing file is unchanged.'

@@ -18,9 +18,9 @@ export function explainBrokenYaml(text: string, nearLine: number): Mistake | und
   return (
     findMergeConflict(lines) ??
     markdownFence(lines) ??
-    invisibleIn(lines).find(({ line }) => line <= nearLine + 1) ??
+    findInvisibleCharacters(lines).find(({ line }) => line <= nearLine + 1) ??
     tabIndent(lines, nearLine) ??
-    oddIndent(lines, nearLine)
+    findMismatchedIndent(lines, nearLine)
   );
 }
 
@@ -44,7 +44,7 @@ export function describeYamlError(
 
 /** Finds no-break spaces and similar characters outside comments. They are allowed between non-ASCII characters, since some scripts need them. */
 export function invisibleCharacters(text: string): readonly Mistake[] {
-  return INVISIBLE.test(text) ? invisibleIn(text.split(/\r?\n/)) : [];
+  return INVISIBLE.test(text) ? findInvisibleCharacters(text.split(/\r?\n/)) : [];
 }
 
 const INVISIBLE = /[\u00A0\u00AD\u180E\u2000-\u200F\u2028-\u202F\u205F-\u2064\u2066-\u2069\u3000\uFEFF]/;
@@ -61,7 +61,7 @@ const NAMES: Readonly<Record<string, string>> = {
   '\uFEFF': 'byte order mark',
 };
 
-function invisibleIn(lines: readonly string[]): readonly Mistake[] {
+function findInvisibleCharacters(lines: readonly string[]): readonly Mistake[] {
   return lines.flatMap((line, index) => {
     if (!INVISIBLE.test(line)) return [];
     const comment = /(?:^|\s)#/.exec(line)?.index ?? line.length;
@@ -115,7 +115,7 @@ function tabIndent(lines: readonly string[], nearLine: number): Mistake | undefi
 }
 
 /** Finds a line whose indentation matches no open block above it. */
-function oddIndent(lines: readonly string[], nearLine: number): Mistake | undefined {
+function findMismatchedIndent(lines: readonly string[], nearLine: number): Mistake | undefined {
   const wanted = new Set(nearbyLineIndexes(nearLine, lines));
   let open: number[] = [];
   let above: { readonly indent: number; readonly isWhole: boolean } | undefined;

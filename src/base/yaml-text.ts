@@ -54,14 +54,16 @@ export const KUBERNETES_YAML: YamlOptions = { merge: true, customTags: (tags) =>
  * library would write 600 and, in YAML 1.1 mode, "yes", which changes their meaning.
  */
 export function scalarsAsWritten(tags: Tags): Tags {
-  return tags.map((tag) => (typeof tag === 'object' && isScalarTag(tag) ? { ...tag, stringify: asWritten(tag) } : tag));
+  return tags.map((tag) =>
+    typeof tag === 'object' && isScalarTag(tag) ? { ...tag, stringify: stringifyAsWritten(tag) } : tag,
+  );
 }
 
 function isScalarTag(tag: Exclude<Tags[number], string>): tag is ScalarTag {
   return tag.collection === undefined && /:(?:int|float|str)$/.test(tag.tag);
 }
 
-function asWritten({ resolve, stringify }: ScalarTag): NonNullable<ScalarTag['stringify']> {
+function stringifyAsWritten({ resolve, stringify }: ScalarTag): NonNullable<ScalarTag['stringify']> {
   return (item, ...others) => {
     const { source, type, value } = item;
     // A modified scalar still carries its old source text.
@@ -78,38 +80,38 @@ export function isEmptyYaml(text: string): boolean {
 function withStructureErrors(document: Document.Parsed, options: YamlOptions): Document.Parsed {
   const overflow = document.errors.findIndex(({ message }) => message.startsWith('Maximum call stack size'));
   if (overflow !== -1) {
-    document.errors = [tooDeep(document.errors[overflow]?.pos ?? [0, 0])];
+    document.errors = [tooDeepError(document.errors[overflow]?.pos ?? [0, 0])];
     return document;
   }
-  const walk = new Walk(options.uniqueKeys !== false);
+  const walk = new StructureChecker(options.uniqueKeys !== false);
   walk.sizeOf(document.contents, 1);
   document.errors.push(...walk.errors);
   document.errors.sort((left, right) => left.pos[0] - right.pos[0]);
   return document;
 }
 
-class Walk {
+class StructureChecker {
   readonly errors: YAMLParseError[] = [];
-  readonly #isUnique: boolean;
+  readonly #requiresUniqueKeys: boolean;
   /** The number of values under each anchor; undefined while that anchor is being walked. */
   readonly #anchors = new Map<string, number | undefined>();
-  #aliased = 0;
-  #isOver = false;
+  #aliasedValueCount = 0;
+  #isLimitExceeded = false;
 
   constructor(isUnique: boolean) {
-    this.#isUnique = isUnique;
+    this.#requiresUniqueKeys = isUnique;
   }
 
   /** Counts the node and its descendants, with aliases expanded. */
   sizeOf(node: unknown, level: number): number {
-    if (this.#isOver) return 0;
+    if (this.#isLimitExceeded) return 0;
     if (isAlias(node)) return this.#aliasSize(node);
     if (!isScalar(node) && !isMap(node) && !isSeq(node)) return 0;
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, undefined);
     let size = 1;
     if (!isScalar(node)) {
-      if (level > YAML_LIMITS.levels) return this.#stop(tooDeep(sourceRange(node)));
-      if (isMap(node) && this.#isUnique) this.#findDuplicateKeys(node);
+      if (level > YAML_LIMITS.levels) return this.#stop(tooDeepError(sourceRange(node)));
+      if (isMap(node) && this.#requiresUniqueKeys) this.#findDuplicateKeys(node);
       for (const item of node.items) {
         size += isPair(item)
           ? this.sizeOf(item.key, level + 1) + this.sizeOf(item.value, level + 1)
@@ -129,10 +131,10 @@ class Walk {
       return this.#stop(
         new YAMLParseError(at, 'BAD_ALIAS', `*${alias.source} is inside its own anchor &${alias.source}`),
       );
-    this.#aliased += size;
-    if (this.#aliased <= YAML_LIMITS.aliasedValues) return size;
-    const most = YAML_LIMITS.aliasedValues.toLocaleString('en');
-    const message = `the YAML aliases up to this point expand to more than ${most} values, the limit for one file`;
+    this.#aliasedValueCount += size;
+    if (this.#aliasedValueCount <= YAML_LIMITS.aliasedValues) return size;
+    const limitText = YAML_LIMITS.aliasedValues.toLocaleString('en');
+    const message = `the YAML aliases up to this point expand to more than ${limitText} values, the limit for one file`;
     return this.#stop(new YAMLParseError(at, 'RESOURCE_EXHAUSTION', message));
   }
 
@@ -148,7 +150,7 @@ class Walk {
 
   #stop(error: YAMLParseError): number {
     this.errors.push(error);
-    this.#isOver = true;
+    this.#isLimitExceeded = true;
     return 0;
   }
 }
@@ -158,7 +160,7 @@ function sourceRange(node: Node): [number, number] {
   return [start, end];
 }
 
-function tooDeep(place: readonly [number, number]): YAMLParseError {
+function tooDeepError(place: readonly [number, number]): YAMLParseError {
   const message = `this is nested deeper than ${YAML_LIMITS.levels} levels, the maximum depth`;
   return new YAMLParseError([...place], 'RESOURCE_EXHAUSTION', message);
 }

@@ -7,6 +7,6 @@ export function releaseOfBuild(tag: string): string | undefined {
 }
 
 /** The version to use in comparisons. A custom build counts as the release that it was built from. */
-export function comparedVersion(version: string): string {
+export function comparableVersion(version: string): string {
   return releaseOfBuild(version) ?? version;
 }

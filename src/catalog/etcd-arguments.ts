@@ -63,7 +63,7 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
       removedFlagReason(argument, etcd) ??
       conflictingFlagReason(argument, talos, etcd) ??
       reservedByTalos(argument, talos) ??
-      unknown(argument, etcd, image === undefined && !isBeyondTables(talos));
+      unknownFlagReason(argument, etcd, image === undefined && !isBeyondTables(talos));
     if (problem === undefined) return [];
     const { why, hint = 'Remove the argument.', isCertain = true } = problem;
     return { argument, text: `the argument \`${argument}\`: ${why}`, hint, isCertain };
@@ -107,7 +107,7 @@ function removedFlagReason(argument: string, etcd: string | undefined): Reason |
  * Reports a flag that etcd does not have. `isListed` is true if the catalogue's flag list is for exactly this etcd build; a later
  * patch release or a custom image may have more flags.
  */
-function unknown(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
+function unknownFlagReason(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
   const flags = etcd === undefined ? undefined : etcdFlags(minorOf(etcd));
   if (etcd === undefined || flags === undefined || flags.includes(argument)) return undefined;
   const suggestion = nearest(

@@ -10,7 +10,7 @@ export interface MissingFirmware {
   readonly line: string;
 }
 
-const OWNERS: readonly { readonly prefix: string; readonly extension: string }[] = [
+const EXTENSIONS_BY_PREFIX: readonly { readonly prefix: string; readonly extension: string }[] = [
   { prefix: 'rtl_nic/', extension: 'realtek-firmware' },
   { prefix: 'rtl_bt/', extension: 'realtek-firmware' },
   { prefix: 'rtw88/', extension: 'realtek-firmware' },
@@ -45,7 +45,7 @@ export function findMissingFirmware(kernelLog: Iterable<string>): readonly Missi
     const file = groups?.['file'];
     if (file === undefined || found.has(file)) continue;
     const device = groups?.['device'];
-    const extension = OWNERS.find(({ prefix }) => file.startsWith(prefix))?.extension;
+    const extension = EXTENSIONS_BY_PREFIX.find(({ prefix }) => file.startsWith(prefix))?.extension;
     found.set(file, {
       file,
       line,

@@ -8,7 +8,7 @@ import { isAtLeastMinor, minorOf } from './version.ts';
 
 export type KubernetesComponent = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler';
 
-const SERVING = ['tls-cert-file', 'tls-private-key-file'];
+const SERVING_CERT_ARGUMENTS = ['tls-cert-file', 'tls-private-key-file'];
 
 const RESERVED_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>> = {
   kubelet: [
@@ -34,7 +34,7 @@ const RESERVED_BY_TALOS: Readonly<Record<KubernetesComponent, readonly string[]>
     'service-account-key-file',
     'service-account-signing-key-file',
     'authorization-config',
-    ...SERVING,
+    ...SERVING_CERT_ARGUMENTS,
   ],
   controllerManager: [
     'cluster-signing-cert-file',

@@ -58,7 +58,7 @@ export function removedSettings(
   to: string,
 ): readonly string[] {
   return [
-    ...flags.filter((name) => isGone(component, name, to)).map((name) => `the argument ${name}`),
+    ...flags.filter((name) => isRemovedArgument(component, name, to)).map((name) => `the argument ${name}`),
     ...gates.filter((name) => gateRemovedIn(name, to) !== undefined).map((name) => `the feature gate ${name}`),
     ...apiVersions.filter((name) => apiRemovedIn(name, to) !== undefined).map((name) => `${name} in runtime-config`),
     ...admissionPlugins
@@ -68,6 +68,6 @@ export function removedSettings(
 }
 
 /** True if Kubernetes `to` has removed the argument. Ignores arguments that Talos reserves, because Talos updates those itself. */
-function isGone(component: KubernetesComponent, name: string, to: string): boolean {
+function isRemovedArgument(component: KubernetesComponent, name: string, to: string): boolean {
   return argumentProblem(component, name, to)?.isRemoval === true;
 }

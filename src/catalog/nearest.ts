@@ -10,11 +10,11 @@ export function nearest(word: string, candidates: Iterable<string>): string | un
 
 /** Up to `limit` useful candidates, closest first. */
 export function nearestSeveral(word: string, candidates: Iterable<string>, limit: number): readonly string[] {
-  const wanted = fold(word);
+  const wanted = normalizeWord(word);
   if (wanted === '') return [];
   const scored: { candidate: string; distance: number }[] = [];
   for (const candidate of new Set(candidates)) {
-    const distance = distanceTo(wanted, fold(candidate));
+    const distance = distanceTo(wanted, normalizeWord(candidate));
     if (distance !== undefined) scored.push({ candidate, distance });
   }
   return scored
@@ -28,7 +28,7 @@ export function oneTypoAway(word: string, candidates: Iterable<string>): string 
   return word.length < 5 ? undefined : [...candidates].find((candidate) => editDistance(word, candidate) === 1);
 }
 
-function fold(word: string): string {
+function normalizeWord(word: string): string {
   return word.toLowerCase().replaceAll(/[-_ ]/g, '');
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { explain } from './explain.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from './version.ts';
 import {
-  isBeyondCatalogue,
+  isNewerThanExtensionList,
   kubernetesRange,
   lintKubernetes,
   lintUpgrade,
@@ -14,7 +14,7 @@ import {
 } from './versions.ts';
 
 test('a release is beyond the catalogue if it is newer than the list of extensions', () => {
-  expect(['v1.13.9', 'v1.13.10', 'v1.14.0-rc.1', 'v1.14.1', 'v1.15.0'].map(isBeyondCatalogue)).toEqual([
+  expect(['v1.13.9', 'v1.13.10', 'v1.14.0-rc.1', 'v1.14.1', 'v1.15.0'].map(isNewerThanExtensionList)).toEqual([
     false,
     true,
     false,

@@ -90,7 +90,7 @@ export function kubernetesRange(talos: string): KubernetesRange {
   return { oldest: `${major}.${minor + 18}`, newest: `${major}.${minor + 23}`, isKnown: false };
 }
 
-export function runsKubernetes(talos: string, kubernetes: string): boolean {
+export function supportsKubernetes(talos: string, kubernetes: string): boolean {
   const { oldest, newest } = kubernetesRange(talos);
   const minor = minorOf(kubernetes);
   return compareVersions(minor, oldest) >= 0 && compareVersions(minor, newest) <= 0;
@@ -98,7 +98,7 @@ export function runsKubernetes(talos: string, kubernetes: string): boolean {
 
 /** Reports a Kubernetes version that this Talos does not support. For a Talos newer than the catalogue, this is only a warning. */
 export function lintKubernetes(talos: string, kubernetes: string): readonly CatalogFinding[] {
-  if (runsKubernetes(talos, kubernetes)) return [];
+  if (supportsKubernetes(talos, kubernetes)) return [];
   const range = kubernetesRange(talos);
   return [
     {
@@ -111,7 +111,7 @@ export function lintKubernetes(talos: string, kubernetes: string): readonly Cata
   ];
 }
 
-interface KnownBad {
+interface KnownDefect {
   /** `from` is the first affected version, and `until` is the first fixed one. */
   readonly from: string;
   readonly until: string;
@@ -122,7 +122,7 @@ interface KnownBad {
   readonly onlyWith?: RegExp;
 }
 
-const KNOWN_BAD: readonly KnownBad[] = [
+const KNOWN_BAD: readonly KnownDefect[] = [
   {
     from: '1.13.2',
     until: '1.13.4',
@@ -146,7 +146,7 @@ export function isNewerThanCatalogue(talos: string): boolean {
 }
 
 /** True if the Talos release is newer than the one from which the catalogue's extension list was taken. */
-export function isBeyondCatalogue(talos: string): boolean {
+export function isNewerThanExtensionList(talos: string): boolean {
   const known = releaseOf(talos);
   return (
     isNewerThanCatalogue(talos) ||

@@ -30,7 +30,7 @@ export async function applicationFor(
 ): Promise<Application<IchorContext>> {
   const wanted = words.find((word) => !word.startsWith('-'));
   const routes: Record<string, Target> = Object.fromEntries(
-    Object.entries(BRIEFS).map(([name, brief]) => [name, nameOnly(brief)]),
+    Object.entries(BRIEFS).map(([name, brief]) => [name, stubCommand(brief)]),
   );
   if (wanted !== undefined && isCommand(wanted)) routes[wanted] = withFormattedHelp(await COMMANDS[wanted](), wanted);
   const root: RouteMap<IchorContext> = buildRouteMap({
@@ -90,7 +90,7 @@ function isCommand(word: string): word is keyof typeof COMMANDS {
   return Object.hasOwn(COMMANDS, word);
 }
 
-function nameOnly(brief: string): Target {
+function stubCommand(brief: string): Target {
   return buildCommand<Record<never, never>, [], IchorContext>({
     func: () => undefined,
     parameters: {},

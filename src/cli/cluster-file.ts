@@ -47,14 +47,14 @@ export async function requireCluster(context: IchorContext, file: string | undef
 export async function requireClusterAndWarn(
   context: IchorContext,
   file: string | undefined,
-  otherWay: string = '',
+  extraAdvice: string = '',
   read: () => Promise<LoadResult> = () => loadFile(context, file),
 ): Promise<Cluster> {
   const { cluster, findings } = await read();
   const shown = findings.filter((finding) => finding.severity !== 'notice');
   reportFindings(context, shown, cluster === undefined || hasErrors(findings));
   if (cluster === undefined || hasErrors(findings)) {
-    const advice = cluster === undefined || otherWay === '' ? '' : `. ${otherWay}`;
+    const advice = cluster === undefined || extraAdvice === '' ? '' : `. ${extraAdvice}`;
     const message = `${file ?? defaultFile(context.cwd)}: ${countFindings(findings)}${advice}`;
     say(context, message);
     throw new Exit(1, { code: 'invalid-input', message, findings: errorsIn(findings) });
@@ -67,16 +67,16 @@ export function withDeferredWarnings(
   context: IchorContext,
   flags: { readonly output: string; readonly verbose: boolean },
 ): IchorContext {
-  return flags.verbose || flags.output !== 'text' ? context : { heldWarnings: [], ...context };
+  return flags.verbose || flags.output !== 'text' ? context : { deferredWarnings: [], ...context };
 }
 
 function reportFindings(context: IchorContext, findings: readonly Finding[], isBroken: boolean): void {
-  const { heldWarnings } = context;
-  if (heldWarnings !== undefined && !isBroken) {
+  const { deferredWarnings } = context;
+  if (deferredWarnings !== undefined && !isBroken) {
     const keyOf = ({ rule, message }: Finding): string => `${rule} ${message}`;
     // Deduplicate the warnings, since an operation may check the configs twice.
-    const known = new Set(heldWarnings.map(keyOf));
-    heldWarnings.push(...findings.filter((finding) => !known.has(keyOf(finding))));
+    const known = new Set(deferredWarnings.map(keyOf));
+    deferredWarnings.push(...findings.filter((finding) => !known.has(keyOf(finding))));
   } else if (findings.length > 0) say(context, abridgeFindings(findings, SHOWN_PER_RULE, stderrColours(context)));
 }
 
@@ -99,7 +99,7 @@ export function exitOnErrors(
   context: IchorContext,
   cluster: Cluster,
   findings: readonly Finding[],
-  otherWay: string = '',
+  extraAdvice: string = '',
 ): void {
   const warnings = findings.filter(({ severity }) => severity === 'warning');
   reportFindings(context, warnings, hasErrors(findings));
@@ -108,7 +108,7 @@ export function exitOnErrors(
   say(context, abridgeFindings(errors, ERRORS_PER_RULE, stderrColours(context)));
   say(
     context,
-    `${cluster.file}: ${countFindings(errors)}. Nothing was sent or written.${otherWay === '' ? '' : ` ${otherWay}.`}`,
+    `${cluster.file}: ${countFindings(errors)}. Nothing was sent or written.${extraAdvice === '' ? '' : ` ${extraAdvice}.`}`,
   );
   throw new Exit(1);
 }

@@ -21,7 +21,7 @@ export function readCode(path: string, build: string, embedded?: Buffer): Buffer
 
 /** Reads a cache file only if no other user can write it, since its contents are executed. */
 export function readOwnCode(path: string, build: string): Buffer | undefined {
-  return isOwn(dirname(path)) && isOwn(path) ? readCode(path, build) : undefined;
+  return isWritableOnlyByUser(dirname(path)) && isWritableOnlyByUser(path) ? readCode(path, build) : undefined;
 }
 
 /** Replaces the cache file atomically. */
@@ -30,7 +30,7 @@ export function writeCodeCache(path: string, build: string, code: Buffer): void 
   const fresh = `${path}.${process.pid}`;
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (!isOwn(folder)) return;
+    if (!isWritableOnlyByUser(folder)) return;
     try {
       writeFileSync(fresh, Buffer.concat([code, digestOf(code, build)]), { mode: 0o600 });
       renameSync(fresh, path);
@@ -43,7 +43,7 @@ export function writeCodeCache(path: string, build: string, code: Buffer): void 
 }
 
 /** True if only the current user can write the path. Under `sudo`, HOME may belong to another user. */
-function isOwn(path: string): boolean {
+function isWritableOnlyByUser(path: string): boolean {
   try {
     const { uid, mode } = statSync(path);
     return uid === process.getuid?.() && (mode & 0o022) === 0;

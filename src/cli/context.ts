@@ -17,7 +17,7 @@ export interface IchorContext extends CommandContext, Host {
   /** Overrides the environment (network and clock). If absent, `--world` selects the real or the simulated one. */
   readonly environment?: Environment;
   /** If set, collects a valid cluster file's warnings instead of printing them. */
-  readonly heldWarnings?: Finding[];
+  readonly deferredWarnings?: Finding[];
   /** The command line after `ichor`. */
   readonly words?: readonly string[];
   /** Reads everything from standard input. */

@@ -13,7 +13,7 @@ export type Run<Flags> = (this: IchorContext, flags: Flags) => void | Promise<vo
 type RunWithFile<Flags> = (this: IchorContext, flags: Flags, file?: string) => void | Promise<void>;
 
 /** Wraps a command's loader so that it accepts the cluster file as an argument. */
-export function takingFile<Flags extends FileFlags>(
+export function withFileArgument<Flags extends FileFlags>(
   load: () => Promise<Run<Flags>>,
 ): () => Promise<RunWithFile<Flags>> {
   return async () => {
@@ -55,14 +55,14 @@ export interface FleetFlags extends FileFlags {
 }
 
 /** Like `withFileArgument`, but also accepts several files or a folder, and runs the command for each cluster. */
-export function takingFiles<Flags extends FleetFlags>(
+export function withFileArguments<Flags extends FleetFlags>(
   verb: FleetVerb,
   load: () => Promise<Run<Flags>>,
 ): () => Promise<(this: IchorContext, flags: Flags, ...paths: string[]) => Promise<void>> {
   return async () =>
     async function (flags, ...paths) {
       const hasFolder = paths.some((path) => isFolder(resolve(this.cwd, path)));
-      if (paths.length <= 1 && !hasFolder) return (await takingFile(load)()).call(this, flags, paths[0]);
+      if (paths.length <= 1 && !hasFolder) return (await withFileArgument(load)()).call(this, flags, paths[0]);
       const { runFleet } = await import('./fleet.ts');
       return runFleet(verb, { context: this, flags, run: await load() }, paths, hasFolder);
     };

@@ -11,7 +11,7 @@ import { renderFleet, summaryOf } from './terminal/fleet.ts';
 
 /** Exit codes by severity. The fleet exits with the worst one; an internal error outranks them all. */
 const WORST_FIRST = [130, 1, 4, 3, 5, 2, 0];
-const FOR_ONE_CLUSTER = ['file', 'node', 'at', 'out', 'plan', 'watch', 'observation'];
+const SINGLE_CLUSTER_FLAGS = ['file', 'node', 'at', 'out', 'plan', 'watch', 'observation'];
 const PARALLEL = 8;
 
 interface Call<Flags> {
@@ -33,7 +33,7 @@ export async function runFleet<Flags extends FleetFlags>(
   hasFolder: boolean,
 ): Promise<void> {
   const { context, flags } = call;
-  refuseFlags(flags);
+  refuseSingleClusterFlags(flags);
   const found = await findFleet(context, paths);
   refuseUnscopedConsents(flags, found);
   if (verb === 'apply' && flags.dryRun !== true) return applyInTurn(call, inOrder(found, flags.order, hasFolder));
@@ -130,8 +130,8 @@ function flagsFor<Flags extends FleetFlags>(flags: Flags, { name, file }: FleetM
   return { ...flags, file, ...(own !== undefined && { confirm: own }) };
 }
 
-function refuseFlags(flags: FleetFlags): void {
-  const given = FOR_ONE_CLUSTER.find((name) => Boolean(Reflect.get(flags, name)));
+function refuseSingleClusterFlags(flags: FleetFlags): void {
+  const given = SINGLE_CLUSTER_FLAGS.find((name) => Boolean(Reflect.get(flags, name)));
   if (given !== undefined)
     throw new IchorError('invalid-input', `--${given} works with only one cluster`, {
       hint: `Specify one cluster file, or remove --${given}.`,
@@ -140,9 +140,11 @@ function refuseFlags(flags: FleetFlags): void {
 
 /** Requires each consent to name its cluster, since clusters often share node names. */
 function refuseUnscopedConsents({ confirm = [] }: FleetFlags, members: readonly FleetMember[]): void {
-  const vague = confirm.find((word) => !members.some(({ name }) => word.startsWith(`${name}/`) && word.includes(':')));
-  if (vague !== undefined)
-    throw new IchorError('invalid-input', `--confirm ${vague} does not say which cluster it is for`, {
+  const unscopedConsent = confirm.find(
+    (word) => !members.some(({ name }) => word.startsWith(`${name}/`) && word.includes(':')),
+  );
+  if (unscopedConsent !== undefined)
+    throw new IchorError('invalid-input', `--confirm ${unscopedConsent} does not say which cluster it is for`, {
       hint: `Write it as CLUSTER/ACTION:SUBJECT. The clusters are: ${namesOf(members)}.`,
     });
 }

@@ -2,7 +2,7 @@
 import type { Environment } from '../app/environment/environment.ts';
 import type { FetchImage } from '../app/netboot/host.ts';
 import { createImageFetcher } from '../app/netboot/image-file.ts';
-import { provide } from '../app/runs/image-factory.ts';
+import { prepareFactoryImages } from '../app/runs/image-factory.ts';
 import { decimalSize } from '../base/byte-size.ts';
 import { renderDuration } from '../base/duration.ts';
 import type { DownloadProgress } from '../images/cache/meter.ts';
@@ -35,7 +35,7 @@ export function openImageFetcher(
         asset === 'iso'
           ? requiredMedia(cluster, node)
           : { ...requiredInstaller(cluster, node), image: imageOfAsset(cluster, node, asset), installs: false };
-      return provide(context, cluster, { access, wanted: [requiredImage] }, signal);
+      return prepareFactoryImages(context, cluster, { access, wanted: [requiredImage] }, signal);
     },
   });
 }

@@ -11,7 +11,7 @@ import { isRecord } from '../base/record.ts';
 import { readTextFile } from '../base/text-file.ts';
 import { replaceFile } from '../base/written-file.ts';
 import { jsonValue } from './output.ts';
-import { fromPublished, published } from '../observe/inventory/published.ts';
+import { fromPublished, toPublished } from '../observe/inventory/published.ts';
 
 export interface ObservationFile extends SeenConfigs {
   readonly v: 1;
@@ -26,7 +26,7 @@ export interface ObservationFile extends SeenConfigs {
 export async function writeObservationFile(cwd: string, file: string, content: ObservationFile): Promise<void> {
   await replaceFile(
     resolve(cwd, file),
-    `${JSON.stringify({ ...content, observation: published(content.observation) }, jsonValue, 2)}\n`,
+    `${JSON.stringify({ ...content, observation: toPublished(content.observation) }, jsonValue, 2)}\n`,
   );
 }
 

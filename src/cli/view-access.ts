@@ -24,7 +24,7 @@ export interface ViewAccess extends Access {
 export function viewAccess(host: Host, flags: ViewFlags, { host: address }: ListenAddress): ViewAccess {
   const given = givenToken(host);
   const token = given ?? Buffer.from(host.random.bytes(24)).toString('base64url');
-  const tls = followTls(host, flags);
+  const tls = createTlsReloader(host, flags);
   const names = [...(flags.allowHost ?? []).map(hostName), ...(isLoopback(address) ? [] : [hostname().toLowerCase()])];
   const isAllowed = isLoopback(address) || tls !== undefined || flags.insecureHttp;
   const isCertified = (name: string): boolean =>
@@ -71,7 +71,7 @@ function hostName(text: string): string {
 }
 
 /** Returns a function that rereads the certificate and key. */
-function followTls({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() => TlsFiles) | undefined {
+function createTlsReloader({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() => TlsFiles) | undefined {
   if (tlsCert === undefined && tlsKey === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined)
     throw new IchorError('invalid-input', '--tls-cert and --tls-key must be used together', { hint: 'Give both.' });

@@ -40,7 +40,7 @@ export interface HealthCheck {
   readonly title: string;
   readonly stage: ConditionStage;
   /** Marks a prerequisite: the conditions of later stages cannot be met while this check fails. */
-  readonly isBasis?: true;
+  readonly isPrerequisite?: true;
   check(input: HealthInput): Promise<Verdict>;
 }
 
@@ -63,16 +63,16 @@ export function skipped(message: string): Verdict {
   return { state: 'skipped', message, evidence: [] };
 }
 
-const AFTER = 'comes after: ';
+const NOT_CHECKED_PREFIX = 'comes after: ';
 
 /** The verdict of a check that was not run because the condition `basis` is not met. */
-export function notAsked(basis: string): Verdict {
-  return { state: 'running', message: `${AFTER}${basis}`, evidence: [] };
+export function notChecked(basis: string): Verdict {
+  return { state: 'running', message: `${NOT_CHECKED_PREFIX}${basis}`, evidence: [] };
 }
 
 /** True if the check ran on no node at all. */
-export function isNotAsked({ state, message }: Verdict): boolean {
-  return state === 'running' && (message.startsWith(AFTER) || message.startsWith('0 of '));
+export function isNotChecked({ state, message }: Verdict): boolean {
+  return state === 'running' && (message.startsWith(NOT_CHECKED_PREFIX) || message.startsWith('0 of '));
 }
 
 export function waiting(message: string, evidence: readonly string[] = []): Verdict {

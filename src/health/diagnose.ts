@@ -31,7 +31,7 @@ export interface Cause extends Fault {
   readonly consequences: readonly Fault[];
 }
 
-interface Found extends Detection {
+interface RuleDetection extends Detection {
   readonly rule: Rule;
 }
 
@@ -44,7 +44,7 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
   const all = rules
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
     .flatMap((rule) =>
-      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): Found => ({ ...detection, rule })),
+      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({ ...detection, rule })),
     )
     .toSorted((left, right) => rankOf(left) - rankOf(right));
   const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
@@ -53,8 +53,8 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
       !hidden.has(one.rule.component) &&
       !all.some((other) => other.rule.component === one.rule.component && explains(other, one)),
   );
-  const roots = new Map<Found, Found>();
-  const rootOf = (one: Found): Found => {
+  const roots = new Map<RuleDetection, RuleDetection>();
+  const rootOf = (one: RuleDetection): RuleDetection => {
     const known = roots.get(one);
     if (known !== undefined) return known;
     const candidates = found
@@ -66,7 +66,7 @@ export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): re
     return root;
   };
   for (const one of found) rootOf(one);
-  const causes = grouped(found.filter((one) => roots.get(one) === one)).map((group) => {
+  const causes = groupIdenticalFaults(found.filter((one) => roots.get(one) === one)).map((group) => {
     const following = [...roots].flatMap(([one, root]) => (one !== root && group.includes(root) ? one : []));
     return causeOf(group, following);
   });
@@ -105,12 +105,12 @@ export function restatedChecks(causes: readonly Cause[], conditions: readonly Co
 /** The ids of the rules that report a boot and an active Ichor run. */
 const TRANSITIONS = { boot: 'node-starting', run: 'run-active' } as const;
 
-function isNormalIn(transition: Found, effect: Found): boolean {
+function isNormalIn(transition: RuleDetection, effect: RuleDetection): boolean {
   const normal = effect.normalDuring ?? effect.rule.normalDuring ?? [];
   return normal.some((name) => TRANSITIONS[name] === transition.rule.id) && sharesNode(transition, effect);
 }
 
-function rankOf({ rule }: Found): number {
+function rankOf({ rule }: RuleDetection): number {
   return COMPONENTS.indexOf(rule.component);
 }
 
@@ -118,26 +118,26 @@ function isFallback({ follows = [], component }: Rule): boolean {
   return follows.includes(component);
 }
 
-function isError({ severity, rule }: Found): boolean {
+function isError({ severity, rule }: RuleDetection): boolean {
   return (severity ?? rule.severity) !== 'warning';
 }
 
 /** True if the fault `cause` can explain the fault `effect`. A warning never explains another fault. */
-function explains(cause: Found, effect: Found): boolean {
+function explains(cause: RuleDetection, effect: RuleDetection): boolean {
   if (!isError(cause) || effect.rule.follows?.includes(cause.rule.component) !== true) return false;
   if (cause.rule.component === effect.rule.component && isFallback(cause.rule)) return false;
   return sharesNode(cause, effect);
 }
 
-function sharesNode(cause: Found, effect: Found): boolean {
+function sharesNode(cause: RuleDetection, effect: RuleDetection): boolean {
   const touched = new Set([cause.node, ...(cause.involves ?? [])]);
   return cause.node === undefined || [effect.node, ...(effect.involves ?? [])].some((node) => touched.has(node));
 }
 
-type Group = readonly [Found, ...Found[]];
+type Group = readonly [RuleDetection, ...RuleDetection[]];
 
 /** Groups identical faults across nodes. */
-function grouped(found: readonly Found[]): readonly Group[] {
+function groupIdenticalFaults(found: readonly RuleDetection[]): readonly Group[] {
   const groups = new Map<string, Group>();
   for (const one of found) {
     const key = `${one.rule.id} ${one.message} ${one.subject}`;
@@ -157,7 +157,7 @@ function faultOf(group: Group): Fault {
   };
 }
 
-function causeOf(group: Group, following: readonly Found[]): Cause {
+function causeOf(group: Group, following: readonly RuleDetection[]): Cause {
   const [{ rule, node, remedy = rule.remedy }] = group;
   const fault = faultOf(group);
   const lines = group.flatMap((one) =>
@@ -167,17 +167,17 @@ function causeOf(group: Group, following: readonly Found[]): Cause {
     ...fault,
     severity: group.some(isError) ? 'error' : 'warning',
     summary: summaryOf(group, fault),
-    ...optional('fails', group.some(isError) ? failsOf([...group, ...following]) : undefined),
+    ...optional('fails', group.some(isError) ? widestFailureScope([...group, ...following]) : undefined),
     ...(group.some(({ mayPass }) => mayPass) && { mayPass: true }),
     why: rule.why,
     evidence: [...new Set(lines)].slice(0, MAX_EVIDENCE_LINES),
     remedy: node === undefined ? remedy : remedy.replaceAll(/\bNODE\b/g, () => shellWord(node)),
-    consequences: grouped(following).map(faultOf),
+    consequences: groupIdenticalFaults(following).map(faultOf),
   };
 }
 
 /** Returns the strongest `fails` level among a cause and its consequences. */
-function failsOf(found: readonly Found[]): FailureScope | undefined {
+function widestFailureScope(found: readonly RuleDetection[]): FailureScope | undefined {
   const all = found.filter(isError).map(({ fails, rule }) => fails ?? rule.fails);
   return all.includes('run') ? 'run' : all.find(Boolean);
 }

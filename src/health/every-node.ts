@@ -4,12 +4,12 @@ import type { HealthInput, HealthNode, OpenNode, Verdict } from './check.ts';
 import { combineNodeAnswers, type NodeAnswer } from './combined-verdict.ts';
 
 /** Returns the node's problem, or undefined if there is none. */
-export type Question = (node: OpenNode) => Promise<string | undefined>;
+export type NodeCheck = (node: OpenNode) => Promise<string | undefined>;
 
-export async function everyNode(
+export async function checkEveryNode(
   input: HealthInput,
   nodes: readonly HealthNode[],
-  question: Question,
+  question: NodeCheck,
 ): Promise<Verdict> {
   const answers = await askEach(input, nodes, question);
   const evidence = answers.flatMap((answer) => (answer.kind === 'asked' ? `${answer.node.spec.name}: OK` : []));

@@ -1,6 +1,6 @@
 /** The conditions of a healthy cluster, in the order in which they can come true. */
 import type { Condition, ConditionStage } from './condition.ts';
-import { notAsked, type HealthCheck, type HealthInput } from './check.ts';
+import { notChecked, type HealthCheck, type HealthInput } from './check.ts';
 import { bootFinished } from './conditions/boot-finished.ts';
 import { controlPlaneComponents } from './conditions/control-plane-components.ts';
 import { coreDns } from './conditions/coredns.ts';
@@ -63,7 +63,7 @@ const HEALTH_CHECKS: readonly HealthCheck[] = [
 const STAGES: readonly ConditionStage[] = ['talos-api', 'kubernetes-api', 'ready', 'parts'];
 
 const PREREQUISITE_CHECKS: ReadonlySet<string> = new Set(
-  HEALTH_CHECKS.flatMap(({ name, isBasis }) => (isBasis ? name : [])),
+  HEALTH_CHECKS.flatMap(({ name, isPrerequisite }) => (isPrerequisite ? name : [])),
 );
 
 /**
@@ -78,7 +78,7 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
     const blocker = conditions.find((condition) => isBlocking(condition, stage, input));
     const isAsked = blocker === undefined || (stage === 'parts' && input.isThorough === true);
     if (!isAsked)
-      conditions.push(...checks.map(({ name, title }) => ({ name, title, stage, ...notAsked(blocker.title) })));
+      conditions.push(...checks.map(({ name, title }) => ({ name, title, stage, ...notChecked(blocker.title) })));
     else conditions.push(...(await Promise.all(checks.map((check) => runCheck(check, input)))));
   }
   return conditions;

@@ -22,12 +22,12 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
       return {
         ...at,
         message: `${subject} is ${valueText(drift.present)} on the Node and ${valueText(drift.wanted)} in its config${writerText(drift)}; Talos does not overwrite values set by others`,
-        hint: `\`${commandOf(what)} ${node.name} ${key}-\` removes the ${what}, and Talos then sets the configured value. Or put the Node's value into the cluster file${place}.`,
+        hint: `\`${kubectlCommandFor(what)} ${node.name} ${key}-\` removes the ${what}, and Talos then sets the configured value. Or put the Node's value into the cluster file${place}.`,
       };
     case 'not-brought':
       return {
         ...at,
-        message: `${subject} is ${present(drift)} on the Node and ${wanted(drift)} in the file${writerText(drift)}; Talos will not update it`,
+        message: `${subject} is ${presentValueText(drift)} on the Node and ${wantedValueText(drift)} in the file${writerText(drift)}; Talos will not update it`,
         hint: `\`ichor apply\` ${drift.what === 'taint' && drift.wanted === undefined ? 'removes it from' : 'writes it to'} the Node.`,
       };
     case 'unwritten':
@@ -45,11 +45,11 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
   }
 }
 
-function present(drift: NodeDrift): string {
+function presentValueText(drift: NodeDrift): string {
   return drift.present === undefined && drift.what !== 'annotation' ? 'not there' : valueText(drift.present);
 }
 
-function wanted(drift: NodeDrift): string {
+function wantedValueText(drift: NodeDrift): string {
   return drift.wanted === undefined && drift.what !== 'annotation' ? 'not there' : valueText(drift.wanted);
 }
 
@@ -63,6 +63,6 @@ function writerText({ writer }: NodeDrift): string {
   return ` (written by ${writer.manager}${when})`;
 }
 
-function commandOf(what: NodeDrift['what']): string {
+function kubectlCommandFor(what: NodeDrift['what']): string {
   return what === 'taint' ? 'kubectl taint node' : `kubectl ${what === 'label' ? 'label' : 'annotate'} node`;
 }

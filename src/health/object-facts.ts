@@ -21,11 +21,11 @@ export function isControlPlaneSettled({ kubernetes }: Evidence): boolean {
   return (kubernetes?.settledMs ?? 0) > SETTLING_MS;
 }
 
-export function seconds(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${Math.round(ms / 1_000)} s`;
 }
 
-export function runs({ kubernetes }: Evidence, workload: string): boolean {
+export function hasActiveWorkload({ kubernetes }: Evidence, workload: string): boolean {
   return kubernetes?.workloads.some(({ name, desired }) => name === workload && desired > 0) === true;
 }
 

@@ -87,9 +87,9 @@ export interface Rule {
 }
 
 /** Tests whether a message matches one of the patterns in the rule's `texts`. */
-export type Matches = (text: string) => boolean;
+export type TextMatcher = (text: string) => boolean;
 
-export type Finder = (evidence: Evidence, matches: Matches) => readonly Detection[];
+export type Finder = (evidence: Evidence, matches: TextMatcher) => readonly Detection[];
 
 export interface Detection {
   /** Absent for a fault of the whole cluster. */
@@ -113,7 +113,7 @@ export interface Detection {
   readonly mayPass?: boolean;
 }
 
-export function matcherOf({ texts = {} }: Rule): Matches {
+export function matcherOf({ texts = {} }: Rule): TextMatcher {
   const patterns = Object.values(texts).flatMap((all) => all.map((text) => splitPattern(text.toLowerCase())));
   return (text) => {
     // Strip backslashes, because logs escape the errors that they quote.

@@ -1,13 +1,13 @@
 /** Helpers with which rules search the evidence. */
 import { optional } from '../base/record.ts';
-import { quoted, unescaped, type NodeProblem } from '../observe/symptoms/problem.ts';
+import { condenseMessage, removeEscapes, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
-import type { Finder, Matches, Detection } from './rule.ts';
+import type { Finder, TextMatcher, Detection } from './rule.ts';
 
 /** A rule's result for one node. False, undefined or empty evidence means no fault. */
 type FinderResult = Omit<Detection, 'node'> | false | undefined;
-type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: Matches) => FinderResult;
+type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: TextMatcher) => FinderResult;
 
 /** Runs `find` on every node in the cluster file. */
 export function onAnyNode(find: NodeFinder): Finder {
@@ -24,7 +24,7 @@ export function onNodes(find: NodeFinder): Finder {
 }
 
 /** Runs `find` once, for a cluster-wide fault. */
-export function onCluster(find: (evidence: Evidence, matches: Matches) => FinderResult): Finder {
+export function onCluster(find: (evidence: Evidence, matches: TextMatcher) => FinderResult): Finder {
   return (evidence, matches) => {
     const seen = find(evidence, matches);
     return seen && seen.evidence.length > 0 ? [seen] : [];
@@ -73,7 +73,7 @@ export function logOf(node: NodeEvidence, source: string, withinMs: number = REC
 
 /** The last of these lines, short enough to print. */
 export function lastQuotedLines(lines: readonly string[], count = 2): readonly string[] {
-  return [...new Set(lines.map((line) => quoted(unescaped(line))))].slice(-count);
+  return [...new Set(lines.map((line) => condenseMessage(removeEscapes(line))))].slice(-count);
 }
 
 export function inLogs(...sources: readonly string[]): Finder {
@@ -93,7 +93,7 @@ export const inKernelLog: Finder = onNodes((node, _, matches) => ({
  * True for a failed image pull. Includes failed services, because Talos abandons a pull after 20 minutes and fails the service with the pull
  * error.
  */
-function isPull({ kind, message }: NodeProblem): boolean {
+function isPullFailure({ kind, message }: NodeProblem): boolean {
   return kind === 'pull' || (kind === 'service-failed' && /failed to (pull|resolve)/.test(message));
 }
 
@@ -103,7 +103,7 @@ export function crashesOf({ problems = [] }: NodeEvidence, service: RegExp): rea
     .filter(
       (problem) =>
         (problem.kind === 'crash' || problem.kind === 'service-failed') &&
-        !isPull(problem) &&
+        !isPullFailure(problem) &&
         service.test(problem.service ?? ''),
     )
     .map(({ message }) => message);
@@ -126,7 +126,7 @@ function podsOf(evidence: Evidence): readonly TroubledPod[] {
 }
 
 /** Reports each pod for which `find` returns evidence. */
-export function onPods(find: (pod: TroubledPod, matches: Matches) => readonly string[]): Finder {
+export function onPods(find: (pod: TroubledPod, matches: TextMatcher) => readonly string[]): Finder {
   return (evidence, matches) =>
     podsOf(evidence).flatMap((pod) => {
       const lines = lastQuotedLines(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
@@ -141,7 +141,7 @@ export const inPods: Finder = onPods(({ messages }, matches) => messages.filter(
 export const inVolumes: Finder = onNodes(({ facts }, _, matches) => ({
   evidence: (facts.volumes ?? [])
     .filter(({ phase, error = '' }) => phase !== 'ready' && matches(error))
-    .map(({ id, error = '' }) => `volume ${id}: ${quoted(error)}`),
+    .map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
 }));
 
 /** Failed pulls of the installer, of services, of static pods and of other pods. */
@@ -149,7 +149,7 @@ export function failedPulls(node: NodeEvidence, evidence: Evidence): readonly st
   const pods = podsOf(evidence).filter((pod) => nodeNamed(evidence, pod.node ?? '') === node.name);
   return [
     ...[node.facts.install?.failure ?? ''].filter((failure) => /pull/i.test(failure)),
-    ...(node.problems ?? []).flatMap((problem) => (isPull(problem) ? problem.message : [])),
+    ...(node.problems ?? []).flatMap((problem) => (isPullFailure(problem) ? problem.message : [])),
     ...pods.flatMap(({ messages }) =>
       messages.filter((message) => /failed to (pull|resolve)/i.test(message)).slice(0, 1),
     ),
@@ -190,7 +190,7 @@ export function inDiagnostics(id: string): Finder {
   }));
 }
 
-export function either(...finders: readonly Finder[]): Finder {
+export function combineFinders(...finders: readonly Finder[]): Finder {
   return (evidence, matches) => finders.flatMap((find) => find(evidence, matches));
 }
 
@@ -206,6 +206,6 @@ export function nodesWithSameValue(
 }
 
 /** Restricts `find` to nodes that pass the test. A log line is a fault only while the node still shows its effect. */
-export function where(test: (node: NodeEvidence) => boolean, find: Finder): Finder {
+export function onNodesWhere(test: (node: NodeEvidence) => boolean, find: Finder): Finder {
   return (evidence, matches) => find({ ...evidence, nodes: evidence.nodes.filter(test) }, matches);
 }

@@ -115,10 +115,10 @@ export function collectArgs(
   return [
     ...profileArgs.filter(({ text }) => !written.has(keyOf(text))),
     ...own.map((text) => ({ text, because: 'image.kernelArgs' })),
-  ].map(argumentPart);
+  ].map(argumentComponent);
 }
 
-function argumentPart({ text, because }: { readonly text: string; readonly because: string }): ImagePart {
+function argumentComponent({ text, because }: { readonly text: string; readonly because: string }): ImagePart {
   const known = findKernelArgument(text);
   const meaning = known?.meaning ?? 'unknown to the catalogue';
   const purpose = isRemoval(text) ? `removed: ${meaning}` : meaning;

@@ -101,7 +101,7 @@ export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDri
   };
 }
 
-export function otherInstaller(from: string | undefined, to: string): ImageDrift {
+export function installerDrift(from: string | undefined, to: string): ImageDrift {
   const reason = { kind: 'installer', from: from ?? 'unknown', to } as const;
   return { reasons: [reason], extensions: diffLists([], []), kernelArgs: diffLists([], []), text: reasonText(reason) };
 }
@@ -142,11 +142,11 @@ export function contentId({ overlay, customization = {} }: Schematic): string {
 function hasSameContent(running: RunningImage, wanted: WantedImage): boolean {
   if (wanted.contentId === undefined || running.contentId !== wanted.contentId) return false;
   if (running.kernelArgs === undefined || wanted.kernelArgs === undefined) return false;
-  const [built, started, asked] = [running.kernelArgs, running.commandLine ?? [], wanted.kernelArgs];
-  return [...built, ...asked].map(settingOf).every((setting) => {
+  const [schematicArgs, bootArgs, wantedArgs] = [running.kernelArgs, running.commandLine ?? [], wanted.kernelArgs];
+  return [...schematicArgs, ...wantedArgs].map(settingOf).every((setting) => {
     const of = (args: readonly string[]): string => args.filter((text) => settingOf(text) === setting).join(' ');
     // With GRUB, arguments can come from `machine.install.extraKernelArgs` instead of the schematic.
-    return of(asked) === (of(built) === '' ? of(started) : of(built));
+    return of(wantedArgs) === (of(schematicArgs) === '' ? of(bootArgs) : of(schematicArgs));
   });
 }
 

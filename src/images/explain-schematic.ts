@@ -7,7 +7,7 @@ import type { Schematic } from '../talos/schematic/schematic.ts';
 import type { ImagePart } from './image-request.ts';
 
 /** The extensions of widely used schematic ids, which need no factory lookup. */
-const FAMILIAR: Readonly<Record<string, readonly string[]>> = {
+const WELL_KNOWN_SCHEMATICS: Readonly<Record<string, readonly string[]>> = {
   [VANILLA_SCHEMATIC_ID]: [],
   ce4c980550dd2ab1b17bbf2b08801c7eb59418eafe8f279833297925d67c7515: ['siderolabs/qemu-guest-agent'],
   '613e1592b2da41ae5e265e8789429f22e121aab91cb4deb6bc3c0b6262961245': [
@@ -17,8 +17,8 @@ const FAMILIAR: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the schematic for a well-known id. Undefined for other ids, which need a factory lookup. */
-export function familiarSchematic(id: string): Schematic | undefined {
-  const extensions = FAMILIAR[id];
+export function wellKnownSchematic(id: string): Schematic | undefined {
+  const extensions = WELL_KNOWN_SCHEMATICS[id];
   if (extensions === undefined) return undefined;
   return extensions.length === 0
     ? { customization: {} }
@@ -39,7 +39,7 @@ export function explainSchematic(schematic: Schematic, talos: string): readonly 
             purpose: 'boot files of a single-board computer',
           } as const,
         ]),
-    ...(customization.systemExtensions?.officialExtensions ?? []).map((name) => extensionPart(name, talos)),
+    ...(customization.systemExtensions?.officialExtensions ?? []).map((name) => extensionComponent(name, talos)),
     ...(customization.extraKernelArgs ?? []).map((text): ImagePart => {
       const known = findKernelArgument(text);
       const meaning = known?.meaning ?? 'unknown to the catalogue';
@@ -60,7 +60,7 @@ export function explainSchematic(schematic: Schematic, talos: string): readonly 
   ];
 }
 
-function extensionPart(name: string, talos: string): ImagePart {
+function extensionComponent(name: string, talos: string): ImagePart {
   const lookup = findExtension(name, talos);
   const purpose = lookup.kind === 'unknown' ? '' : lookup.extension.purpose;
   const remark = describeLookup(lookup, talos);

@@ -11,17 +11,17 @@ const MAX_REDIRECTS = 5;
 export async function request(fetch: Fetch, url: string, init: RequestInit = {}): Promise<Response> {
   let address = url;
   for (let hop = 0; hop <= MAX_REDIRECTS; hop += 1) {
-    const response = await ask(fetch, address, init);
+    const response = await fetchOnce(fetch, address, init);
     const location = [301, 302, 303, 307, 308].includes(response.status) ? response.headers.get('location') : null;
     if (location === null) return response;
     await response.body?.cancel();
-    address = redirected(address, location);
+    address = redirectTarget(address, location);
   }
   throw new IchorError('failed', `${url} redirects more than ${MAX_REDIRECTS} times`);
 }
 
 /** Builds the error for an unexpected response. Includes the body, where factories put the reason. */
-export async function answerError(response: Response, what: string): Promise<IchorError> {
+export async function responseError(response: Response, what: string): Promise<IchorError> {
   const text = (await response.text().catch(() => '')).trim().slice(0, 300);
   const reason = `${what}: ${response.status}${text === '' ? '' : ` ${text}`}`;
   switch (response.status) {
@@ -68,7 +68,7 @@ export function transportError(reason: unknown, what: string, signal?: AbortSign
   });
 }
 
-async function ask(fetch: Fetch, url: string, init: RequestInit): Promise<Response> {
+async function fetchOnce(fetch: Fetch, url: string, init: RequestInit): Promise<Response> {
   try {
     return await fetch(url, { ...init, redirect: 'manual' });
   } catch (reason) {
@@ -76,7 +76,7 @@ async function ask(fetch: Fetch, url: string, init: RequestInit): Promise<Respon
   }
 }
 
-function redirected(from: string, location: string): string {
+function redirectTarget(from: string, location: string): string {
   const target = URL.canParse(location, from) ? new URL(location, from) : undefined;
   if (target === undefined || !/^https?:$/.test(target.protocol))
     throw new IchorError('failed', `${from} redirects to ${location}, which is not an http or https URL`);

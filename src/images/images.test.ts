@@ -4,7 +4,7 @@ import { schematicId } from '../talos/schematic/schematic.ts';
 import { diffExtensions, imageDrift } from './drift.ts';
 import { renderPlatformNetwork } from '../talos/meta/platform-network.ts';
 import { staticNetwork } from '../talos/meta/static-network.ts';
-import { explainSchematic, familiarSchematic } from './explain-schematic.ts';
+import { explainSchematic, wellKnownSchematic } from './explain-schematic.ts';
 import { planImage } from './plan-image.ts';
 import { imageUrls, installerImage, isPublicFactory, parseInstallerImage } from './urls.ts';
 
@@ -243,7 +243,7 @@ test('a node with the wanted image has no drift, even if its factory computed th
 
 // @proves S0-4
 test('a well-known schematic id is recognised and explained', () => {
-  const schematic = familiarSchematic(QEMU);
+  const schematic = wellKnownSchematic(QEMU);
 
   expect(schematicId(schematic ?? {}).id).toBe(QEMU);
   expect(explainSchematic(schematic ?? {}, 'v1.13.9')).toEqual([
@@ -255,7 +255,7 @@ test('a well-known schematic id is recognised and explained', () => {
       source: 'https://github.com/siderolabs/extensions/tree/main/guest-agents/qemu-guest-agent',
     },
   ]);
-  expect(familiarSchematic('a'.repeat(64))).toBeUndefined();
+  expect(wellKnownSchematic('a'.repeat(64))).toBeUndefined();
 });
 
 test('a renamed extension, an argument removal and a META value in a schematic are each explained', () => {

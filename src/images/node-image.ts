@@ -1,5 +1,5 @@
 /** Derives a node's image from its hardware, features and `image` settings. */
-import { comparedVersion } from '../catalog/builds.ts';
+import { comparableVersion } from '../catalog/builds.ts';
 import { planImage, type ImagePlan } from './plan-image.ts';
 import { contentId, type WantedImage } from './drift.ts';
 import type { ImagePart, ImageRequest } from './image-request.ts';
@@ -13,20 +13,20 @@ import { VANILLA_SCHEMATIC_ID } from '../talos/schematic/schematic.ts';
 
 /** The image from hardware, features and the person's own settings: features add extensions, arguments, modules and sysctls. */
 export function imageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
-  const added = addedParts(cluster, node);
+  const added = featureAdditions(cluster, node);
   return planWith(imageRequest(cluster, node, added), added);
 }
 
 /** The image that the node would have if the cluster file pinned no installer or schematic id. */
 export function unpinnedImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
-  const added = addedParts(cluster, node);
+  const added = featureAdditions(cluster, node);
   const { installer: _installer, schematic: _schematic, ...request } = imageRequest(cluster, node, added);
   return planWith(request, added);
 }
 
 /** The node's image plus its META values, for the first boot. Only ISO, UKI and disk image differ from `imageOf`. */
 export function firstBootImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
-  const added = addedParts(cluster, node);
+  const added = featureAdditions(cluster, node);
   return planWith({ ...imageRequest(cluster, node, added), ...(node.meta && { meta: node.meta }) }, added);
 }
 
@@ -55,7 +55,7 @@ export function mediaImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
 export function createImagePlanner(cluster: Cluster): (node: NodeSpec) => ImagePlan {
   const plans = new Map<string, ImagePlan>();
   return (node) => {
-    const added = addedParts(cluster, node);
+    const added = featureAdditions(cluster, node);
     const request = imageRequest(cluster, node, added);
     const key = JSON.stringify([request, added]);
     const plan = plans.get(key) ?? planWith(request, added);
@@ -95,7 +95,7 @@ function pinnedImage(node: NodeSpec): Partial<Pick<ImageRequest, 'installer' | '
 }
 
 /** The image settings from the node's features. The user's kernel arguments take precedence. */
-function addedParts(cluster: Cluster, node: NodeSpec): FeatureImageNeeds {
+function featureAdditions(cluster: Cluster, node: NodeSpec): FeatureImageNeeds {
   const added = featureImage(cluster, node);
   const own = new Set(node.image.kernelArgs.map(argumentKey));
   return { ...added, kernelArgs: added.kernelArgs.filter(({ value }) => !own.has(argumentKey(value))) };
@@ -112,8 +112,8 @@ function planWith(request: ImageRequest, added: FeatureImageNeeds): ImagePlan {
     ],
     sysctls: { ...Object.fromEntries(added.sysctls.map(({ value }) => value)), ...plan.sysctls },
     explain: [
-      ...plan.explain.map((part) => attributed(part, [...added.extensions, ...added.kernelArgs])),
-      ...otherParts(added),
+      ...plan.explain.map((part) => attributeToFeature(part, [...added.extensions, ...added.kernelArgs])),
+      ...moduleAndSysctlComponents(added),
     ],
   };
 }
@@ -137,7 +137,7 @@ export function wantedImage(plan: ImagePlan): WantedImage {
   const { extensions, kernelArgs } = plan;
   const isListed = (isPlain || content.kernelArgs === undefined) && extensions.length + kernelArgs.length > 0;
   return {
-    talos: comparedVersion(talos),
+    talos: comparableVersion(talos),
     ...content,
     ...(isListed && { listed: { extensions, kernelArgs } }),
     installer: urls.installer,
@@ -183,7 +183,7 @@ function serviceConfigs(cluster: Cluster, node: NodeSpec): readonly string[] {
   return [...featuresOf(cluster, node).flatMap(({ definition }) => definition.serviceConfigs ?? []), ...patched];
 }
 
-function attributed(
+function attributeToFeature(
   part: ImagePart,
   added: readonly { readonly value: string; readonly feature: string }[],
 ): ImagePart {
@@ -192,7 +192,7 @@ function attributed(
   return owner === undefined ? part : { ...part, because: `feature ${owner.feature}` };
 }
 
-function otherParts({ modules, sysctls }: ReturnType<typeof featureImage>): readonly ImagePart[] {
+function moduleAndSysctlComponents({ modules, sysctls }: ReturnType<typeof featureImage>): readonly ImagePart[] {
   return [
     ...modules.map(({ value: { name, parameters = [] }, feature }): ImagePart => ({
       kind: 'kernel-module',

@@ -42,8 +42,8 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
   const listed = unpinnedImageOf(cluster, node);
   // A pinned installer does not affect a node that always boots from the network: its boot media are built from the listed extensions and
   // arguments.
-  const runsLists = boot.persistent === true && image.schematic === undefined;
-  if (runsLists || (id !== undefined && [listed.schematicId, listed.schematicIdOlder].includes(id))) return [];
+  const bootsListedImage = boot.persistent === true && image.schematic === undefined;
+  if (bootsListedImage || (id !== undefined && [listed.schematicId, listed.schematicIdOlder].includes(id))) return [];
   const at = (severity: Finding['severity'], key: string, message: string, hint: string): Finding =>
     findingAt(
       cluster,

@@ -98,13 +98,13 @@ export function planImage(request: ImageRequest): ImagePlan {
     explain: [
       ...extensions.parts,
       ...args,
-      ...otherParts({ ...request, ...(overlay === undefined ? {} : { overlay }) }, hardware.profiles),
+      ...otherComponents({ ...request, ...(overlay === undefined ? {} : { overlay }) }, hardware.profiles),
     ],
     findings: [...hardware.findings, ...imageFindings(request, { extensions, args, modules })],
   };
 }
 
-interface Identified {
+interface IdentifiedSchematic {
   readonly schematic?: Schematic;
   readonly schematicId: string;
   readonly schematicIdOlder?: string;
@@ -116,7 +116,7 @@ interface SchematicInputs {
   readonly overlay: SchematicOverlay | undefined;
 }
 
-function identify(request: ImageRequest, inputs: SchematicInputs): Identified {
+function identify(request: ImageRequest, inputs: SchematicInputs): IdentifiedSchematic {
   if (request.schematic !== undefined) {
     if (!isSchematicId(request.schematic))
       throw new IchorError('invalid-input', `${JSON.stringify(request.schematic)} is not a schematic id`, {
@@ -151,7 +151,7 @@ function schematicOf(request: ImageRequest, { extensions, args, overlay }: Schem
   };
 }
 
-function otherParts(
+function otherComponents(
   { meta = [], overlay, talos }: ImageRequest,
   profiles: readonly HardwareProfile[],
 ): readonly ImagePart[] {

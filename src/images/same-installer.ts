@@ -6,7 +6,7 @@ export type InstallerVerdict = 'same' | 'differs' | 'unknown';
 /** Decides whether two references name the same installer. Assumes that the node already reports the wanted version and schematic or extensions. */
 export function compareInstallers(installed: string, wanted: string): InstallerVerdict {
   if (![installed, wanted].some(isCustomInstaller)) return 'same';
-  const [one, other] = [partsOf(installed), partsOf(wanted)];
+  const [one, other] = [splitReference(installed), splitReference(wanted)];
   if (one.digest !== undefined && other.digest !== undefined) return one.digest === other.digest ? 'same' : 'differs';
   // A mirror has another host, and may put a project before the path. A copy under another name may be the same image, too.
   if (!one.path.endsWith(other.path) && !other.path.endsWith(one.path)) return 'unknown';
@@ -21,7 +21,7 @@ export function isCustomInstaller(reference: string): boolean {
   return parseInstallerImage(reference).kind === 'custom';
 }
 
-function partsOf(reference: string): { path: string; tag: string | undefined; digest: string | undefined } {
+function splitReference(reference: string): { path: string; tag: string | undefined; digest: string | undefined } {
   const [named = '', digest] = reference.split('@');
   const [path, tag] = named.replace(/^([^/]*[.:][^/]*|localhost)\//, '').split(':');
   return { path: `/${path}`, tag: tag ?? (digest === undefined ? 'latest' : undefined), digest };

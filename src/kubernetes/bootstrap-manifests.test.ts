@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { applied } from '../sim/cluster/managed-fields.ts';
+import { serverSideApply } from '../sim/cluster/managed-fields.ts';
 import { compareManifests, syncManifests } from './bootstrap-manifests.ts';
 import type { ServerSideApplyOptions, LiveObject, Manifest, ObjectServer } from './port.ts';
 
@@ -19,7 +19,7 @@ function memory(): {
     { manager, force, dryRun }: ServerSideApplyOptions,
   ): ReturnType<ObjectServer['apply']> => {
     const { name } = object.metadata;
-    const outcome = applied(objects.get(name), { ...object }, { manager, time: '2026-01-01T00:00:00Z' }, force);
+    const outcome = serverSideApply(objects.get(name), { ...object }, { manager, time: '2026-01-01T00:00:00Z' }, force);
     if ('conflicts' in outcome) return Promise.resolve({ kind: 'conflict', fields: outcome.conflicts });
     const next = live(outcome.object, name);
     if (dryRun !== true) objects.set(name, next);

@@ -3,7 +3,7 @@
  * with another owner or a conflicting edit are reported and left alone. Nothing is removed.
  */
 import { fieldsOf, isRecord, type Fields } from '../base/record.ts';
-import { Kinds } from './addons/kinds.ts';
+import { KindResolver } from './addons/kinds.ts';
 import { objectText, referenceOf } from './addons/manifests.ts';
 import { ownerOf, ownerText } from './addons/owner.ts';
 import { stateOf } from './addons/state.ts';
@@ -30,14 +30,14 @@ export interface ManifestStatus {
 }
 
 /** The field managers of Talos and talosctl. */
-const TALOS: ReadonlySet<string> = new Set(['talos', 'talosctl']);
+const TALOS_FIELD_MANAGERS: ReadonlySet<string> = new Set(['talos', 'talosctl']);
 
 export function compareManifests(
   server: ObjectServer,
   manifests: readonly Manifest[],
   options: KubernetesCallOptions,
 ): Promise<readonly ManifestStatus[]> {
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   return Promise.all(
     manifests
       .filter(shouldSync)
@@ -51,7 +51,7 @@ export async function syncManifests(
   manifests: readonly Manifest[],
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const changed: string[] = [];
   for (const manifest of manifests.filter(shouldSync)) {
     const first = await compare(server, kinds, manifest, options);
@@ -78,7 +78,7 @@ export async function findMissing(
   manifests: ReadonlyMap<string, readonly Manifest[]>,
   options: KubernetesCallOptions,
 ): Promise<readonly MissingObject[]> {
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const answers = [...manifests].flatMap(([manifest, all]) =>
     all.map(referenceOf).map(async (reference) => {
       const place = await kinds.addressOf(reference, options);
@@ -96,7 +96,7 @@ export async function restoreObjects(
   names: readonly string[],
   options: KubernetesCallOptions,
 ): Promise<void> {
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   for (const manifest of manifests.filter((one) => names.includes(objectText(referenceOf(one))))) {
     const place = await kinds.addressOf(referenceOf(manifest), options);
     if (place === undefined || (await server.get(place, options)) !== undefined) continue;
@@ -161,7 +161,7 @@ function mergeFieldSets(one: unknown, other: unknown): Fields {
 
 async function compare(
   server: ObjectServer,
-  kinds: Kinds,
+  kinds: KindResolver,
   manifest: Manifest,
   options: KubernetesCallOptions,
 ): Promise<Comparison> {
@@ -170,13 +170,16 @@ async function compare(
   const place = await kinds.addressOf(reference, options);
   const live = place === undefined ? undefined : await server.get(place, options);
   if (place === undefined || live === undefined) return { manifestStatus: { object, state: 'absent' } };
-  const images = { ...named('image', imageOf(live)), ...named('wantedImage', imageOf(manifest)) };
+  const images = { ...optionalField('image', imageOf(live)), ...optionalField('wantedImage', imageOf(manifest)) };
   const state = stateOf(live);
   const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
   // Users add ownership labels before Helm or Argo CD adopts an object, so the labels alone count. The exception is a rendered chart in Talos'
   // manifest, which already carries such labels.
-  const brought = ownerOf({ metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } }, { isMarkEnough: true });
-  const owner = ownerOf(live, { isMarkEnough: brought.kind === 'other' });
+  const ownerInManifest = ownerOf(
+    { metadata: { ...manifest.metadata, uid: '', resourceVersion: '' } },
+    { isMarkEnough: true },
+  );
+  const owner = ownerOf(live, { isMarkEnough: ownerInManifest.kind === 'other' });
   if (owner.kind !== 'talos')
     return { manifestStatus: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
   const wanted = withInventoryAnnotation(live.metadata.annotations?.[OWNING_INVENTORY], manifest, place);
@@ -191,7 +194,7 @@ async function compare(
   };
 }
 
-function named<K extends string>(key: K, value: string | undefined): { readonly [P in K]?: string } {
+function optionalField<K extends string>(key: K, value: string | undefined): { readonly [P in K]?: string } {
   const result: { [P in K]?: string } = {};
   if (value !== undefined) result[key] = value;
   return result;
@@ -228,7 +231,7 @@ async function editsOf(
     options,
   );
   if (answer.kind === 'applied') return undefined;
-  const foreign = answer.fields.filter(({ manager }) => !TALOS.has(manager));
+  const foreign = answer.fields.filter(({ manager }) => !TALOS_FIELD_MANAGERS.has(manager));
   if (foreign.length === 0) return undefined;
   const managers = [...new Set(foreign.map(({ manager }) => manager))].join(', ');
   return `${managers} has changed ${foreign.map(({ field }) => field).join(', ')}`;
@@ -242,10 +245,10 @@ function isSame(live: LiveObject, applied: LiveObject): boolean {
 function contentOf({ metadata, ...object }: LiveObject): string {
   const { managedFields: _, resourceVersion: __, generation: ___, ...own } = metadata;
   const { status: ____, ...content } = object;
-  return sorted({ ...content, metadata: own });
+  return sortedJson({ ...content, metadata: own });
 }
 
-function sorted(value: unknown): string {
+function sortedJson(value: unknown): string {
   return JSON.stringify(value, (_, inner: unknown) =>
     isRecord(inner)
       ? Object.fromEntries(Object.entries(inner).toSorted(([left], [right]) => (left < right ? -1 : 1)))

@@ -3,11 +3,11 @@ import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline } from '.
 import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
 import { map, objects, parse, text } from './objects.ts';
 import type { KubernetesCallOptions } from './port.ts';
-import type { Expected, KubernetesReply, KubernetesRequest, KubernetesTransport } from './transport.ts';
+import type { ExpectedReply, KubernetesReply, KubernetesRequest, KubernetesTransport } from './transport.ts';
 
 export type Exchange = <T>(
   request: KubernetesRequest,
-  expected: Expected<T>,
+  expected: ExpectedReply<T>,
   options?: KubernetesCallOptions,
 ) => Promise<T>;
 
@@ -16,13 +16,13 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 const TRY_LATER = [429, 503];
 /** Caps a call's total retry delay, as a multiple of its timeout. Beyond that, another server or a later poll is the better choice. */
 const PAUSES_PER_TIMEOUT = 2;
-const LEAST_PAUSE_MS = 1_000;
+const MIN_RETRY_DELAY_MS = 1_000;
 /** The same page size as kubectl. */
 const PAGE_SIZE = 500;
 
 export function createExchange(clock: Clock, server: string, transport: KubernetesTransport): Exchange {
   return async (request, { statuses, read }, { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = {}) => {
-    let patienceMs = timeoutMs * PAUSES_PER_TIMEOUT;
+    let retryBudgetMs = timeoutMs * PAUSES_PER_TIMEOUT;
     for (;;) {
       const deadline = withIdleTimeout(clock, timeoutMs, signal);
       const call: KubernetesCall = {
@@ -33,9 +33,9 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
       try {
         const reply = await transport.send(request, deadline.signal, deadline.restart);
         if (statuses.includes(reply.status)) return read(reply);
-        const pauseMs = pauseOf(reply);
-        if (pauseMs > patienceMs) throw errorOfReply(reply, call);
-        patienceMs -= pauseMs;
+        const pauseMs = retryDelayMs(reply);
+        if (pauseMs > retryBudgetMs) throw errorOfReply(reply, call);
+        retryBudgetMs -= pauseMs;
         await sleep(clock, pauseMs, signal);
       } catch (reason) {
         throw kubernetesErrorFrom(reason, signal?.aborted === true ? { ...call, signal } : call);
@@ -46,8 +46,10 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
   };
 }
 
-function pauseOf({ status, retryAfterMs }: KubernetesReply): number {
-  return TRY_LATER.includes(status) && retryAfterMs !== undefined ? Math.max(retryAfterMs, LEAST_PAUSE_MS) : Infinity;
+function retryDelayMs({ status, retryAfterMs }: KubernetesReply): number {
+  return TRY_LATER.includes(status) && retryAfterMs !== undefined
+    ? Math.max(retryAfterMs, MIN_RETRY_DELAY_MS)
+    : Infinity;
 }
 
 /** Aborts `ms` after its start or its last restart, or when `parent` does. */

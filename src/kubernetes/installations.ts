@@ -52,7 +52,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
     .map((object) => ({
       object,
       owner: ownerOf(object, { isMarkEnough: true }),
-      ...optional('sync', syncOf(object, repositories)),
+      ...optional('sync', syncSourceOf(object, repositories)),
     }));
 }
 
@@ -69,7 +69,7 @@ export function deployerOf(object: LiveObject, candidates: readonly LiveObject[]
 }
 
 /** Finds what a `sourceRef` or `chartRef` of a Flux object refers to. */
-export function referredTo(
+export function resolveFluxReference(
   reference: Readonly<Record<string, unknown>>,
   from: LiveObject,
   candidates: readonly LiveObject[],
@@ -92,10 +92,10 @@ function namespacedName({ metadata }: LiveObject): string {
   return `${metadata.namespace}/${metadata.name}`;
 }
 
-function syncOf(object: LiveObject, repositories: readonly LiveObject[]): Installation['sync'] {
+function syncSourceOf(object: LiveObject, repositories: readonly LiveObject[]): Installation['sync'] {
   const spec = map(object, 'spec');
   if (object.kind === 'Kustomization') {
-    const repo = text(map(referredTo(map(spec, 'sourceRef'), object, repositories) ?? {}, 'spec'), 'url');
+    const repo = text(map(resolveFluxReference(map(spec, 'sourceRef'), object, repositories) ?? {}, 'spec'), 'url');
     return repo === undefined ? undefined : { repo, path: text(spec, 'path') ?? '.' };
   }
   const [source = {}, ...others] = objects(spec['sources'] ?? [spec['source']]);

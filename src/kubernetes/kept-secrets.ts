@@ -23,7 +23,9 @@ export async function readKeptSecrets(
     for (const secret of own) found.set(namespacedName(secret), secret);
   }
   const used = new Set([...found.values()].map(({ metadata }) => metadata.namespace));
-  return [...(namespaces ?? []).filter(({ metadata }) => used.has(metadata.name)), ...found.values()].map(portable);
+  return [...(namespaces ?? []).filter(({ metadata }) => used.has(metadata.name)), ...found.values()].map(
+    toPortableManifest,
+  );
 }
 
 function matches(pattern: string, place: string): boolean {
@@ -36,7 +38,7 @@ function namespacedName({ metadata: { namespace = '', name } }: LiveObject): str
 }
 
 /** Drops cluster-specific fields: ids, owners, finalizers and kubectl's annotations. */
-function portable(live: LiveObject): Manifest {
+function toPortableManifest(live: LiveObject): Manifest {
   const { name, namespace, labels, annotations = {} } = live.metadata;
   const { 'kubectl.kubernetes.io/last-applied-configuration': _, [RECORDS.addon.name]: __, ...notes } = annotations;
   const type = text(live, 'type');

@@ -32,13 +32,13 @@ export class LeaseLock {
   readonly #options: LeaseLockOptions;
   readonly #durationMs: number;
   /** Serialises calls, so that a renewal cannot collide with an attempt of the same process. */
-  #last: Promise<unknown> = Promise.resolve();
+  #lastTask: Promise<unknown> = Promise.resolve();
   /** True once a write was sent: the Lease may be held even if the reply was lost. */
   #hasWritten = false;
   #foreign: { readonly lease: Lease; readonly firstSeenAt: number; readonly isAlive: boolean } | undefined;
   #cancelRenewal: (() => void) | undefined;
   #latest: LeaseAttempt | undefined;
-  #overrides = false;
+  #shouldTakeOver = false;
 
   constructor(lockOptions: LeaseLockOptions) {
     this.#options = lockOptions;
@@ -56,12 +56,12 @@ export class LeaseLock {
 
   /** The next Lease that is found is taken over at once, whoever holds it. */
   overrideNext(): void {
-    [this.#overrides, this.#latest] = [true, undefined];
+    [this.#shouldTakeOver, this.#latest] = [true, undefined];
   }
 
   /** Tries to take the Lease, asking the server even if it is already held. Does not wait; rejects only when aborted. */
   take(signal: AbortSignal): Promise<LeaseAttempt> {
-    return this.#inTurn(async () => {
+    return this.#runSerially(async () => {
       const attempt = await this.#attempt(signal);
       if (attempt.kind === 'held') this.#renewLater();
       return attempt;
@@ -71,10 +71,10 @@ export class LeaseLock {
   /** Deletes the Lease. If no server answers, it expires by itself. */
   release(): Promise<void> {
     this.#stopRenewing();
-    return this.#inTurn(async () => {
+    return this.#runSerially(async () => {
       // An attempt in flight may have restarted the renewals.
       this.#stopRenewing();
-      [this.#overrides, this.#latest] = [false, undefined];
+      [this.#shouldTakeOver, this.#latest] = [false, undefined];
       if (!this.#hasWritten) return;
       this.#hasWritten = false;
       const { session, place, holder } = this.#options;
@@ -89,15 +89,15 @@ export class LeaseLock {
     this.#cancelRenewal = undefined;
   }
 
-  #inTurn<T>(task: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(task);
-    this.#last = result.catch(() => undefined);
+  #runSerially<T>(task: () => Promise<T>): Promise<T> {
+    const result = this.#lastTask.then(task);
+    this.#lastTask = result.catch(() => undefined);
     return result;
   }
 
   async #attempt(signal: AbortSignal | undefined): Promise<LeaseAttempt> {
     this.#latest = await this.#write(signal);
-    if (this.#latest.kind === 'held') this.#overrides = false;
+    if (this.#latest.kind === 'held') this.#shouldTakeOver = false;
     return this.#latest;
   }
 
@@ -110,7 +110,7 @@ export class LeaseLock {
       const before = await session.lease(place, options);
       const isFree =
         before === undefined || before.holder === holder || (await this.#options.hasEnded?.(before.holder));
-      const obstacle = isFree === true || before === undefined ? undefined : this.#judge(before);
+      const obstacle = isFree === true || before === undefined ? undefined : this.#checkForeignLease(before);
       if (obstacle !== undefined) return obstacle;
       this.#hasWritten = true;
       const own = await session.writeLease({ place, before, terms: this.#termsAfter(before) }, options);
@@ -123,8 +123,8 @@ export class LeaseLock {
   }
 
   /** Checks whether another run still holds its Lease. Returns undefined if the Lease may be taken over. */
-  #judge(lease: Lease): LeaseAttempt | undefined {
-    if (lease.holder === '' || this.#overrides) return undefined;
+  #checkForeignLease(lease: Lease): LeaseAttempt | undefined {
+    if (lease.holder === '' || this.#shouldTakeOver) return undefined;
     const now = monotonic(this.#options.clock);
     const known = this.#foreign;
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
@@ -154,7 +154,7 @@ export class LeaseLock {
   #renewLater(): void {
     this.#cancelRenewal?.();
     this.#cancelRenewal = this.#options.clock.setTimer(this.#durationMs / 5, () => {
-      void this.#inTurn(async () => {
+      void this.#runSerially(async () => {
         if (this.#cancelRenewal === undefined) return;
         const attempt = await this.#attempt(undefined);
         if (this.#cancelRenewal !== undefined && attempt.kind !== 'taken') this.#renewLater();

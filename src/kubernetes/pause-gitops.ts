@@ -72,9 +72,9 @@ export async function pauseGitOps(
   // Pause from the top down, so that no parent can undo a pause.
   for (const { level, object: found } of managers.toReversed()) {
     const pause = (object: LiveObject): ObjectChange | undefined => {
-      if (annotationOf(object) !== undefined || isPaused(level, valueOf(level, object))) return undefined;
+      if (annotationOf(object) !== undefined || isPaused(level, syncFieldValue(level, object))) return undefined;
       const [field, inner] = level.path;
-      const annotations = { [PAUSED]: JSON.stringify(savedPart(level, object)), [PAUSED_BY]: holder };
+      const annotations = { [PAUSED]: JSON.stringify(syncSettingToSave(level, object)), [PAUSED_BY]: holder };
       return { annotations, spec: { [field]: inner === undefined ? level.paused : { [inner]: level.paused } } };
     };
     if (await changeObject(objects, addressOf(level, found), pause, options)) paused.push(nameOf(level, found));
@@ -88,9 +88,9 @@ export async function resumeGitOps(objects: ObjectServer, options: KubernetesCal
   for (const { level, object: found } of await pausedObjects(objects, options)) {
     const resume = (object: LiveObject): ObjectChange | undefined => {
       if (annotationOf(object) === undefined) return undefined;
-      const isAsLeft = JSON.stringify(valueOf(level, object)) === JSON.stringify(level.paused);
+      const isAsLeft = JSON.stringify(syncFieldValue(level, object)) === JSON.stringify(level.paused);
       return isAsLeft
-        ? { annotations, spec: { [level.path[0]]: restored(level, savedBefore(object)) } }
+        ? { annotations, spec: { [level.path[0]]: restorePatch(level, savedSyncSetting(object)) } }
         : { annotations };
     };
     await changeObject(objects, addressOf(level, found), resume, options);
@@ -174,17 +174,17 @@ function isPaused({ kind, paused }: PausableKind, value: unknown): boolean {
   return value === paused;
 }
 
-function valueOf({ path: [field, inner] }: PausableKind, object: LiveObject): unknown {
+function syncFieldValue({ path: [field, inner] }: PausableKind, object: LiveObject): unknown {
   const spec = map(object, 'spec');
   return (inner === undefined ? spec[field] : map(spec, field)[inner]) ?? null;
 }
 
-function savedPart({ path: [field] }: PausableKind, object: LiveObject): unknown {
+function syncSettingToSave({ path: [field] }: PausableKind, object: LiveObject): unknown {
   return map(object, 'spec')[field] ?? null;
 }
 
 /** The saved value as a merge patch: null removes a field that was absent. */
-function restored({ path: [, inner] }: PausableKind, saved: unknown): unknown {
+function restorePatch({ path: [, inner] }: PausableKind, saved: unknown): unknown {
   if (inner === undefined || !isRecord(saved)) return saved ?? null;
   return { [inner]: saved[inner] ?? null };
 }
@@ -193,7 +193,7 @@ function annotationOf({ metadata }: LiveObject): string | undefined {
   return metadata.annotations?.[PAUSED];
 }
 
-function savedBefore(object: LiveObject): unknown {
+function savedSyncSetting(object: LiveObject): unknown {
   try {
     return JSON.parse(annotationOf(object) ?? 'null');
   } catch {

@@ -17,7 +17,7 @@ export async function restartTier(
   { tier, mark }: { readonly tier: Tier; readonly mark: string },
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
-  const late: string[] = [];
+  const pendingRollouts: string[] = [];
   for (const [kind, plural] of Object.entries(KINDS))
     for (const listed of await objects.list({ apiVersion: 'apps/v1', plural }, options)) {
       const workload = { ...listed, kind };
@@ -32,9 +32,9 @@ export async function restartTier(
           undefined,
         );
       }
-      if (!isMarked || stateOf(workload).kind !== 'current') late.push(`${namespace}/${name}`);
+      if (!isMarked || stateOf(workload).kind !== 'current') pendingRollouts.push(`${namespace}/${name}`);
     }
-  return late;
+  return pendingRollouts;
 }
 
 /**

@@ -18,7 +18,7 @@ export interface KubernetesRequest {
 }
 
 /** The accepted statuses and how to parse the reply. Any other status is an error. */
-export interface Expected<T> {
+export interface ExpectedReply<T> {
   readonly statuses: readonly number[];
   read(reply: KubernetesReply): T;
 }

@@ -148,10 +148,10 @@ export function createLifecycle(deps: LifecycleDeps): Lifecycle {
     return { observation: reading.input.observation, plan: reading.plan };
   };
   const run: Lifecycle['run'] = (operation, request, signal) =>
-    locked(deps, lease, signal, (lockSignal) =>
+    runWithLock(deps, lease, signal, (lockSignal) =>
       runOperation(
         runDeps,
-        bound(operation),
+        withStepKinds(operation),
         { ...request, ...(request.expected && { expected: bindPlan(request.expected) }) },
         lockSignal,
       ),
@@ -159,7 +159,7 @@ export function createLifecycle(deps: LifecycleDeps): Lifecycle {
   return {
     plan,
     async preview(operation, signal) {
-      const reading = await read(bound(operation), signal);
+      const reading = await read(withStepKinds(operation), signal);
       return { plan: withRefusals(reading), note: reading.note, observation: reading.input.observation };
     },
     run,
@@ -185,7 +185,7 @@ export function createLifecycle(deps: LifecycleDeps): Lifecycle {
 }
 
 /** Attaches kinds to the steps, since a library user's operation may return them as plain data. */
-function bound(operation: Operation): Operation {
+function withStepKinds(operation: Operation): Operation {
   return { ...operation, plan: (input, facts) => bindPlan(operation.plan(input, facts)) };
 }
 
@@ -249,7 +249,7 @@ async function readKeptFrom(
 }
 
 /** Holds the store's lock for the whole run, and releases the Lease that the runner has taken. */
-async function locked(
+async function runWithLock(
   { cluster, locks, owner }: LifecycleDeps,
   lease: RunLease,
   signal: AbortSignal,

@@ -38,7 +38,7 @@ export interface BootTarget {
 }
 
 /** x86 and arm64 kernels silently truncate a longer command line. */
-const LONGEST_COMMAND_LINE = 2048;
+const MAX_COMMAND_LINE_LENGTH = 2048;
 
 export interface BootArguments {
   /** The kernel arguments from the Image Factory. If absent, they are computed locally. */
@@ -52,7 +52,7 @@ export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = []
   // Passing META on the command line keeps the address private and lets nodes share a kernel. A UKI has META built in.
   const own = [...(args ?? computedArgs(node, image)), ...metaKernelArgs(node.meta ?? [], image.talos)];
   for (const argument of own) refuseSecret(node.name, argument);
-  const line = withinLimit(node.name, [...own, ...config]);
+  const line = checkCommandLineLength(node.name, [...own, ...config]);
   return {
     node: node.name,
     macs,
@@ -68,15 +68,18 @@ export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = []
 export function withConfigArguments(target: BootTarget, config: readonly string[]): BootTarget {
   const { image, node } = target;
   const more = hasConfigUrl(image) ? config.filter((argument) => !argument.startsWith('talos.config')) : config;
-  return { ...target, image: { ...image, args: bootArguments(withinLimit(node, [...image.args, ...more])) } };
+  return {
+    ...target,
+    image: { ...image, args: bootArguments(checkCommandLineLength(node, [...image.args, ...more])) },
+  };
 }
 
-function withinLimit(node: string, line: readonly string[]): readonly string[] {
+function checkCommandLineLength(node: string, line: readonly string[]): readonly string[] {
   const length = line.join(' ').length + ' initrd=initramfs.xz'.length;
-  if (length <= LONGEST_COMMAND_LINE) return line;
+  if (length <= MAX_COMMAND_LINE_LENGTH) return line;
   throw new IchorError(
     'invalid-input',
-    `the kernel command line of ${node} has ${length} characters, but the limit is ${LONGEST_COMMAND_LINE}`,
+    `the kernel command line of ${node} has ${length} characters, but the limit is ${MAX_COMMAND_LINE_LENGTH}`,
     { hint: 'Remove some arguments, or put the static network into the config instead of META.' },
   );
 }

@@ -43,7 +43,7 @@ export const HTTP_FIRMWARE: readonly Pick<FirmwareKind, 'name' | 'types' | 'file
 ];
 
 /** Names of firmware types that cannot run Talos, used to explain why a request was ignored. */
-const OTHERS: Readonly<Record<number, string>> = {
+const UNSUPPORTED_FIRMWARE_NAMES: Readonly<Record<number, string>> = {
   6: '32-bit UEFI',
   10: '32-bit ARM UEFI',
   15: '32-bit UEFI (HTTP boot)',
@@ -73,5 +73,5 @@ export function firmwareOf(type: number): ClientFirmware | undefined {
 }
 
 export function nameOfType(type: number): string {
-  return OTHERS[type] ?? `architecture ${type}`;
+  return UNSUPPORTED_FIRMWARE_NAMES[type] ?? `architecture ${type}`;
 }

@@ -46,7 +46,7 @@ export async function signCertificate(content: CertificateContent, signer: KeyOb
   const asn1 = await loadAsn1();
   const { x509, schema } = asn1;
   const signature = signatureAlgorithm(asn1, signer);
-  const subject = nameOf(asn1, content.subject);
+  const subject = distinguishedName(asn1, content.subject);
   const tbsCertificate = new x509.TBSCertificate({
     version: x509.Version.v3,
     serialNumber: serialNumber(random),
@@ -96,7 +96,7 @@ function signatureAlgorithm({ x509 }: Asn1, key: KeyObject): AlgorithmIdentifier
 }
 
 /** Go puts all organizations in one relative distinguished name. DER requires the members of that set to be sorted by their encoding. */
-function nameOf({ x509 }: Asn1, subject: Subject): Name {
+function distinguishedName({ x509 }: Asn1, subject: Subject): Name {
   const sets: InstanceType<Asn1['x509']['RelativeDistinguishedName']>[] = [];
   const attribute = (type: string, value: string) =>
     new x509.AttributeTypeAndValue({

@@ -4,7 +4,7 @@ import { findSourceLayer, type ConfigLayer, type DocumentName, type Replay } fro
 
 /** Returns the config with a source comment on each non-default value. The values themselves are unchanged. */
 export function annotate(config: string, replayed: Replay): string {
-  const setters = settersByLine(config, replayed);
+  const setters = sourceLayersByLine(config, replayed);
   return config
     .split('\n')
     .map((line, index) => {
@@ -15,12 +15,12 @@ export function annotate(config: string, replayed: Replay): string {
 }
 
 /** Maps each line number (from 1) to the layer that set its value. If a line has several values, any other layer wins over a Talos default. */
-export function settersByLine(config: string, replayed: Replay): ReadonlyMap<number, ConfigLayer> {
+export function sourceLayersByLine(config: string, replayed: Replay): ReadonlyMap<number, ConfigLayer> {
   const counter = new LineCounter();
   const documents = parseAllDocuments(config, { lineCounter: counter, keepSourceTokens: false });
   const setters = new Map<number, ConfigLayer>();
   for (const document of 'empty' in documents ? [] : documents) {
-    const name = nameOf(document);
+    const name = documentNameOf(document);
     for (const { path, offset } of leavesOf(document.contents, [])) {
       const [layer, { line }] = [findSourceLayer(replayed, name, path), counter.linePos(offset)];
       if (layer !== undefined && (layer.kind !== 'talos' || !setters.has(line))) setters.set(line, layer);
@@ -69,7 +69,7 @@ function offsetOf(node: unknown): number | undefined {
   return isScalar(node) || isCollection(node) ? node.range?.[0] : undefined;
 }
 
-function nameOf(document: { get(key: string): unknown }): DocumentName {
+function documentNameOf(document: { get(key: string): unknown }): DocumentName {
   const kind = document.get('kind');
   const name = document.get('name');
   if (typeof kind !== 'string') return { kind: 'v1alpha1' };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { SOUND, loadSound, spoiled } from '../../test/support/cluster-file.ts';
 import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
-import { asConfigured, configOf } from './configured.ts';
+import { withEffectiveNetwork, configOf } from './configured.ts';
 
 async function configured(text: string, name = 'w-1'): Promise<EffectiveConfig> {
   const cluster = await loadSound(text);
@@ -132,5 +132,5 @@ test('the cluster’s effective network settings come from the control plane con
   );
 
   expect(cluster.network).toMatchObject({ cni: { kind: 'flannel' } });
-  expect(asConfigured(cluster).network).toMatchObject({ cni: { kind: 'none' }, vip: '10.0.4.100' });
+  expect(withEffectiveNetwork(cluster).network).toMatchObject({ cni: { kind: 'none' }, vip: '10.0.4.100' });
 });

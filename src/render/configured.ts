@@ -36,7 +36,7 @@ export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | un
 }
 
 /** Returns the cluster with the network settings of a control plane's rendered config, so that patches override `network` in the cluster file. */
-export function asConfigured(cluster: Cluster): Cluster {
+export function withEffectiveNetwork(cluster: Cluster): Cluster {
   const [plane] = controlPlanes(cluster);
   const config = plane === undefined ? undefined : configOf(cluster, plane);
   if (config === undefined) return cluster;
@@ -46,7 +46,7 @@ export function asConfigured(cluster: Cluster): Cluster {
   const own = cluster.network.cni.kind === 'none' && cni.kind === 'none' ? cluster.network.cni : cni;
   const network = { ...cluster.network, cni: own, kubeProxy, pods, services, ...(vip !== undefined && { vip }) };
   const configured = { ...cluster, network };
-  known.set(configured, renderCacheFor(cluster));
+  renderCaches.set(configured, renderCacheFor(cluster));
   return configured;
 }
 
@@ -55,14 +55,14 @@ interface RenderCache {
   readonly configs: Map<string, EffectiveConfig | undefined>;
 }
 
-const known = new WeakMap<Cluster, RenderCache>();
+const renderCaches = new WeakMap<Cluster, RenderCache>();
 
 function renderCacheFor(cluster: Cluster): RenderCache {
-  const before = known.get(cluster);
+  const before = renderCaches.get(cluster);
   if (before !== undefined) return before;
   const renderer = createRenderer({ cluster, bundle: NO_SECRETS, features: samplesFor(cluster) });
   const work = { renderer, configs: new Map<string, EffectiveConfig | undefined>() };
-  known.set(cluster, work);
+  renderCaches.set(cluster, work);
   return work;
 }
 
@@ -75,11 +75,17 @@ function tryRender(renderer: Renderer, node: NodeSpec): EffectiveConfig | undefi
   }
 }
 
-const NOTHING = Buffer.from('-').toString('base64');
-const PAIR = { crt: NOTHING, key: NOTHING };
+const DUMMY_SECRET = Buffer.from('-').toString('base64');
+const DUMMY_KEY_PAIR = { crt: DUMMY_SECRET, key: DUMMY_SECRET };
 const NO_SECRETS: SecretsBundle = {
-  cluster: { id: NOTHING, secret: NOTHING },
-  secrets: { bootstraptoken: '-', secretboxencryptionsecret: NOTHING },
+  cluster: { id: DUMMY_SECRET, secret: DUMMY_SECRET },
+  secrets: { bootstraptoken: '-', secretboxencryptionsecret: DUMMY_SECRET },
   trustdinfo: { token: '-' },
-  certs: { etcd: PAIR, k8s: PAIR, k8saggregator: PAIR, k8sserviceaccount: { key: NOTHING }, os: PAIR },
+  certs: {
+    etcd: DUMMY_KEY_PAIR,
+    k8s: DUMMY_KEY_PAIR,
+    k8saggregator: DUMMY_KEY_PAIR,
+    k8sserviceaccount: { key: DUMMY_SECRET },
+    os: DUMMY_KEY_PAIR,
+  },
 };

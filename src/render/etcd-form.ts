@@ -20,7 +20,7 @@ type Documents = readonly ConfigDocument[];
 export function etcdFormForPatch(documents: Documents, patch: string, talos: string): Documents {
   if (!supportsEtcdDocuments(talos) || !/etcd/i.test(patch)) return documents;
   const deletes = patch.includes('$patch') && configValues(patch)?.some(isEtcdDocument) === true;
-  return converted(documents, deletes ? etcdAsDocuments : etcdAsFields, talos);
+  return convertDocuments(documents, deletes ? etcdAsDocuments : etcdAsFields, talos);
 }
 
 /**
@@ -30,10 +30,12 @@ export function etcdFormForPatch(documents: Documents, patch: string, talos: str
 export function finalEtcdForm(documents: Documents, talos: string): Documents {
   if (!supportsEtcdDocuments(talos)) return documents;
   const isPatched = documents.some(({ documentKind }) => isEtcdKind(documentKind));
-  return isPatched || compareVersions(talos, '1.15.0') >= 0 ? converted(documents, etcdAsDocuments, talos) : documents;
+  return isPatched || compareVersions(talos, '1.15.0') >= 0
+    ? convertDocuments(documents, etcdAsDocuments, talos)
+    : documents;
 }
 
-function converted(documents: Documents, convert: typeof etcdAsFields, talos: string): Documents {
+function convertDocuments(documents: Documents, convert: typeof etcdAsFields, talos: string): Documents {
   const context = contextFor(talos);
   return typedDocuments(mapDocuments(plainDocuments(documents, context), convert), context);
 }

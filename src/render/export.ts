@@ -13,7 +13,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
           '',
           'Bootstrap a new cluster once, on one control plane:',
           '',
-          code(`talosctl bootstrap -n ${addressOrName(first)}`),
+          shellCodeBlock(`talosctl bootstrap -n ${addressOrName(first)}`),
         ];
   return [
     `# ${cluster.name}`,
@@ -22,7 +22,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
     '',
     'Generate the client configuration from the secrets bundle:',
     '',
-    code(
+    shellCodeBlock(
       `talosctl gen config ${shellWord(cluster.name)} ${shellWord(cluster.endpoint.url)} --with-secrets ${shellWord(cluster.secrets)} --output-types talosconfig -o talosconfig`,
       `talosctl --talosconfig talosconfig config endpoint ${endpoints.join(' ')}`,
       'export TALOSCONFIG=$PWD/talosconfig',
@@ -32,12 +32,12 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
     '',
     'Apply the configs (add `--insecure` for a machine in maintenance mode):',
     '',
-    code(...nodes.map((node) => `talosctl apply-config -n ${addressOrName(node)} -f ${node.name}.yaml`)),
+    shellCodeBlock(...nodes.map((node) => `talosctl apply-config -n ${addressOrName(node)} -f ${node.name}.yaml`)),
     ...start,
     '',
     'Upgrades take the installer image from each config:',
     '',
-    code('talosctl upgrade -n ADDRESS --image IMAGE'),
+    shellCodeBlock('talosctl upgrade -n ADDRESS --image IMAGE'),
     '',
   ].join('\n');
 }
@@ -46,6 +46,6 @@ function addressOrName(node: NodeSpec): string {
   return wantedIp(node) ?? node.name;
 }
 
-function code(...lines: readonly string[]): string {
+function shellCodeBlock(...lines: readonly string[]): string {
   return ['```sh', ...lines, '```'].join('\n');
 }

@@ -6,8 +6,8 @@ import type { Cluster, NodeSpec } from '../spec/model.ts';
 import { shellWord } from '../base/shell-word.ts';
 
 /** The output formats. Copilot's `.instructions.md` and Cursor rules have front matter listing the paths they apply to; AGENTS.md has none. */
-export const READERS = ['agents', 'copilot', 'cursor'] as const;
-export type Reader = (typeof READERS)[number];
+export const INSTRUCTION_FORMATS = ['agents', 'copilot', 'cursor'] as const;
+export type InstructionFormat = (typeof INSTRUCTION_FORMATS)[number];
 
 export interface InstructionsRequest {
   readonly cluster: Cluster;
@@ -74,7 +74,11 @@ function nodeRows({ cluster, extensionsOf }: InstructionsRequest): readonly stri
 }
 
 /** Adds the front matter that a standalone file needs. */
-export function withFrontMatter(text: string, reader: Reader, { cluster, paths }: InstructionsRequest): string {
+export function withFrontMatter(
+  text: string,
+  reader: InstructionFormat,
+  { cluster, paths }: InstructionsRequest,
+): string {
   const globs = paths.join(',');
   switch (reader) {
     case 'agents':

@@ -51,7 +51,8 @@ export class OlderPatches {
     baseDocuments: readonly ConfigDocument[],
     asDocument?: FormChoice,
   ): string | undefined {
-    if (!isAtLeastMinor(this.#context.minor, SINCE) || !/\b(?:machine|cluster)\b/.test(written)) return written;
+    if (!isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR) || !/\b(?:machine|cluster)\b/.test(written))
+      return written;
     const text = adaptLegacyFields(written, baseDocuments, this.#context);
     // A deletion in any patch signals that the user wants to keep the legacy fields wherever Talos accepts them.
     const hasDeletions = deletesAnything({ patches });
@@ -101,14 +102,14 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
       text: newer,
       changes,
       notices,
-    } = migrateConfig(text, { from: OLDEST, to: talos, except: [...except, STABLE_HOSTNAME] });
+    } = migrateConfig(text, { from: OLDEST_CONFIG_FORMAT, to: talos, except: [...except, STABLE_HOSTNAME] });
     return {
       text: newer,
       fields: changes.map(({ path, documents }) => ({
         path,
         kinds: documents.map((title) => title.split(' ')[0] ?? ''),
       })),
-      lossy: notices.map(({ path }) => path).filter((path) => PARTLY_MOVED.includes(path)),
+      lossy: notices.map(({ path }) => path).filter((path) => PARTLY_MIGRATED_FIELDS.includes(path)),
     };
   } catch (reason) {
     // An invalid patch is reported later, when it is applied.
@@ -118,8 +119,8 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
 }
 
 /** Fields that lose a setting if their migration gives a notice. They are then not migrated: a rejected patch is better than a lost setting. */
-const PARTLY_MOVED = ['machine.install', 'cluster.discovery'];
+const PARTLY_MIGRATED_FIELDS = ['machine.install', 'cluster.discovery'];
 /** This field is never migrated, because the value `false` would delete the document that holds the node's hostname. */
 const STABLE_HOSTNAME = 'machine.features.stableHostname';
-const SINCE = '1.14';
-const OLDEST = 'v1.11';
+const FIRST_DOCUMENT_MINOR = '1.14';
+const OLDEST_CONFIG_FORMAT = 'v1.11';

@@ -67,8 +67,8 @@ function explainIn({ snapshots }: Replay, written: string): PathExplanation {
   const path = written.replaceAll(/\["([^"]*)"\]/g, '.$1');
   const all = snapshots.flatMap(({ documents }) => documents);
   const { document, rest } = documentAt(all, path);
-  const keys = keysOf(
-    all.filter((candidate) => isNamed(candidate, document)).map(({ value }) => value),
+  const keys = splitPathKeys(
+    all.filter((candidate) => matchesDocumentName(candidate, document)).map(({ value }) => value),
     rest,
     path,
   );
@@ -126,7 +126,7 @@ function traceOf(
   const trace: TraceStep[] = [];
   let before: PlainValue | undefined;
   for (const { layer, documents, placeOf } of snapshots) {
-    const found = valueAt(documents.find((candidate) => isNamed(candidate, document))?.value, path);
+    const found = valueAt(documents.find((candidate) => matchesDocumentName(candidate, document))?.value, path);
     // Talos may write or omit an empty field, so treat both as unset.
     const value = isEmpty(found) ? undefined : found;
     if (!isSame(before, value)) trace.push({ layer: withSourcePosition(layer, placeOf?.(document, path)), value });
@@ -187,29 +187,29 @@ function documentAt(documents: readonly Document[], path: string): PathInDocumen
 }
 
 /** Splits a path into keys. Label and sysctl keys may contain dots, so the longest key that exists in any layer wins. */
-function keysOf(values: readonly PlainValue[], rest: string, whole: string): readonly (string | number)[] {
+function splitPathKeys(values: readonly PlainValue[], rest: string, whole: string): readonly (string | number)[] {
   if (rest === '') return [];
   const index = /^\[(\d+)\]\.?(.*)$/.exec(rest);
   if (index !== null) {
     const at = Number(index[1]);
     const inner = values.flatMap((value) => (Array.isArray(value) && value[at] !== undefined ? [value[at]] : []));
-    if (inner.length === 0) throw unknownPath(values, rest, whole);
-    return [at, ...keysOf(inner, index[2] ?? '', whole)];
+    if (inner.length === 0) throw unknownPathError(values, rest, whole);
+    return [at, ...splitPathKeys(inner, index[2] ?? '', whole)];
   }
   const keys = [...new Set(values.flatMap((value) => (isRecord(value) ? Object.keys(value) : [])))];
   const key = keys
     .toSorted((left, right) => right.length - left.length)
     .find((candidate) => rest === candidate || rest.startsWith(`${candidate}.`) || rest.startsWith(`${candidate}[`));
-  if (key === undefined) throw unknownPath(values, rest, whole);
+  if (key === undefined) throw unknownPathError(values, rest, whole);
   const inner = values.flatMap((value) => valueAt(value, [key]) ?? []);
   const lists = values.flatMap((value) => {
     const found = valueAt(value, [key]);
     return Array.isArray(found) ? [found] : [];
   });
-  return [key, ...keysOf(lists.length > 0 ? lists : inner, rest.slice(key.length).replace(/^\./, ''), whole)];
+  return [key, ...splitPathKeys(lists.length > 0 ? lists : inner, rest.slice(key.length).replace(/^\./, ''), whole)];
 }
 
-function unknownPath(values: readonly PlainValue[], rest: string, whole: string): IchorError {
+function unknownPathError(values: readonly PlainValue[], rest: string, whole: string): IchorError {
   const keys = [...new Set(values.flatMap((value) => (isRecord(value) ? Object.keys(value) : [])))];
   return new IchorError('not-found', `no layer of the config sets ${whole}`, {
     hint:
@@ -219,7 +219,7 @@ function unknownPath(values: readonly PlainValue[], rest: string, whole: string)
   });
 }
 
-function isNamed(document: Document, { kind, name }: DocumentName): boolean {
+function matchesDocumentName(document: Document, { kind, name }: DocumentName): boolean {
   return (document.kind ?? 'v1alpha1') === kind && document.name === name;
 }
 

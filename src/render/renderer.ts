@@ -15,7 +15,7 @@ import type { LoadedPatch, PatchPart } from '../talos/patch/load-patch.ts';
 import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
 import { createPatcher, type Patcher } from '../talos/patch/patch.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
-import { emittable, encodeTyped, type ConfigDocument } from '../talos/values/document.ts';
+import { toEmittable, encodeTyped, type ConfigDocument } from '../talos/values/document.ts';
 import { SharedValues } from '../talos/values/shared-values.ts';
 import { WrittenForms } from '../talos/values/written-forms.ts';
 import type { Emittable } from '../talos/yaml/emit.ts';
@@ -125,7 +125,7 @@ class TalosRenderer {
       ),
     );
     const warnings: string[] = [];
-    const steps: Step[] = [{ source: 'the keys of this file', documents: typed }];
+    const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
     for (const patch of node.patches) {
       const patched = withPatchErrors(patch, node, () => {
         const text = this.#olderPatches.adaptForNode(filledPatch(patch.text, this.#variables), node, typed, asDocument);
@@ -155,7 +155,7 @@ class TalosRenderer {
         return plainDocuments(all, writeContext);
       },
       get trees() {
-        return all.map((document) => emittable(document, writeContext));
+        return all.map((document) => toEmittable(document, writeContext));
       },
       get effective() {
         return effectiveConfig(plainDocuments(all, writeContext).map(({ value }) => value));
@@ -191,7 +191,7 @@ class TalosRenderer {
 
   #composeSetting({ fragments, isOwn }: Setting): LoadedPatch {
     if (isOwn === true) return this.#patcher.compose(fragments);
-    const key = textOf(fragments);
+    const key = fragmentsToJson(fragments);
     const known = this.#fragments.get(key);
     if (known !== undefined) return known;
     const patch = this.#patcher.compose(fragments);
@@ -207,13 +207,17 @@ class TalosRenderer {
 }
 
 /** A snapshot of the config, taken after the file's settings and after each patch. */
-interface Step {
+interface ConfigSnapshot {
   readonly source: string | Patch;
   readonly documents: readonly ConfigDocument[];
 }
 
 /** The error for a JSON patch on a multi-document config. It names each document's source, because earlier steps may have added documents. */
-function multiDocumentPatchError(base: readonly ConfigDocument[], steps: readonly Step[], talos: string): IchorError {
+function multiDocumentPatchError(
+  base: readonly ConfigDocument[],
+  steps: readonly ConfigSnapshot[],
+  talos: string,
+): IchorError {
   const sourceByKind = new Map(base.map(({ documentKind }) => [documentKind, 'Talos itself']));
   for (const { source, documents } of steps)
     for (const { documentKind } of documents)
@@ -233,7 +237,7 @@ function multiDocumentPatchError(base: readonly ConfigDocument[], steps: readonl
   );
 }
 
-function textOf(fragments: Setting['fragments']): string {
+function fragmentsToJson(fragments: Setting['fragments']): string {
   try {
     return JSON.stringify(fragments);
   } catch {

@@ -7,17 +7,17 @@ import type { NodeSpec } from '../spec/model.ts';
 export function representatives(nodes: readonly NodeSpec[]): readonly NodeSpec[] {
   const kinds = new Map<string, NodeSpec>();
   for (const node of nodes) {
-    const kind = kindOf(node);
+    const kind = groupingKey(node);
     if (!kinds.has(kind)) kinds.set(kind, node);
   }
   return [...kinds.values()];
 }
 
 /** Returns the grouping key of a node. Class and cluster patches are omitted, because the node's classes determine them. */
-function kindOf(node: NodeSpec): string {
+function groupingKey(node: NodeSpec): string {
   const { name, address, identity: _identity, origin: _origin, patches, volumes, proxmox, ...rest } = node;
   const own = patches.filter(({ origin }) => origin.layer.kind === 'node').map(({ text }) => text);
-  const written = JSON.stringify([rest, address.kind, own]) + textWithSizes([volumes, proxmox]);
+  const written = JSON.stringify([rest, address.kind, own]) + jsonWithBigints([volumes, proxmox]);
   return written.replaceAll(name, '').replaceAll(/[0-9]+/g, '0');
 }
 
@@ -25,6 +25,6 @@ function kindOf(node: NodeSpec): string {
  * Serialises values that contain bigint sizes, which JSON rejects. Kept separate, because the replacer would make all other values ten times
  * as slow to serialise.
  */
-function textWithSizes(values: readonly unknown[]): string {
+function jsonWithBigints(values: readonly unknown[]): string {
   return JSON.stringify(values, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
 }

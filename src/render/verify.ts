@@ -6,7 +6,7 @@ import type { SourcePosition } from '../base/errors.ts';
 import type { RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import { createPatchReader } from '../spec/patch-facts.ts';
-import { mayBeUnfilled, unfilledFinding, unfilledIn } from '../spec/unfilled.ts';
+import { mayBeUnfilled, unfilledFinding, findUnfilledValues } from '../spec/unfilled.ts';
 import type { Document } from '../talos/documents-text.ts';
 import { pathText, type ConfigFinding } from '../talos/documents/finding.ts';
 import type { ValidationMode } from '../talos/validate/rule.ts';
@@ -19,7 +19,7 @@ type Path = readonly (string | number)[];
 
 export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly Finding[] {
   const { node } = input;
-  const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: modeOf(node.platform) });
+  const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: validationModeFor(node.platform) });
   const places = new SourceLocator(input);
   const olderRuleWarnings = verdict.warnings.filter(({ isByOlderRules }) => isByOlderRules);
   const toFindings = (
@@ -58,14 +58,14 @@ function findUnfilledPlaceholders(
 ): readonly Finding[] {
   if (!mayBeUnfilled(rendered.config)) return [];
   return rendered.documents.flatMap((document) =>
-    unfilledIn(document.value, cluster.literal).map((one) =>
-      unfilledFinding(one, node.name, places.where(nameOf(document), one.path)),
+    findUnfilledValues(document.value, cluster.literal).map((one) =>
+      unfilledFinding(one, node.name, places.where(documentNameOf(document), one.path)),
     ),
   );
 }
 
 /** The validation mode that Talos uses on this platform. Only bare metal requires an install disk. */
-function modeOf(platform: string): ValidationMode {
+function validationModeFor(platform: string): ValidationMode {
   return platform === 'metal' || platform === 'container' ? platform : 'cloud';
 }
 
@@ -89,7 +89,7 @@ function messageAndHint(
   };
 }
 
-function nameOf({ kind, name }: Document): DocumentName {
+function documentNameOf({ kind, name }: Document): DocumentName {
   return { kind: kind ?? 'v1alpha1', ...(name === undefined ? {} : { name }) };
 }
 
@@ -117,27 +117,27 @@ class SourceLocator {
     for (let length = path.length; length >= 0; length -= 1) {
       const setter = findSourceLayer(this.#replay, document, path.slice(0, length));
       if (setter === undefined) continue;
-      if (setter.kind === 'patch') return this.#inPatch(document, path) ?? setter.origin.where;
+      if (setter.kind === 'patch') return this.#locateInPatch(document, path) ?? setter.origin.where;
       return setter.kind === 'spec' ? setter.origin?.where : undefined;
     }
     return undefined;
   }
 
   /** Finds the exact line within the patch. */
-  #inPatch(document: DocumentName, path: Path): SourcePosition | undefined {
+  #locateInPatch(document: DocumentName, path: Path): SourcePosition | undefined {
     const { documents } = createPatchReader()(this.#input.node);
     const same = documents.filter(({ kind, name }) => kind === document.kind && name === document.name);
     return same
       .toReversed()
-      .find(({ value }) => holds(value, path))
+      .find(({ value }) => hasPath(value, path))
       ?.place(path);
   }
 }
 
-function holds(value: unknown, path: Path): boolean {
+function hasPath(value: unknown, path: Path): boolean {
   const [key, ...rest] = path;
   if (key === undefined) return true;
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return false;
   const inner: unknown = Reflect.get(value, key);
-  return rest.length === 0 || holds(inner, rest);
+  return rest.length === 0 || hasPath(inner, rest);
 }

@@ -56,7 +56,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
   const problems: Problem[] = [];
   const error = (path: string, rule: RuleId, message: string): void =>
     void problems.push({ severity: 'error', rule, path, message });
-  if (bytesOf(cluster.secret) !== 32) {
+  if (base64ByteLength(cluster.secret) !== 32) {
     error(
       'cluster.secret',
       'bundle-cluster-secret',
@@ -79,10 +79,10 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
       `must hold exactly one of secretboxencryptionsecret and aescbcencryptionsecret; ${which}`,
     );
   }
-  if (secretbox !== undefined && bytesOf(secretbox) !== 32) {
+  if (secretbox !== undefined && base64ByteLength(secretbox) !== 32) {
     error('secrets.secretboxencryptionsecret', 'bundle-encryption-secret', 'must be 32 bytes in standard base64');
   }
-  if (aescbc !== undefined && ![16, 24, 32].includes(bytesOf(aescbc))) {
+  if (aescbc !== undefined && ![16, 24, 32].includes(base64ByteLength(aescbc))) {
     error(
       'secrets.aescbcencryptionsecret',
       'bundle-encryption-secret',
@@ -172,7 +172,7 @@ function checkLifetime(
 }
 
 /** The decoded length, or -1 if the text is not standard base64. */
-function bytesOf(text: string): number {
+function base64ByteLength(text: string): number {
   const bytes = Buffer.from(text, 'base64');
   return bytes.toString('base64') === text ? bytes.length : -1;
 }

@@ -35,20 +35,21 @@ export function bundleFromMachineConfig(text: string, file: string): Extraction 
     // Talos replaces secrets with asterisks for clients that may not read them.
     if (value !== undefined && value !== '' && !/^\*+$/.test(value)) found.set(place, value);
   };
-  takeLegacy(legacy, put);
+  extractFromLegacyConfig(legacy, put);
   for (const document of documents)
-    if (typeof document['kind'] === 'string') takeDocument(document['kind'], document, put);
+    if (typeof document['kind'] === 'string') extractFromDocument(document['kind'], document, put);
   const missing = REQUIRED_FIELDS.filter((place) => !found.has(place));
   if (!found.has('secrets.secretboxencryptionsecret') && !found.has('secrets.aescbcencryptionsecret')) {
     missing.push('secrets.secretboxencryptionsecret');
   }
-  if (missing.length === 0) return { kind: 'bundle', bundle: { ...bundleOf(found), ...rotatedKeys(documents) } };
+  if (missing.length === 0)
+    return { kind: 'bundle', bundle: { ...bundleFromFields(found), ...rotatedKeys(documents) } };
   return {
     kind: 'partial',
     machineType,
     found: [...found.keys()],
     missing,
-    explanation: explain(file, machineType, text),
+    explanation: explainMissingSecrets(file, machineType, text),
   };
 }
 
@@ -133,7 +134,7 @@ const REQUIRED_FIELDS = [
   'certs.os.key',
 ];
 
-type Put = (place: string, value: string | undefined) => void;
+type SetBundleField = (place: string, value: string | undefined) => void;
 type Document = Readonly<Record<string, unknown>>;
 
 function readDocuments(text: string, file: string): readonly Document[] {
@@ -152,7 +153,7 @@ function readDocuments(text: string, file: string): readonly Document[] {
   return documents;
 }
 
-function takeLegacy(config: Document, put: Put): void {
+function extractFromLegacyConfig(config: Document, put: SetBundleField): void {
   put('trustdinfo.token', textAt(config, 'machine', 'token'));
   put('certs.os.crt', textAt(config, 'machine', 'ca', 'crt'));
   put('certs.os.key', textAt(config, 'machine', 'ca', 'key'));
@@ -171,7 +172,7 @@ function takeLegacy(config: Document, put: Put): void {
 }
 
 /** Talos 1.14 documents hold plain PEM, whereas the legacy format holds base64-encoded PEM. */
-function takeDocument(kind: string, document: Document, put: Put): void {
+function extractFromDocument(kind: string, document: Document, put: SetBundleField): void {
   const pem = (...path: string[]): string | undefined => {
     const text = textAt(document, ...path);
     return text === undefined || !text.includes('-----BEGIN') ? undefined : encodePem(text);
@@ -182,7 +183,7 @@ function takeDocument(kind: string, document: Document, put: Put): void {
       put('cluster.secret', textAt(document, 'clusterSecret'));
       break;
     case 'KubeAPIServerCAConfig':
-      put('certs.k8s.crt', pem('issuingCA', 'cert') ?? firstAccepted(document));
+      put('certs.k8s.crt', pem('issuingCA', 'cert') ?? firstAcceptedCa(document));
       put('certs.k8s.key', pem('issuingCA', 'key'));
       break;
     case 'KubeAggregatorCAConfig':
@@ -197,7 +198,7 @@ function takeDocument(kind: string, document: Document, put: Put): void {
       put('certs.k8sserviceaccount.key', pem('issuer', 'privateKey'));
       break;
     case 'KubeEtcdEncryptionConfig':
-      takeEncryption(document, put);
+      extractEncryptionKey(document, put);
       break;
   }
 }
@@ -212,13 +213,13 @@ function rotatedKeys(documents: readonly Document[]): Pick<SecretsBundle, 'ichor
   return { ichor: { secretsKeyName: first.name, retired } };
 }
 
-function firstAccepted(document: Document): string | undefined {
+function firstAcceptedCa(document: Document): string | undefined {
   const [first]: readonly unknown[] = Array.isArray(document['acceptedCAs']) ? document['acceptedCAs'] : [];
   return typeof first === 'string' ? encodePem(first) : undefined;
 }
 
 /** Like talosctl 1.14, finds the first resource that covers Secrets, and reads the first key of its first provider. */
-function takeEncryption(document: Document, put: Put): void {
+function extractEncryptionKey(document: Document, put: SetBundleField): void {
   const config = document['config'];
   const resources = listAt(isRecord(config) ? config['resources'] : undefined);
   const covering = resources.find(
@@ -232,7 +233,7 @@ function takeEncryption(document: Document, put: Put): void {
   }
 }
 
-function bundleOf(found: ReadonlyMap<string, string>): SecretsBundle {
+function bundleFromFields(found: ReadonlyMap<string, string>): SecretsBundle {
   const at = (place: string): string => found.get(place) ?? '';
   const pair = (name: string) => ({ crt: at(`certs.${name}.crt`), key: at(`certs.${name}.key`) });
   const secretbox = found.get('secrets.secretboxencryptionsecret');
@@ -255,7 +256,7 @@ function bundleOf(found: ReadonlyMap<string, string>): SecretsBundle {
   };
 }
 
-function explain(file: string, machineType: string | undefined, text: string): string {
+function explainMissingSecrets(file: string, machineType: string | undefined, text: string): string {
   if (machineType === 'worker') {
     return `${file} is a worker. A worker has the tokens and CA certificates, but the private keys are on control planes only. Use a control plane, its config, or a backup of the bundle.`;
   }

@@ -59,8 +59,8 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
   if (text === undefined) return undefined;
   const loaded = await readBundle(text, options);
   const findings = checkBundle(loaded.bundle, options.now === undefined ? {} : { now: options.now });
-  const isOfTime = ({ rule }: Finding): boolean => TIME_RULES.has(rule);
-  const [broken] = findings.filter((finding) => !isOfTime(finding));
+  const isValidityFinding = ({ rule }: Finding): boolean => TIME_RULES.has(rule);
+  const [broken] = findings.filter((finding) => !isValidityFinding(finding));
   if (broken !== undefined) {
     throw new IchorError(
       'invalid-input',
@@ -69,7 +69,7 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
     );
   }
   const ending = findings
-    .filter(isOfTime)
+    .filter(isValidityFinding)
     .map(({ message, hint }) => `${options.path}: ${message}. ${hint ?? ''}`.trimEnd());
   return { ...loaded, warnings: [...loaded.warnings, ...ending] };
 }
@@ -134,7 +134,7 @@ export interface BundleDraft {
 
 /** Writes a new bundle. Throws `refused` if the file already exists, whatever its content. */
 export async function createBundle(options: CreateBundleOptions): Promise<LoadedBundle> {
-  if ((await readOptionalFile(options.path)) !== undefined) throw existsAlready(options.path);
+  if ((await readOptionalFile(options.path)) !== undefined) throw bundleExistsError(options.path);
   return (await draftBundle(options)).keep();
 }
 
@@ -160,14 +160,14 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
     bundle: { draft: bundle.draft, whole },
     async keep() {
       const draft = await written;
-      if (!(await createPrivateFile(path, draft.text))) throw existsAlready(path);
+      if (!(await createPrivateFile(path, draft.text))) throw bundleExistsError(path);
       const warnings = encryption === undefined ? await plaintextWarnings(path) : [];
       return { bundle: draft.whole, path, origin: 'created', isEncrypted: encryption !== undefined, warnings };
     },
   };
 }
 
-function existsAlready(path: string): IchorError {
+function bundleExistsError(path: string): IchorError {
   return new IchorError('refused', `${path} already exists; replacing it would lock you out of its cluster`, {
     hint: 'Use the existing bundle, or choose another path. If that bundle is no longer needed, remove it by hand.',
   });

@@ -16,7 +16,7 @@ export async function withFileEditLock<Result>(path: string, work: () => Promise
   }
 }
 
-const LONGEST_WAIT_MS = 10_000;
+const MAX_WAIT_MS = 10_000;
 const POLL_INTERVAL_MS = 20;
 
 /** Returns undefined if the lock cannot be acquired. The change then goes ahead unlocked instead of failing. */
@@ -25,7 +25,7 @@ async function lockBeside(path: string): Promise<(() => Promise<void>) | undefin
   const own = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
   const isGone = ({ pid, host }: LockOwner, isReused: boolean): boolean =>
     host === own.host && (isReused || !isProcessAlive(pid));
-  const deadline = monotonic(clock) + LONGEST_WAIT_MS;
+  const deadline = monotonic(clock) + MAX_WAIT_MS;
   while (monotonic(clock) < deadline) {
     try {
       const lock = await tryFileLock(join(dirname(path), `.${basename(path)}.lock`), own, isGone);

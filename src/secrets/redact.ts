@@ -11,8 +11,8 @@ export const REDACTED = '<redacted>';
 /** Redacting shorter values would blank out unrelated text. */
 const MIN_LENGTH = 4;
 /** The shortest piece of a longer secret that is worth hiding by itself. */
-const MIN_PIECE = 12;
-const PREFIX = MIN_LENGTH;
+const MIN_PIECE_LENGTH = 12;
+const PREFIX_LENGTH = MIN_LENGTH;
 
 export interface Redactor {
   redact(text: string): string;
@@ -23,9 +23,9 @@ export interface Redactor {
 
 export function createRedactor(values: Iterable<string>): Redactor {
   const byPrefix = new Map<string, string[]>();
-  for (const form of new Set([...values].flatMap(formsOf))) {
+  for (const form of new Set([...values].flatMap(encodedForms))) {
     if (form.length < MIN_LENGTH) continue;
-    const prefix = form.slice(0, PREFIX);
+    const prefix = form.slice(0, PREFIX_LENGTH);
     byPrefix.set(prefix, [...(byPrefix.get(prefix) ?? []), form]);
   }
   for (const forms of byPrefix.values()) forms.sort((a, b) => b.length - a.length);
@@ -61,7 +61,7 @@ export function secretValuesOf(bundle: SecretsBundle): readonly string[] {
   ];
 }
 
-function formsOf(value: string): readonly string[] {
+function encodedForms(value: string): readonly string[] {
   const pem = parsePem(value)[0] === undefined && /^[A-Za-z0-9+/]{40,}=*$/.test(value) ? decodePem(value) : value;
   const pieces = parsePem(pem)[0] === undefined ? tokenPieces(value) : pemLines(pem);
   const whole = [...new Set([value, pem])];
@@ -77,14 +77,14 @@ function formsOf(value: string): readonly string[] {
 function tokenPieces(value: string): readonly string[] {
   return /^[a-z0-9]{6}\.[a-z0-9]{16}$/.test(value)
     ? [value.slice(7)]
-    : value.split('\n').filter((line) => line.length >= MIN_PIECE);
+    : value.split('\n').filter((line) => line.length >= MIN_PIECE_LENGTH);
 }
 
 function pemLines(pem: string): readonly string[] {
   const blocks = parsePem(pem).filter((block) => block.label.endsWith('PRIVATE KEY'));
   return blocks.flatMap((block) => {
     const body = Buffer.from(block.der).toString('base64');
-    return [body, ...(body.match(/.{1,64}/g) ?? []).filter((line) => line.length >= MIN_PIECE)];
+    return [body, ...(body.match(/.{1,64}/g) ?? []).filter((line) => line.length >= MIN_PIECE_LENGTH)];
   });
 }
 
@@ -93,7 +93,7 @@ function pemLines(pem: string): readonly string[] {
  * neighbouring bytes.
  */
 function insideBase64(text: string): readonly string[] {
-  if (text.length < MIN_PIECE) return [];
+  if (text.length < MIN_PIECE_LENGTH) return [];
   const bytes = Buffer.from(text, 'utf8');
   const standard = [0, 1, 2].map((shift) => {
     const encoded = Buffer.concat([Buffer.alloc(shift), bytes])
@@ -121,9 +121,9 @@ function findForm(
   byPrefix: ReadonlyMap<string, readonly string[]>,
 ): { readonly start: number; readonly length: number } | undefined {
   if (byPrefix.size === 0) return undefined;
-  for (let start = from; start <= text.length - PREFIX; start += 1) {
+  for (let start = from; start <= text.length - PREFIX_LENGTH; start += 1) {
     const form = byPrefix
-      .get(text.slice(start, start + PREFIX))
+      .get(text.slice(start, start + PREFIX_LENGTH))
       ?.find((candidate) => text.startsWith(candidate, start));
     if (form !== undefined) return { start, length: form.length };
   }

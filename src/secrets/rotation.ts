@@ -43,7 +43,7 @@ async function newSecret(
   if (name === 'trustd-token' || name === 'bootstrap-token') return { key: generateToken(random) };
   if (name === 'secrets-key' || name === 'cluster-secret')
     return { key: Buffer.from(random.bytes(32)).toString('base64') };
-  const { key, crt } = presentSecret(bundle, name);
+  const { key, crt } = currentSecret(bundle, name);
   const algorithm = algorithmOf(readPrivateKey(decodePem(key)));
   if (crt === undefined) return { key: encodePem(await generateKey(algorithm)) };
   const [organization] = inspectCertificate(decodePem(crt)).organization;
@@ -56,7 +56,7 @@ async function newSecret(
   );
 }
 
-function presentSecret(bundle: SecretsBundle, name: SecretName): SecretValue {
+function currentSecret(bundle: SecretsBundle, name: SecretName): SecretValue {
   if (name !== 'secrets-key') return secretIn(bundle, name) ?? { key: '' };
   const { secret, ...rest } = currentEncryptionKey(bundle);
   return { key: secret, ...rest };
@@ -68,7 +68,7 @@ export function pendingRotations(bundle: SecretsBundle): readonly SecretChange[]
     const next = bundle.ichor?.rotation?.next[name];
     if (next === undefined) return [];
     const named = name === 'secrets-key' && ({ name: nextSecretsKeyName(bundle), provider: 'secretbox' } as const);
-    return { id: name, name, old: presentSecret(bundle, name), next: { ...next, ...named } };
+    return { id: name, name, old: currentSecret(bundle, name), next: { ...next, ...named } };
   });
 }
 
@@ -78,7 +78,7 @@ export function retirementsOf(bundle: SecretsBundle): readonly SecretChange[] {
     id: name,
     name: 'secrets-key',
     old: { key: secret, name, provider },
-    next: presentSecret(bundle, 'secrets-key'),
+    next: currentSecret(bundle, 'secrets-key'),
   }));
 }
 

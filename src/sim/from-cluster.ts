@@ -35,11 +35,15 @@ const DEFAULT_DISK_BYTES = 256 * GIB;
 export function machinesFor(cluster: Cluster, options: MachinesOptions = {}): readonly MachineDefinition[] {
   const seed = options.seed ?? cluster.name;
   return cluster.nodes.map((node, index) =>
-    machineFor(cluster, installingTo(node, options.installOf?.(node)), { index, seed, image: options.imageOf?.(node) }),
+    machineFor(cluster, withInstallTarget(node, options.installOf?.(node)), {
+      index,
+      seed,
+      image: options.imageOf?.(node),
+    }),
   );
 }
 
-function installingTo(node: NodeSpec, target: InstallTarget | undefined): NodeSpec {
+function withInstallTarget(node: NodeSpec, target: InstallTarget | undefined): NodeSpec {
   const { wipe, device, disk } = node.install;
   if (target?.kind === 'path') return { ...node, install: { wipe, device: target.path } };
   if (target === undefined || target.kind === 'none' || (device ?? disk) !== undefined) return node;
@@ -267,18 +271,18 @@ function diskFor(selector: DiskSelector, { isVm, bytes, number, seed, purpose }:
         : transport === 'mmc'
           ? `mmcblk${number}`
           : `sd${letter}`);
-  const serial = fill(selector.serial) ?? `S${hex(seed, `${purpose}/disk/${number}`, 5).toUpperCase()}`;
+  const serial = valueMatchingGlob(selector.serial) ?? `S${hex(seed, `${purpose}/disk/${number}`, 5).toUpperCase()}`;
   return {
     name,
     transport,
     ...(isLink && path !== undefined ? { links: [path] } : {}),
     sizeBytes: Math.ceil(sizeMatchingSelector(selector, bytes)),
-    model: fill(selector.model) ?? (transport === 'virtio' ? 'QEMU HARDDISK' : 'SIMULATED SSD'),
+    model: valueMatchingGlob(selector.model) ?? (transport === 'virtio' ? 'QEMU HARDDISK' : 'SIMULATED SSD'),
     rotational: selector.type === 'hdd',
     ...(transport === 'virtio' && selector.serial === undefined ? {} : { serial }),
-    wwid: fill(selector.wwid) ?? `naa.5${hex(seed, `${purpose}/wwid/${number}`, 7)}0`,
+    wwid: valueMatchingGlob(selector.wwid) ?? `naa.5${hex(seed, `${purpose}/wwid/${number}`, 7)}0`,
     ...(selector.uuid === undefined ? {} : { uuid: selector.uuid }),
-    ...(selector.modalias === undefined ? {} : { modalias: fill(selector.modalias) ?? '' }),
+    ...(selector.modalias === undefined ? {} : { modalias: valueMatchingGlob(selector.modalias) ?? '' }),
     ...busPathOf(selector, transport, number),
   };
 }
@@ -296,7 +300,7 @@ function virtioScsiDisk(name: string, link: string, bytes: number): DiskDefiniti
 
 /** The legacy selector has no virtio type, so it can recognise a virtio disk only by its bus path. */
 function busPathOf(selector: DiskSelector, transport: string, number: number): Pick<DiskDefinition, 'busPath'> {
-  if (selector.busPath !== undefined) return { busPath: fill(selector.busPath) ?? '' };
+  if (selector.busPath !== undefined) return { busPath: valueMatchingGlob(selector.busPath) ?? '' };
   return transport === 'virtio' ? { busPath: `/pci0000:00/0000:00:0${5 + number}.0/virtio${1 + number}` } : {};
 }
 
@@ -344,7 +348,7 @@ function sizeOf(value: unknown): number | undefined {
 }
 
 /** Returns a value that matches the glob pattern. */
-function fill(pattern: string | undefined): string | undefined {
+function valueMatchingGlob(pattern: string | undefined): string | undefined {
   return pattern?.replaceAll('*', '');
 }
 

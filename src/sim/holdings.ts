@@ -2,7 +2,7 @@
 import { IchorError } from '../base/errors.ts';
 import type { DiskHolding, MachineDefinition } from './definition.ts';
 
-const HOLDING_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr'] as const;
+const DISK_CONTENT_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr'] as const;
 
 /** An entry without a disk name applies to the first disk. `talosConfig` supplies the config in STATE for `talos` entries. */
 export function withInitialDiskContents(
@@ -10,30 +10,32 @@ export function withInitialDiskContents(
   holdings: readonly string[],
   talosConfig: (machine: string) => string | undefined,
 ): readonly MachineDefinition[] {
-  return holdings.map(parseHolding).reduce((changed, holding) => withHolding(changed, holding, talosConfig), machines);
+  return holdings
+    .map(parseDiskContentEntry)
+    .reduce((changed, holding) => withDiskContent(changed, holding, talosConfig), machines);
 }
 
-interface Holding {
+interface DiskContentEntry {
   readonly text: string;
   readonly machine: string;
   readonly disk?: string;
-  readonly kind: (typeof HOLDING_KINDS)[number];
+  readonly kind: (typeof DISK_CONTENT_KINDS)[number];
 }
 
-function parseHolding(text: string): Holding {
+function parseDiskContentEntry(text: string): DiskContentEntry {
   const match = /^([^/=]+)(?:\/([^=]+))?=(.+)$/.exec(text);
-  const kind = HOLDING_KINDS.find((candidate) => candidate === match?.[3]);
+  const kind = DISK_CONTENT_KINDS.find((candidate) => candidate === match?.[3]);
   const [, machine, disk] = match ?? [];
   if (machine === undefined || kind === undefined)
     throw new IchorError('invalid-input', `${text} is not a valid description of disk content`, {
-      hint: `Write NODE=KIND or NODE/DISK=KIND; kinds are ${HOLDING_KINDS.join(', ')}.`,
+      hint: `Write NODE=KIND or NODE/DISK=KIND; kinds are ${DISK_CONTENT_KINDS.join(', ')}.`,
     });
   return { text, machine, kind, ...(disk === undefined ? {} : { disk: disk.replace(/^\/dev\//, '') }) };
 }
 
-function withHolding(
+function withDiskContent(
   machines: readonly MachineDefinition[],
-  holding: Holding,
+  holding: DiskContentEntry,
   talosConfig: (machine: string) => string | undefined,
 ): readonly MachineDefinition[] {
   const machine = machines.find(({ name }) => name === holding.machine);
@@ -54,7 +56,7 @@ function withHolding(
   return machines.map((other) => (other === machine ? { ...machine, disks } : other));
 }
 
-function holdingOf({ kind }: Holding, config: string | undefined): DiskHolding {
+function holdingOf({ kind }: DiskContentEntry, config: string | undefined): DiskHolding {
   if (kind !== 'talos') return { kind };
   return { kind, ...(config === undefined ? {} : { config }) };
 }

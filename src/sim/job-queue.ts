@@ -8,21 +8,21 @@ export interface DueJob {
 }
 
 export class JobQueue {
-  readonly #firstOf = new Map<string, DueJob>();
+  readonly #nextJobByMachine = new Map<string, DueJob>();
 
-  note(machine: string, jobs: Machine['jobs']): void {
-    const first = firstOf(Object.entries(jobs).map(([job, at]) => ({ machine, job, at })));
-    if (first === undefined) this.#firstOf.delete(machine);
-    else this.#firstOf.set(machine, first);
+  setJobs(machine: string, jobs: Machine['jobs']): void {
+    const first = earliestJob(Object.entries(jobs).map(([job, at]) => ({ machine, job, at })));
+    if (first === undefined) this.#nextJobByMachine.delete(machine);
+    else this.#nextJobByMachine.set(machine, first);
   }
 
   /** The earliest job. Ties are broken by name, so the order is deterministic. */
   next(): DueJob | undefined {
-    return firstOf(this.#firstOf.values());
+    return earliestJob(this.#nextJobByMachine.values());
   }
 }
 
-function firstOf(jobs: Iterable<DueJob>): DueJob | undefined {
+function earliestJob(jobs: Iterable<DueJob>): DueJob | undefined {
   let first: DueJob | undefined;
   for (const job of jobs) if (first === undefined || isBefore(job, first)) first = job;
   return first;

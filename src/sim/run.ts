@@ -22,7 +22,7 @@ import { openPowerServer } from './transports/power-server.ts';
 import type { NodeSpec } from '../spec/model.ts';
 
 /** Whether the address belongs to this computer, which may run boot servers on several addresses. */
-function isOwn(host: string): boolean {
+function isLocalAddress(host: string): boolean {
   return Object.values(networkInterfaces()).some((list = []) => list.some(({ address }) => address === host));
 }
 
@@ -89,8 +89,8 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
   });
   const endFetches = fetchConfigs({
     simulation,
-    mayAsk: (host) =>
-      options.bindRealAddresses === true || (options.netboot !== undefined && isOwn(host)) || isLoopback(host),
+    isHostAllowed: (host) =>
+      options.bindRealAddresses === true || (options.netboot !== undefined && isLocalAddress(host)) || isLoopback(host),
     onConsole: (machine, line) => options.onConsole?.(machine, line),
   });
   const endNetboot =

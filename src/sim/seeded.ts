@@ -8,7 +8,7 @@ import { createMemo } from '../base/once.ts';
 export type Seed = string;
 
 /** Memoized, since every response about Nodes and pods needs the same ids. */
-const drawn = createMemo<string>(16_384);
+const seededValueCache = createMemo<string>(16_384);
 
 export function seededBytes(seed: Seed, purpose: string, length: number): Uint8Array {
   const out = new Uint8Array(length);
@@ -20,7 +20,9 @@ export function seededBytes(seed: Seed, purpose: string, length: number): Uint8A
 }
 
 export function seededHex(seed: Seed, purpose: string, length: number): string {
-  return drawn(`${seed}\n${purpose}\n${length}`, () => Buffer.from(seededBytes(seed, purpose, length)).toString('hex'));
+  return seededValueCache(`${seed}\n${purpose}\n${length}`, () =>
+    Buffer.from(seededBytes(seed, purpose, length)).toString('hex'),
+  );
 }
 
 /** A version 4 UUID. */

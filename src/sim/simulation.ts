@@ -123,7 +123,7 @@ class SimulationCore {
   constructor(options: SimulationOptions) {
     const { state } = options;
     const names = state === undefined ? options.machines.map(({ name }) => name) : Object.keys(state.machines);
-    if (new Set(names).size !== names.length) throw sameName();
+    if (new Set(names).size !== names.length) throw duplicateNameError();
     const namesNow = (): readonly string[] => this.#names;
     this.#names = names;
     this.#clock = options.clock;
@@ -167,7 +167,7 @@ class SimulationCore {
         this.#cancelTimer?.();
       },
     };
-    for (const [name, { jobs }] of Object.entries(this.#world.machines)) this.#jobs.note(name, jobs);
+    for (const [name, { jobs }] of Object.entries(this.#world.machines)) this.#jobs.setJobs(name, jobs);
     this.#schedule();
   }
 
@@ -185,7 +185,7 @@ class SimulationCore {
 
   #add(definition: MachineDefinition): void {
     const { name } = definition;
-    if (this.#names.includes(name)) throw sameName();
+    if (this.#names.includes(name)) throw duplicateNameError();
     this.#world = {
       ...this.#world,
       machines: { ...this.#world.machines, [name]: newMachine(definition, this.#world.seed) },
@@ -218,7 +218,7 @@ class SimulationCore {
     const turn = this.#turn(name, now);
     const value = transition(turn);
     let seen = this.#world.clusters;
-    this.#end(turn);
+    this.#commitTurn(turn);
     this.#reconcileMachine(name, now);
     for (let round = 0; round < 8 && this.#world.clusters !== seen; round += 1) {
       const affected = affectedMachines(seen, this.#world);
@@ -232,12 +232,12 @@ class SimulationCore {
     if (this.#world.machines[name]?.run === undefined) return;
     const turn = this.#turn(name, now);
     reconcile(turn);
-    this.#end(turn);
+    this.#commitTurn(turn);
   }
 
-  #end({ world, name }: Turn): void {
+  #commitTurn({ world, name }: Turn): void {
     const jobs = world.machines[name]?.jobs;
-    if (jobs !== this.#world.machines[name]?.jobs) this.#jobs.note(name, jobs ?? {});
+    if (jobs !== this.#world.machines[name]?.jobs) this.#jobs.setJobs(name, jobs ?? {});
     this.#world = world;
   }
 
@@ -300,7 +300,7 @@ class SimulationCore {
   }
 }
 
-function sameName(): IchorError {
+function duplicateNameError(): IchorError {
   return new IchorError('invalid-input', 'two simulated machines have the same name');
 }
 

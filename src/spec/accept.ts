@@ -5,7 +5,7 @@ import { byRule, RULES, whyNotAcceptable, type Rule } from '../reference/rules/r
 import type { Finding } from './finding.ts';
 import type { Acceptance, Cluster } from './model.ts';
 
-type Accepting = Pick<Cluster, 'accept' | 'originOf'>;
+type ClusterAcceptances = Pick<Cluster, 'accept' | 'originOf'>;
 
 /**
  * Downgrades each accepted finding to a notice with its reason. Errors are never accepted. Must run before the findings of several nodes are
@@ -14,7 +14,7 @@ type Accepting = Pick<Cluster, 'accept' | 'originOf'>;
 export function markAccepted({ accept }: Pick<Cluster, 'accept'>, findings: readonly Finding[]): readonly Finding[] {
   if (accept === undefined) return findings;
   return findings.map((finding) => {
-    const entry = accept.find((one) => covers(one, finding));
+    const entry = accept.find((one) => acceptsFinding(one, finding));
     return entry === undefined ? finding : { ...finding, severity: 'notice', accepted: entry.reason };
   });
 }
@@ -24,7 +24,7 @@ export function isAccepted({ accepted }: Finding): boolean {
 }
 
 /** Warns about `accept` entries that can never take effect. */
-export function invalidAcceptances(cluster: Accepting): readonly Finding[] {
+export function invalidAcceptances(cluster: ClusterAcceptances): readonly Finding[] {
   return (cluster.accept ?? []).flatMap(({ rule: name }, index): readonly Finding[] => {
     const rule = RULES.get(name);
     const why = rule === undefined ? 'Ichor has no such rule' : whyNotAcceptable(rule);
@@ -47,7 +47,7 @@ export function invalidAcceptances(cluster: Accepting): readonly Finding[] {
  * `examined`.
  */
 export function unusedAcceptances(
-  cluster: Accepting,
+  cluster: ClusterAcceptances,
   findings: readonly Finding[],
   examined: readonly Rule['about'][],
 ): readonly Finding[] {
@@ -74,7 +74,7 @@ export function unusedAcceptances(
   });
 }
 
-function covers({ rule: name, nodes }: Acceptance, finding: Finding): boolean {
+function acceptsFinding({ rule: name, nodes }: Acceptance, finding: Finding): boolean {
   if (finding.rule !== name || finding.severity === 'error') return false;
   const rule = RULES.get(name);
   if (rule === undefined || whyNotAcceptable(rule) !== undefined) return false;

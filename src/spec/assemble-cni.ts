@@ -3,20 +3,20 @@ import { isRecord, optional } from '../base/record.ts';
 import { mirrorOf } from './chart-mirror.ts';
 import type { Cni, CniWants } from './model.ts';
 import type { DocumentInput } from './schema/document.ts';
-import { beside } from './secret-reference.ts';
+import { resolveRelativeToFile } from './secret-reference.ts';
 
-type Written = NonNullable<NonNullable<DocumentInput['network']>['cni']>;
-type WrittenMap = Exclude<Written, string>;
+type CniInput = NonNullable<NonNullable<DocumentInput['network']>['cni']>;
+type CniMapInput = Exclude<CniInput, string>;
 
-export function cniOf(written: Written | undefined, file: string): Cni {
+export function cniOf(written: CniInput | undefined, file: string): Cni {
   if (written === undefined) return { kind: 'flannel' };
   if (written === 'flannel' || written === 'none') return { kind: written };
   if (typeof written === 'string') return { kind: 'none', install: { product: written } };
   if ('urls' in written) return { kind: 'custom', urls: written.urls };
-  return { kind: 'none', install: wantsOf(written, file) };
+  return { kind: 'none', install: assembleCniInstall(written, file) };
 }
 
-function wantsOf(written: Exclude<WrittenMap, { urls: string[] }>, file: string): CniWants {
+function assembleCniInstall(written: Exclude<CniMapInput, { urls: string[] }>, file: string): CniWants {
   if ('manifests' in written) return { product: 'manifests', manifests: resolveLocations(written.manifests, file) };
   if ('chart' in written) {
     const { name, repository, release, namespace = 'kube-system', version, values } = written.chart;
@@ -53,5 +53,5 @@ export function resolveLocations(places: readonly string[], file: string): reado
 
 /** Resolves a relative path. URLs are unchanged. */
 function resolveLocation(place: string, file: string): string {
-  return /^[a-z]+:\/\//.test(place) ? place : beside(file, place);
+  return /^[a-z]+:\/\//.test(place) ? place : resolveRelativeToFile(file, place);
 }

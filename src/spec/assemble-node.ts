@@ -8,7 +8,7 @@ import { byRule } from '../reference/rules/rules.ts';
 import { diskPathExpression } from '../talos/disk-path.ts';
 import { withMeta } from './assemble-meta.ts';
 import { virtualMachineOf } from './assemble-virtual-machine.ts';
-import { originAt, withV, type AssembleInput } from './assembly.ts';
+import { originAt, withVPrefix, type AssembleInput } from './assembly.ts';
 import { withDataDisk } from './data-disk.ts';
 import type { Finding } from './finding.ts';
 import { parseCidr, parseIp } from './ip.ts';
@@ -29,7 +29,7 @@ import type {
 import { withNodeValues } from './patch-variables.ts';
 import { powerOf } from './power.ts';
 import type { DiskInput, LinkInput, NodeInput, VolumeInput } from './schema/node.ts';
-import { beside, SECRET_HINT } from './secret-reference.ts';
+import { resolveRelativeToFile, SECRET_HINT } from './secret-reference.ts';
 import { isRelativeSize, parseSize } from './size.ts';
 import { treeAt, type Path } from './tree.ts';
 import { SYSTEM_DISK_LINK, type VirtualMachine } from './virtual-machine.ts';
@@ -65,8 +65,8 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     role: node.role ?? 'worker',
     classes: assembly.classes.get(name) ?? [],
     platform: node.platform ?? 'metal',
-    talos: withV(node.talos ?? assembly.document.talos),
-    kubernetes: withV(node.kubernetes ?? assembly.document.kubernetes),
+    talos: withVPrefix(node.talos ?? assembly.document.talos),
+    kubernetes: withVPrefix(node.kubernetes ?? assembly.document.kubernetes),
     address: addressOf(assembly),
     ...unmanagedFlags(node),
     ...optional('dnsName', node.dnsName),
@@ -111,7 +111,7 @@ function bootOf({ boot = {} }: NodeInput): BootPolicy {
     ...(server !== undefined && { server: server.replace(/\/+$/, '') }),
     ...(media !== undefined && {
       media: {
-        ...(media.talos !== undefined && { talos: withV(media.talos) }),
+        ...(media.talos !== undefined && { talos: withVPrefix(media.talos) }),
         ...(media.schematic !== undefined && { schematic: media.schematic }),
       },
     }),
@@ -373,7 +373,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
         patches.push({ text: item.value, origin: item.origin, ...(item.written && { written: item.written }) });
       continue;
     }
-    const path = beside(item.origin.where?.file ?? assembly.file, item.value.slice(1));
+    const path = resolveRelativeToFile(item.origin.where?.file ?? assembly.file, item.value.slice(1));
     const text = assembly.readFile(path);
     if (text === undefined) {
       report(assembly, ['patches', index], {

@@ -2,7 +2,7 @@
 import { derivedMac } from './made-identity.ts';
 import type { NodeSpec } from './model.ts';
 import type { NodeInput } from './schema/node.ts';
-import { beside, parseSecretReference } from './secret-reference.ts';
+import { resolveRelativeToFile, parseSecretReference } from './secret-reference.ts';
 import { parseSize } from './size.ts';
 import {
   PROXMOX_PORT,
@@ -27,7 +27,7 @@ export function virtualMachineOf(written: ProxmoxInput, file: string, owner: VmO
   const api = url === undefined ? undefined : apiOf({ url, token, tokenId, fingerprint, ca }, file);
   const devices = hostpci?.map(pciDeviceOf);
   const ignored = [
-    ...disks.flatMap(ignoredOfDisk).map((why) => ({ key: 'disks' as const, why })),
+    ...disks.flatMap(ignoredDiskMessages).map((why) => ({ key: 'disks' as const, why })),
     ...(devices ?? []).flatMap((device) => (device === undefined ? { key: 'hostpci' as const, why: RAW_DEVICE } : [])),
   ];
   return {
@@ -84,7 +84,7 @@ function dataDiskOf({ name, size, storage, backup }: DiskInput, index: number): 
     : [{ name: name ?? `data${index + 1}`, sizeBytes, ...withoutUndefined({ storage, backup }) }];
 }
 
-function ignoredOfDisk(disk: DiskInput, index: number): readonly string[] {
+function ignoredDiskMessages(disk: DiskInput, index: number): readonly string[] {
   if (disk.size === undefined) return [`disk ${index + 1} has no \`size\`, and is not created`];
   const unknown = Object.keys(disk).filter((key) => !['name', 'size', 'storage', 'backup'].includes(key));
   return unknown.map((key) => `\`${key}\` of disk ${index + 1} has no effect`);
@@ -119,7 +119,7 @@ export function apiOf(
       token: parseSecretReference(token, file),
       tokenId,
       fingerprint: fingerprint?.replaceAll(':', '').toLowerCase(),
-      ca: ca === undefined ? undefined : beside(file, ca),
+      ca: ca === undefined ? undefined : resolveRelativeToFile(file, ca),
     }),
   };
 }
@@ -128,10 +128,10 @@ function sizeOf(written: string | number | undefined): bigint | undefined {
   return written === undefined ? undefined : parseSize(String(written));
 }
 
-type Defined<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> };
+type WithoutUndefined<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> };
 
 /** Drops undefined values. Zod types optional keys as `T | undefined`, but the model requires them to be absent. */
-function withoutUndefined<T extends object>(written: T): Defined<T>;
+function withoutUndefined<T extends object>(written: T): WithoutUndefined<T>;
 function withoutUndefined(written: object): object {
   return Object.fromEntries(Object.entries(written).filter(([, value]) => value !== undefined));
 }

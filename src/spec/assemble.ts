@@ -5,15 +5,15 @@ import { readAddonFiles } from './addon-files.ts';
 import { cniOf, resolveLocations } from './assemble-cni.ts';
 import { assembleNode } from './assemble-node.ts';
 import { spreadOverHosts } from './assemble-virtual-machine.ts';
-import { originAt, withV, type AssembleInput } from './assembly.ts';
+import { originAt, withVPrefix, type AssembleInput } from './assembly.ts';
 import { backupOf } from './backup.ts';
-import { chartBeside } from './chart-mirror.ts';
+import { resolveChartPath } from './chart-mirror.ts';
 import { IPV4_RANGES } from './default-ranges.ts';
 import type { Finding } from './finding.ts';
 import type { Cluster, ClusterNetwork, Endpoint, Feature, Limits, NodeSpec, Wave } from './model.ts';
 import type { DocumentInput, FeatureInput } from './schema/document.ts';
 import { readWindow } from './schema/window.ts';
-import { beside } from './secret-reference.ts';
+import { resolveRelativeToFile } from './secret-reference.ts';
 import type { MapTree } from './tree.ts';
 import { readValuesFiles } from './values-files.ts';
 
@@ -35,9 +35,9 @@ export function assembleCluster(input: AssembleInput): {
     name: document.name,
     file,
     endpoint: endpointOf(document, tree, findings),
-    talos: withV(document.talos),
-    kubernetes: withV(document.kubernetes),
-    secrets: beside(file, document.secrets ?? DEFAULT_SECRETS),
+    talos: withVPrefix(document.talos),
+    kubernetes: withVPrefix(document.kubernetes),
+    secrets: resolveRelativeToFile(file, document.secrets ?? DEFAULT_SECRETS),
     network,
     scheduleOnControlPlanes: document.scheduling ?? false,
     certSANs: document.certSANs ?? [],
@@ -47,7 +47,10 @@ export function assembleCluster(input: AssembleInput): {
     features: featuresOf(input),
     ...(document.gitops && { gitops: document.gitops }),
     ...(document.keep && {
-      keep: { secrets: document.keep.secrets, file: beside(file, document.keep.file ?? 'kept.sops.yaml') },
+      keep: {
+        secrets: document.keep.secrets,
+        file: resolveRelativeToFile(file, document.keep.file ?? 'kept.sops.yaml'),
+      },
     }),
     ...(document.backup && { backup: backupOf(document.backup, file) }),
     ...(document.podImages && { podImages: podImagesOf(document.podImages) }),
@@ -194,7 +197,7 @@ function installOf(install: FeatureInstall, file: string): FeatureInstall {
   const { chart, manifests } = install;
   return {
     ...install,
-    ...(chart !== undefined && { chart: chartBeside(file, chart) }),
+    ...(chart !== undefined && { chart: resolveChartPath(file, chart) }),
     ...(manifests !== undefined && { manifests: [...resolveLocations(manifests, file)] }),
   };
 }

@@ -26,6 +26,6 @@ export function originAt(tree: MapTree, path: Path): Origin | undefined {
 }
 
 /** Internally, versions always have a `v` prefix. */
-export function withV(version: string): string {
+export function withVPrefix(version: string): string {
   return version.startsWith('v') ? version : `v${version}`;
 }

@@ -1,6 +1,6 @@
 /** The keys `chart` and `repository`, which make Ichor fetch an add-on's Helm chart from a mirror. */
 import { optional } from '../base/record.ts';
-import { beside } from './secret-reference.ts';
+import { resolveRelativeToFile } from './secret-reference.ts';
 
 export interface ChartMirror {
   /** The chart's name in the Helm repository, its URL, or a local path. */
@@ -19,15 +19,15 @@ export function mirrorOf(
 ): ChartMirror | undefined {
   if (chart === undefined && repository === undefined) return undefined;
   return {
-    ...(typeof chart === 'string' && { chart: chartBeside(file, chart) }),
+    ...(typeof chart === 'string' && { chart: resolveChartPath(file, chart) }),
     ...(typeof repository === 'string' && { repository }),
   };
 }
 
 /** Resolves the path of a chart. A resolved path always contains a slash, so that it cannot be mistaken for a chart name. */
-export function chartBeside(file: string, chart: string): string {
+export function resolveChartPath(file: string, chart: string): string {
   if (!isPath(chart) && !chart.startsWith('.')) return chart;
-  const path = beside(file, chart);
+  const path = resolveRelativeToFile(file, chart);
   return path.includes('/') ? path : `./${path}`;
 }
 

@@ -5,14 +5,14 @@ import { IchorError } from '../base/errors.ts';
 export function addPatch(text: string, node: string, patch: Readonly<Record<string, unknown>>): string {
   const document = parseDocument(text);
   const map = document.getIn(['nodes', node], true);
-  if (!isMap(map)) throw cannotEdit(node);
+  if (!isMap(map)) throw cannotEditError(node);
   const item = stringify(patch, { collectionStyle: 'flow', lineWidth: 0 }).trimEnd();
   const patches = map.get('patches', true);
   const edit =
     isSeq(patches) && patches.items.length > 0
       ? appendToPatches(patches, text, item)
       : insertPatchesKey(map, text, item);
-  if (edit === undefined || (patches !== undefined && !isSeq(patches))) throw cannotEdit(node);
+  if (edit === undefined || (patches !== undefined && !isSeq(patches))) throw cannotEditError(node);
   return text.slice(0, edit.at) + edit.newText + text.slice(edit.at);
 }
 
@@ -52,7 +52,7 @@ function lineEnd(text: string): string {
   return text.includes('\r\n') ? '\r\n' : '\n';
 }
 
-function cannotEdit(node: string): IchorError {
+function cannotEditError(node: string): IchorError {
   return new IchorError(
     'invalid-input',
     `the patches of ${node} are not a plain list in this file, so Ichor cannot add one`,

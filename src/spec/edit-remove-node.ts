@@ -10,18 +10,18 @@ export function removeNode(text: string, name: string): string {
       : undefined;
   const from = isScalar(pair?.key) ? pair.key.range?.[0] : undefined;
   const to = isNode(pair?.value) ? pair.value.range?.[1] : undefined;
-  if (from === undefined || to === undefined) throw cannotEdit(name);
+  if (from === undefined || to === undefined) throw cannotEditError(name);
   const start = text.lastIndexOf('\n', from - 1) + 1;
   // The parsed range includes trailing comment lines, but those belong to the next node.
   const own = text.slice(start, to).replace(/(?:\s*\n[ \t]*#[^\n]*)*\s*$/, '');
   const lineEnd = text.indexOf('\n', start + own.length);
   const edited = text.slice(0, start) + (lineEnd === -1 ? '' : text.slice(lineEnd + 1));
-  if (!isSameWithout(text, edited, name)) throw cannotEdit(name);
+  if (!isOnlyNodeRemoved(text, edited, name)) throw cannotEditError(name);
   return edited;
 }
 
 /** Checks that nothing else changed. The removed node may have defined an anchor, or been the only node. */
-function isSameWithout(before: string, after: string, name: string): boolean {
+function isOnlyNodeRemoved(before: string, after: string, name: string): boolean {
   const [was, is] = [parseDocument(before), parseDocument(after)];
   if (is.errors.length > 0) return false;
   was.deleteIn(['nodes', name]);
@@ -32,7 +32,7 @@ function isSameWithout(before: string, after: string, name: string): boolean {
   }
 }
 
-function cannotEdit(name: string): IchorError {
+function cannotEditError(name: string): IchorError {
   return new IchorError(
     'invalid-input',
     `Ichor cannot remove ${name} from the file: it shares a line or an anchor with something else, or is missing`,

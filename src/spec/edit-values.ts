@@ -43,7 +43,7 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
   const [from = 0, to = 0] = node?.range ?? [];
   const [key, ...inner] = keys;
   if (isMap(node) && key !== undefined && node.items.length > 0) {
-    const entry = `${key}: ${nested(inner, value)}`;
+    const entry = `${key}: ${nestedFlowMap(inner, value)}`;
     if (node.flow === true) return { from: from + 1, to: from + 1, newText: ` ${entry},` };
     // Insert directly below the parent key, so that no comment is separated from its entry.
     const at = from - (/(?:\r?\n[ \t]*(?:#.*)?)+$/.exec(text.slice(0, from))?.[0].length ?? 0);
@@ -59,9 +59,9 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
       hint: 'Nothing was written. Write it by hand.',
     });
   const quote = key === undefined ? (/^["']/.exec(text.slice(from, to))?.[0] ?? '') : '';
-  return { from, to, newText: `${quote}${nested(keys, value)}${quote}` };
+  return { from, to, newText: `${quote}${nestedFlowMap(keys, value)}${quote}` };
 }
 
-function nested([key, ...inner]: readonly string[], value: string): string {
-  return key === undefined ? value : `{ ${key}: ${nested(inner, value)} }`;
+function nestedFlowMap([key, ...inner]: readonly string[], value: string): string {
+  return key === undefined ? value : `{ ${key}: ${nestedFlowMap(inner, value)} }`;
 }

@@ -20,7 +20,7 @@ export function withMistakesCorrected(tree: MapTree, mistakes: readonly PlacedFi
 }
 
 /** Drops findings that report a value as missing when it was only removed for being invalid. */
-export function withoutFollowOn(findings: readonly Finding[], lost: UnreadableInput): readonly Finding[] {
+export function dropFollowOnFindings(findings: readonly Finding[], lost: UnreadableInput): readonly Finding[] {
   const droppedPaths = [
     ...lost.mistakes
       .filter(({ suggestedValue }) => suggestedValue === undefined)
@@ -33,7 +33,7 @@ export function withoutFollowOn(findings: readonly Finding[], lost: UnreadableIn
   const wrong = findings.flatMap(({ rule, where }) =>
     (rule === 'invalid-value' || rule === 'endpoint-form') && where ? [placeText(where)] : [],
   );
-  const lacksPatches = findings.some(({ rule }) => UNREAD_PATCHES.includes(rule));
+  const lacksPatches = findings.some(({ rule }) => UNREADABLE_PATCH_RULES.includes(rule));
   return findings.filter((finding) => {
     if (lacksPatches && PATCH_DEPENDENT_RULES.includes(finding.rule)) return false;
     const keys = MISSING_KEYS_BY_RULE[finding.rule];
@@ -41,7 +41,8 @@ export function withoutFollowOn(findings: readonly Finding[], lost: UnreadableIn
     if (finding.where !== undefined && wrong.includes(placeText(finding.where))) return false;
     const paths = finding.rule === 'missing-role' ? droppedPaths : [...droppedPaths, ...roleless];
     return !paths.some(
-      (path) => mayHold(path, keys) && (path[0] !== 'nodes' || finding.node === undefined || path[1] === finding.node),
+      (path) =>
+        mayContainKeys(path, keys) && (path[0] !== 'nodes' || finding.node === undefined || path[1] === finding.node),
     );
   });
 }
@@ -75,7 +76,7 @@ const MISSING_KEYS_BY_RULE: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Rules that report an unreadable patch. */
-const UNREAD_PATCHES = ['patch-without-at', 'patch-unreadable', 'file-not-found'];
+const UNREADABLE_PATCH_RULES = ['patch-without-at', 'patch-unreadable', 'file-not-found'];
 
 /** Rules that report a missing setting which an unreadable patch might contain. */
 const PATCH_DEPENDENT_RULES = [
@@ -87,7 +88,7 @@ const PATCH_DEPENDENT_RULES = [
 ];
 
 /** True if the removed path is one of `keys`, lies under one, or is a whole node or class. */
-function mayHold(path: Path, keys: readonly string[]): boolean {
+function mayContainKeys(path: Path, keys: readonly string[]): boolean {
   const isMachine = (path[0] === 'nodes' || path[0] === 'classes') && path.length <= 2;
   return isMachine || path.some((key) => keys.includes(plainKey(String(key))));
 }

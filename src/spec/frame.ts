@@ -12,7 +12,7 @@ export function codeFrame(
   where: SourcePosition,
   secrets: readonly SourcePosition[] = [],
 ): string | undefined {
-  const lines = masked(text.split(/\r?\n/), secrets);
+  const lines = maskSecrets(text.split(/\r?\n/), secrets);
   const from = where.column <= MAX_COLUMNS ? 0 : where.column - 1 - MAX_COLUMNS / 2;
   if (lines[where.line - 1] === undefined) return undefined;
   const first = Math.max(1, where.line - LINES_BEFORE);
@@ -21,7 +21,7 @@ export function codeFrame(
   const shown: string[] = [];
   for (let number = first; number <= last; number += 1) {
     shown.push(
-      `${number === where.line ? '>' : ' '} ${String(number).padStart(width)} | ${cut(lines[number - 1] ?? '', from)}`.trimEnd(),
+      `${number === where.line ? '>' : ' '} ${String(number).padStart(width)} | ${cropLine(lines[number - 1] ?? '', from)}`.trimEnd(),
     );
     if (number === where.line)
       shown.push(`  ${' '.repeat(width)} | ${' '.repeat(where.column - 1 - from + (from > 0 ? 1 : 0))}^`);
@@ -29,19 +29,19 @@ export function codeFrame(
   return shown.join('\n');
 }
 
-function cut(line: string, from: number): string {
-  const shown = printable(line.slice(from, from + MAX_COLUMNS));
+function cropLine(line: string, from: number): string {
+  const shown = replaceControlCharacters(line.slice(from, from + MAX_COLUMNS));
   return `${from > 0 && line.length > from ? '…' : ''}${shown}${line.length > from + MAX_COLUMNS ? '…' : ''}`;
 }
 
 /** Control characters in a user's file must not reach the terminal. */
-function printable(text: string): string {
+function replaceControlCharacters(text: string): string {
   // eslint-disable-next-line no-control-regex
   return text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '\ufffd');
 }
 
 /** Hides the rest of the line and any deeper-indented lines below it, because a secret may be a block scalar. */
-function masked(lines: readonly string[], secrets: readonly SourcePosition[]): readonly string[] {
+function maskSecrets(lines: readonly string[], secrets: readonly SourcePosition[]): readonly string[] {
   const result = [...lines];
   for (const { line, column } of secrets) {
     const text = lines[line - 1];

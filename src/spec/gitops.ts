@@ -4,7 +4,7 @@ import { mirrorOf, type ChartMirror } from './chart-mirror.ts';
 import type { Cluster, SecretReference } from './model.ts';
 import { resolveLocations } from './assemble-cni.ts';
 import { isRecord } from './patch-facts.ts';
-import { beside, parseSecretReference } from './secret-reference.ts';
+import { resolveRelativeToFile, parseSecretReference } from './secret-reference.ts';
 
 /** The oldest Kubernetes version that Flux 2.8 and later accept. */
 export const FLUX_OLDEST_KUBERNETES = '1.33';
@@ -65,22 +65,22 @@ export function gitOpsOf({ gitops = {}, file }: Cluster): { readonly argocd?: Ar
   };
 }
 
-type Written = Readonly<Record<string, unknown>>;
+type RawSettings = Readonly<Record<string, unknown>>;
 
-function argoCdOf(written: Written, file: string): ArgoCdWants {
+function argoCdOf(written: RawSettings, file: string): ArgoCdWants {
   const { values, labels, annotations, pullSecrets, recurse } = written;
   return {
     ...repositoryOf(written, file),
     ...optional('mirror', mirrorOf(written, file)),
     ...(isRecord(values) && { values }),
     ...(recurse === true && { recurse }),
-    ...(isRecord(labels) && { labels: textsOf(labels, Object.keys(labels)) }),
-    ...(isRecord(annotations) && { annotations: textsOf(annotations, Object.keys(annotations)) }),
+    ...(isRecord(labels) && { labels: pickStrings(labels, Object.keys(labels)) }),
+    ...(isRecord(annotations) && { annotations: pickStrings(annotations, Object.keys(annotations)) }),
     ...(isRecord(pullSecrets) && { pullSecrets: pullSecretsOf(pullSecrets, file) }),
   };
 }
 
-function pullSecretsOf(written: Written, file: string): readonly PullSecret[] {
+function pullSecretsOf(written: RawSettings, file: string): readonly PullSecret[] {
   return Object.entries(written).flatMap(([name, login]) => {
     if (!isRecord(login)) return [];
     const password = parseSecretReference(login['password'], file);
@@ -89,26 +89,26 @@ function pullSecretsOf(written: Written, file: string): readonly PullSecret[] {
   });
 }
 
-function fluxOf(written: Written, file: string): FluxWants {
-  return { ...repositoryOf(written, file), ...referencesOf(written, ['ageKey'], file) };
+function fluxOf(written: RawSettings, file: string): FluxWants {
+  return { ...repositoryOf(written, file), ...pickSecretReferences(written, ['ageKey'], file) };
 }
 
-function repositoryOf(written: Written, file: string): RepositoryWants {
+function repositoryOf(written: RawSettings, file: string): RepositoryWants {
   const { credentials, checkout, manifests } = written;
   return {
-    ...textsOf(written, ['version', 'repo', 'path', 'revision']),
-    ...(typeof checkout === 'string' && { checkout: beside(file, checkout) }),
+    ...pickStrings(written, ['version', 'repo', 'path', 'revision']),
+    ...(typeof checkout === 'string' && { checkout: resolveRelativeToFile(file, checkout) }),
     ...(Array.isArray(manifests) && { manifests: resolveLocations(manifests.map(String), file) }),
     ...(isRecord(credentials) && {
       credentials: {
-        ...textsOf(credentials, ['username', 'knownHosts']),
-        ...referencesOf(credentials, ['password', 'sshKey'], file),
+        ...pickStrings(credentials, ['username', 'knownHosts']),
+        ...pickSecretReferences(credentials, ['password', 'sshKey'], file),
       },
     }),
   };
 }
 
-function textsOf(written: Written, keys: readonly string[]): Readonly<Record<string, string>> {
+function pickStrings(written: RawSettings, keys: readonly string[]): Readonly<Record<string, string>> {
   return Object.fromEntries(
     keys.flatMap((key) => {
       const value = written[key];
@@ -117,8 +117,8 @@ function textsOf(written: Written, keys: readonly string[]): Readonly<Record<str
   );
 }
 
-function referencesOf(
-  written: Written,
+function pickSecretReferences(
+  written: RawSettings,
   keys: readonly string[],
   file: string,
 ): Readonly<Record<string, SecretReference>> {

@@ -18,7 +18,7 @@ type JsonObject = Readonly<Record<string, Json>>;
 /** Uses draft 7, which the YAML language server supports best. */
 export function clusterJsonSchema(): JsonObject {
   const generated: unknown = z.toJSONSchema(documentSchema, { target: 'draft-7', io: 'input', unrepresentable: 'any' });
-  const schema = layered(described(asJson(generated)));
+  const schema = withLayeringSyntax(withDescriptions(asJson(generated)));
   if (!isRecord(schema)) return {};
   // Only `ichor` is required, because a base file may supply everything else.
   return { ...schema, $id: SCHEMA_URL, required: ['ichor'] };
@@ -30,7 +30,7 @@ export function clusterJsonSchemaText(): string {
 }
 
 /** Gives each key the description and default of its reference entry. A shared definition is described where it is first used. */
-function described(root: Json): Json {
+function withDescriptions(root: Json): Json {
   if (!isRecord(root) || !isRecord(root['definitions'])) return root;
   const { definitions: plain, ...top } = root;
   const entries = new Map(schemaKeys().map(({ path, entry }) => [path, KEYS[entry]]));
@@ -64,16 +64,17 @@ function described(root: Json): Json {
 }
 
 /** Adds the layering syntax to every object: `key+` for lists, and `null` for optional keys. */
-function layered(schema: Json): Json {
-  if (Array.isArray(schema)) return schema.map(layered);
+function withLayeringSyntax(schema: Json): Json {
+  if (Array.isArray(schema)) return schema.map(withLayeringSyntax);
   if (!isRecord(schema)) return schema;
-  const inner = Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, layered(value)]));
+  const inner = Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, withLayeringSyntax(value)]));
   const { properties, required } = inner;
   if (!isRecord(properties)) return inner;
   const needed = Array.isArray(required) ? required : [];
   const extended: Record<string, Json> = {};
   for (const [key, value] of Object.entries(properties)) {
-    const known = key === 'hardware' ? fromCatalogue(value) : key === 'features' ? withFeatures(value) : value;
+    const known =
+      key === 'hardware' ? withHardwareCompletions(value) : key === 'features' ? withFeatures(value) : value;
     extended[key] = needed.includes(key) ? known : nullable(known);
     if (!needed.includes(key) && key !== 'extends' && isList(value))
       extended[`${key}+`] = { ...(isRecord(known) ? known : {}), description: `Appends to the inherited \`${key}\`.` };
@@ -93,7 +94,7 @@ function nullable(schema: Json): Json {
 }
 
 /** Adds the catalogue's profile names as completions for `hardware`. */
-function fromCatalogue(schema: Json): Json {
+function withHardwareCompletions(schema: Json): Json {
   return isRecord(schema) ? { ...schema, items: { type: 'string', enum: HARDWARE.map(({ name }) => name) } } : schema;
 }
 
@@ -106,7 +107,7 @@ function withFeatures(schema: Json): Json {
 }
 
 /** Options that every feature takes, defined once. */
-const SHARED: JsonObject = Object.fromEntries(
+const SHARED_FEATURE_OPTIONS: JsonObject = Object.fromEntries(
   ['nodes', 'nodes+', 'after', 'install'].map((key) => [
     key,
     { $ref: `#/definitions/feature/anyOf/1/properties/${key}` },
@@ -123,7 +124,10 @@ function featureSchema({ title, options }: FeatureDefinition): Json {
   ]);
   return {
     description: title,
-    anyOf: [{ type: ['boolean', 'null'] }, { type: 'object', properties: { ...Object.fromEntries(own), ...SHARED } }],
+    anyOf: [
+      { type: ['boolean', 'null'] },
+      { type: 'object', properties: { ...Object.fromEntries(own), ...SHARED_FEATURE_OPTIONS } },
+    ],
   };
 }
 

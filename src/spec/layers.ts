@@ -8,7 +8,7 @@ import { nearest } from '../catalog/nearest.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import { NO_LOAD_BALANCER_LABEL } from '../talos/generate/policies.ts';
 import type { Finding } from './finding.ts';
-import { mergeTrees, pickKeys, settleMap, withoutKeys } from './merge.ts';
+import { mergeTrees, pickKeys, finalizeMap, withoutKeys } from './merge.ts';
 import { parseTree } from './parse-tree.ts';
 import { replacedLists } from './replaced-lists.ts';
 import { plainKey, treeAt, type Entry, type MapTree, type Tree } from './tree.ts';
@@ -66,7 +66,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
   const classes = new Map<string, readonly string[]>();
   const classless = new Set<string>();
   const loadBalancerNodes = new Set<string>();
-  const nulls = new NullLedger();
+  const nulls = new NullTracker();
   checkClasses(tree, findings);
   const nodes = treeAt(tree, ['nodes']);
   const entries = new Map<string, Entry>();
@@ -81,17 +81,19 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     const mergedNode = mergeNodeLayers(tree, chain, node);
     const label = treeAt(mergedNode, ['labels', NO_LOAD_BALANCER_LABEL]);
     if (label?.kind === 'scalar' && label.value === null) loadBalancerNodes.add(name);
-    entries.set(name, { keyWhere: entry.keyWhere, value: settleMap(mergedNode, nulls.note) });
+    entries.set(name, { keyWhere: entry.keyWhere, value: finalizeMap(mergedNode, nulls.note) });
     findings.push(...replacedLists([tree, ...classLayers(tree, chain), node]));
   }
   // Nulls in a class are checked through the nodes that use the class.
-  const rest = settleMap(withoutKeys(tree, ['classes', 'nodes']), nulls.note);
+  const rest = finalizeMap(withoutKeys(tree, ['classes', 'nodes']), nulls.note);
   const settled = new Map(rest.entries);
   for (const key of ['classes', 'nodes']) {
     const entry = tree.entries.get(key);
     if (entry?.value.kind !== 'map') continue;
     const value =
-      key === 'nodes' ? settleMap({ ...entry.value, entries }, nulls.note) : settleMap(entry.value, () => undefined);
+      key === 'nodes'
+        ? finalizeMap({ ...entry.value, entries }, nulls.note)
+        : finalizeMap(entry.value, () => undefined);
     settled.set(key, { keyWhere: entry.keyWhere, value });
   }
   return {
@@ -104,7 +106,7 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
 }
 
 /** Tracks nulls by source position, because a null in a class may remove a value on one node and nothing on another. */
-class NullLedger {
+class NullTracker {
   readonly #removing = new Set<string>();
   readonly #all = new Map<string, { readonly key: string; readonly where: SourcePosition }>();
 

@@ -8,7 +8,7 @@ import type { RuleId } from '../reference/rules/rules.ts';
 import { markAccepted } from './accept.ts';
 import { assembleCluster } from './assemble.ts';
 import type { Finding } from './finding.ts';
-import { withMistakesCorrected, withoutFollowOn } from './follow-on.ts';
+import { withMistakesCorrected, dropFollowOnFindings } from './follow-on.ts';
 import { codeFrame } from './frame.ts';
 import { readLayers, resolveNodes, type ReadFile } from './layers.ts';
 import type { Cluster } from './model.ts';
@@ -34,7 +34,7 @@ export interface LoadResult {
 
 export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const sources = new Map<string, string>();
-  const readFile = recording(options.readFile, sources);
+  const readFile = recordingReader(options.readFile, sources);
   const layers = readLayers(options.path, readFile);
   const found: Finding[] = [...layers.findings];
   if (layers.tree === undefined) {
@@ -55,7 +55,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const mistakes = [...checked, ...hiddenBefore];
   found.push(...mistakes.map(({ finding }) => finding));
   const readable = withMistakesCorrected(correctedTree, hiddenBefore);
-  const assembled = await makeCluster({ ...options, readRecorded: readFile }, readable, leftOutPaths(mistakes));
+  const assembled = await makeCluster({ ...options, readRecorded: readFile }, readable, reportedPaths(mistakes));
   if (isWholeFile) found.push(...assembled.findings);
   const isWhole = !hasErrors(found);
   if (assembled.cluster !== undefined) {
@@ -67,11 +67,14 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   );
   const inOrder = (findings: readonly Finding[]): readonly Finding[] =>
     framed(
-      withoutFollowOn(markAccepted(assembled.cluster ?? {}, findings), { mistakes, classless: assembled.classless }),
+      dropFollowOnFindings(markAccepted(assembled.cluster ?? {}, findings), {
+        mistakes,
+        classless: assembled.classless,
+      }),
       sources,
       hidden,
     );
-  found.push(...invisibleIn(sources, found));
+  found.push(...invisibleCharacterFindings(sources, found));
   return {
     ...(isWhole && assembled.cluster && { cluster: assembled.cluster }),
     ...(assembled.cluster && { understood: assembled.cluster }),
@@ -85,7 +88,7 @@ export function hasErrors(findings: readonly Finding[]): boolean {
 }
 
 /** Keeps the text of every file that is read, for the code frames. */
-function recording(readFile: ReadFile, sources: Map<string, string>): ReadFile {
+function recordingReader(readFile: ReadFile, sources: Map<string, string>): ReadFile {
   return (path) => {
     const text = readFile(path);
     if (text !== undefined) sources.set(path, text);
@@ -93,20 +96,23 @@ function recording(readFile: ReadFile, sources: Map<string, string>): ReadFile {
   };
 }
 
-interface Checked {
+interface CheckedDocument {
   /** The validated document. Absent if schema validation found issues. */
   readonly document?: DocumentInput;
   readonly issues: readonly PlacedFinding[];
 }
 
-function checkDocument(tree: MapTree): Checked {
+function checkDocument(tree: MapTree): CheckedDocument {
   const result = documentSchema.safeParse(plainValue(tree), { jitless: true });
   if (result.success) return { document: result.data, issues: [] };
   return { issues: findingsOf(documentSchema, tree, result.error.issues) };
 }
 
 /** An invisible character is an error if its line has another error, which it probably caused. Otherwise it may be intended. */
-function invisibleIn(sources: ReadonlyMap<string, string>, found: readonly Finding[]): readonly Finding[] {
+function invisibleCharacterFindings(
+  sources: ReadonlyMap<string, string>,
+  found: readonly Finding[],
+): readonly Finding[] {
   const wrongLines = new Set(
     found.flatMap(({ severity, where }) => (severity === 'error' && where ? [`${where.file}\0${where.line}`] : [])),
   );
@@ -122,12 +128,10 @@ function invisibleIn(sources: ReadonlyMap<string, string>, found: readonly Findi
 }
 
 /** The paths already reported: invalid values, and the intended names of misspelt keys. */
-function leftOutPaths(checked: readonly PlacedFinding[]): ReadonlySet<string> {
+function reportedPaths(checked: readonly PlacedFinding[]): ReadonlySet<string> {
   return new Set(
     checked
-      .flatMap(({ path, suggestedPath: correctedTree }) =>
-        correctedTree === undefined ? [path] : [path, correctedTree],
-      )
+      .flatMap(({ path, suggestedPath }) => (suggestedPath === undefined ? [path] : [path, suggestedPath]))
       .map((path) => path.join('\0')),
   );
 }

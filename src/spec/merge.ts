@@ -6,7 +6,7 @@ import type { Entry, ListTree, MapTree, Tree } from './tree.ts';
 import { isNull, plainKey } from './tree.ts';
 
 /**
- * Merges `over` onto `under`. An unmatched `null` or `key+` is kept, because another layer may still be merged underneath; `settle` clears
+ * Merges `over` onto `under`. An unmatched `null` or `key+` is kept, because another layer may still be merged underneath; `finalizeTree` clears
  * them at the end.
  */
 export function mergeTrees(under: MapTree, over: MapTree): MapTree {
@@ -28,20 +28,20 @@ export function mergeTrees(under: MapTree, over: MapTree): MapTree {
 export type NullWatcher = (key: string, entry: Entry, removes: boolean) => void;
 
 /** Drops null entries and renames `key+` to `key`. */
-export function settleMap(tree: MapTree, onNull: NullWatcher): MapTree {
+export function finalizeMap(tree: MapTree, onNull: NullWatcher): MapTree {
   const entries = new Map<string, Entry>();
   for (const [key, entry] of tree.entries) {
     if (isNull(entry.value)) onNull(key, entry, entry.value.kind === 'scalar' && entry.value.removes === true);
-    else entries.set(plainKey(key), { keyWhere: entry.keyWhere, value: settle(entry.value, onNull) });
+    else entries.set(plainKey(key), { keyWhere: entry.keyWhere, value: finalizeTree(entry.value, onNull) });
   }
   return { ...tree, entries };
 }
 
-function settle(tree: Tree, onNull: NullWatcher): Tree {
+function finalizeTree(tree: Tree, onNull: NullWatcher): Tree {
   if (tree.kind === 'scalar') return tree;
   // Inside a list nothing is inherited: a null there is just an empty value.
-  if (tree.kind === 'list') return { ...tree, items: tree.items.map((item) => settle(item, () => undefined)) };
-  return settleMap(tree, onNull);
+  if (tree.kind === 'list') return { ...tree, items: tree.items.map((item) => finalizeTree(item, () => undefined)) };
+  return finalizeMap(tree, onNull);
 }
 
 /** A map with only the given keys (and their `+` forms). */
@@ -62,13 +62,13 @@ function mergeValues(below: Tree | undefined, over: Tree): Tree {
   return below.kind === 'map' && over.kind === 'map' ? mergeTrees(below, over) : over;
 }
 
-interface Appending {
+interface AppendOptions {
   readonly over: Entry;
   /** True if this or a lower layer uses the plain key, so the result is the complete list and no longer an append. */
   readonly isExact: boolean;
 }
 
-function appendEntry(entries: Map<string, Entry>, plain: string, { over, isExact }: Appending): void {
+function appendEntry(entries: Map<string, Entry>, plain: string, { over, isExact }: AppendOptions): void {
   const below = entries.get(plain) ?? entries.get(`${plain}+`);
   entries.delete(plain);
   entries.delete(`${plain}+`);

@@ -45,7 +45,7 @@ export function featuresOf(
   resolved: readonly ResolvedFeature[] = [],
 ): readonly NodeFeature[] {
   const own = cluster.features.filter(({ nodes }) => nodes.includes(node.name));
-  return inOrder(own).flatMap((feature) => {
+  return inDependencyOrder(own).flatMap((feature) => {
     const lookup = findFeature(feature.name);
     if (lookup.kind === 'unknown') return [];
     const source = resolved.find(({ name }) => name === feature.name) ?? feature;
@@ -65,7 +65,7 @@ export interface InstalledFeature {
 
 /** The features whose in-cluster components Ichor installs. */
 export function installedFeatures(cluster: Cluster): readonly InstalledFeature[] {
-  return inOrder(cluster.features).flatMap((feature) => {
+  return inDependencyOrder(cluster.features).flatMap((feature) => {
     const wants = addonInstallOptions(feature.options);
     if (wants === undefined) return [];
     const found = cluster.nodes.flatMap((node) =>
@@ -86,7 +86,7 @@ export interface FeatureManifests {
 
 /** The features' Kubernetes objects, in spec order. They are the same for every node. */
 export function manifestsOf(cluster: Cluster): readonly FeatureManifests[] {
-  return inOrder(cluster.features).flatMap((feature) => {
+  return inDependencyOrder(cluster.features).flatMap((feature) => {
     const lookup = findFeature(feature.name);
     const node = cluster.nodes.find(({ name }) => feature.nodes.includes(name));
     if (lookup.kind === 'unknown' || node === undefined) return [];
@@ -121,7 +121,7 @@ export function featureDependency(features: readonly Feature[], { options }: Fea
   return features.find(({ name }) => name === after);
 }
 
-function inOrder(features: readonly Feature[]): readonly Feature[] {
+function inDependencyOrder(features: readonly Feature[]): readonly Feature[] {
   const ordered: Feature[] = [];
   const visit = (feature: Feature, waiting: readonly Feature[]): void => {
     if (ordered.includes(feature) || waiting.includes(feature)) return;
@@ -165,26 +165,27 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
         const valueOf = (name: string): string => JSON.stringify((feature.ofNodes?.[name] ?? feature.options)[option]);
         return feature.nodes.filter((name) => valueOf(name) === valueOf(node.name)).length;
       },
-      oldestTalos: oldestOf(cluster.nodes.filter(({ name }) => feature.nodes.includes(name))) ?? node.talos,
+      oldestTalos: oldestTalosVersion(cluster.nodes.filter(({ name }) => feature.nodes.includes(name))) ?? node.talos,
     },
   };
 }
 
 /** Matches a patch that allows workloads on control planes, in the formats before and since Talos 1.14. */
-const OPENS_CONTROL_PLANE = /allowSchedulingOn\w+"?:\s*true|kubernetes\.io\/control-plane"?:\s*\{?\s*"?\$patch/;
+const ALLOWS_CONTROL_PLANE_SCHEDULING =
+  /allowSchedulingOn\w+"?:\s*true|kubernetes\.io\/control-plane"?:\s*\{?\s*"?\$patch/;
 
 function taintsOf(cluster: Cluster, { role, taints, patches }: NodeSpec): NonNullable<FeatureUse['node']['taints']> {
   const isReserved =
     role === 'controlplane' &&
     !cluster.scheduleOnControlPlanes &&
-    !patches.some(({ text }) => OPENS_CONTROL_PLANE.test(text));
+    !patches.some(({ text }) => ALLOWS_CONTROL_PLANE_SCHEDULING.test(text));
   return [
     ...(isReserved ? [{ key: CONTROL_PLANE_TAINT, effect: 'NoSchedule' }] : []),
     ...Object.entries(taints).flatMap(([key, { effect }]) => (effect === 'PreferNoSchedule' ? [] : { key, effect })),
   ];
 }
 
-function oldestOf(nodes: readonly NodeSpec[]): string | undefined {
+function oldestTalosVersion(nodes: readonly NodeSpec[]): string | undefined {
   return nodes.map(({ talos }) => talos).toSorted(compareVersions)[0];
 }
 

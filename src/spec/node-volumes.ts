@@ -35,12 +35,15 @@ function withPatches(node: NodeSpec): readonly DeclaredVolume[] {
     const key = `${kind}/${name}`;
     if (document.value['$patch'] === 'delete') volumes.delete(key);
     else
-      volumes.set(key, patched(volumes.get(key) ?? { name, kind, grow: false, disk: {}, isFromPatch: true }, document));
+      volumes.set(
+        key,
+        applyVolumePatch(volumes.get(key) ?? { name, kind, grow: false, disk: {}, isFromPatch: true }, document),
+      );
   }
   return [...volumes.values()];
 }
 
-function patched(volume: DeclaredVolume, { value }: PatchDocument): DeclaredVolume {
+function applyVolumePatch(volume: DeclaredVolume, { value }: PatchDocument): DeclaredVolume {
   const { minSize, maxSize, grow, diskSelector } = mapAt(value, 'provisioning');
   const match = valueAt(diskSelector, 'match');
   const [minSizeBytes, maxSizeBytes] = [minSize, maxSize].map((size) => parseSize(String(size)));

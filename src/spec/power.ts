@@ -3,7 +3,7 @@ import { optional } from '../base/record.ts';
 import { parseIp } from './ip.ts';
 import type { SecretReference } from './model.ts';
 import type { PowerInput } from './schema/power.ts';
-import { beside, parseSecretReference } from './secret-reference.ts';
+import { resolveRelativeToFile, parseSecretReference } from './secret-reference.ts';
 
 export interface PowerSpec {
   readonly wol?: { readonly broadcast?: string };
@@ -138,7 +138,7 @@ function deviceOf(
     ...parseDeviceAddress(kind, address),
     ...(secret && { login: { ...optional('username', pair?.username), secret } }),
     ...optional('fingerprint', fingerprint?.replaceAll(/^sha256[:=]|:/gi, '').toLowerCase()),
-    ...optional('ca', ca === undefined ? undefined : beside(file, ca)),
+    ...optional('ca', ca === undefined ? undefined : resolveRelativeToFile(file, ca)),
     ...optional('isInsecure', insecure),
     ...optional('system', system),
     ...optional('cipherSuite', cipherSuite),

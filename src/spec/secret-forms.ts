@@ -8,7 +8,7 @@ export interface DetectedSecret {
   readonly what: string;
 }
 
-interface Form extends Omit<DetectedSecret, 'text'> {
+interface SecretPattern extends Omit<DetectedSecret, 'text'> {
   /** The first capture group is the secret. */
   readonly pattern: RegExp;
 }
@@ -16,7 +16,7 @@ interface Form extends Omit<DetectedSecret, 'text'> {
 const PRIVATE_KEY = { name: 'PRIVATE_KEY', what: 'a private key' };
 const LOGIN = { name: 'PASSWORD', what: 'a login' };
 
-const FORMS: readonly Form[] = [
+const SECRET_PATTERNS: readonly SecretPattern[] = [
   { ...PRIVATE_KEY, pattern: /(-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?-----END [A-Z0-9 ]*PRIVATE KEY-----)/gs },
   // Base64-encoded PEM, as Talos and Kubernetes store keys. Certificates match too, and are filtered out later.
   { ...PRIVATE_KEY, pattern: /(LS0tLS1CRUdJTi[A-Za-z0-9+/]{40,}=*)/g },
@@ -29,7 +29,7 @@ const FORMS: readonly Form[] = [
 ];
 
 export function findSecretsByPattern(text: string): readonly DetectedSecret[] {
-  return FORMS.flatMap(({ pattern, name, what }) =>
+  return SECRET_PATTERNS.flatMap(({ pattern, name, what }) =>
     [...text.matchAll(pattern)].flatMap(([, found = '']) =>
       isReferenceText(found) || isCertificate(found) ? [] : [{ text: found, name, what }],
     ),

@@ -25,16 +25,16 @@ function parseReferenceTarget(
   if (key === 'exec') return execReference(content);
   if (typeof content !== 'string' || content === '') return undefined;
   if (key === 'env') return { kind: 'env', name: content };
-  if (key === 'file') return { kind: 'file', path: beside(file, content) };
+  if (key === 'file') return { kind: 'file', path: resolveRelativeToFile(file, content) };
   if (key !== 'sops') return undefined;
   const hash = content.lastIndexOf('#');
   return hash <= 0 || hash === content.length - 1
     ? undefined
-    : { kind: 'sops', path: beside(file, content.slice(0, hash)), key: content.slice(hash + 1) };
+    : { kind: 'sops', path: resolveRelativeToFile(file, content.slice(0, hash)), key: content.slice(hash + 1) };
 }
 
 /** Resolves `path` against the folder of `file`. */
-export function beside(file: string, path: string): string {
+export function resolveRelativeToFile(file: string, path: string): string {
   return isAbsolute(path) ? path : join(dirname(file), path);
 }
 

@@ -8,7 +8,7 @@ export function parseSize(text: string): bigint | undefined {
   const match = /^\s*(\d+)(?:\.(\d{1,9}))?\s*([KMGTP]?i?B?)\s*$/i.exec(text);
   if (match === null) return undefined;
   const [, whole = '', fraction = '', written = ''] = match;
-  const factor = factorOf(written);
+  const factor = bytesPerUnit(written);
   if (factor === undefined) return undefined;
   const scale = 10n ** BigInt(fraction.length);
   return (BigInt(whole + fraction) * factor) / scale;
@@ -31,7 +31,7 @@ export function relativeBytes(text: string, freeBytes: bigint): bigint {
 
 const SHARE = /^-?(\d+)%$/;
 
-function factorOf(written: string): bigint | undefined {
+function bytesPerUnit(written: string): bigint | undefined {
   const unit = written.toUpperCase();
   if (unit === '') return 1n;
   const full = unit.endsWith('B') ? unit : `${unit}B`;

@@ -106,11 +106,11 @@ interface TemplateNode {
 }
 
 function endpointLines(vip: string | undefined, first: TemplateNode): readonly string[] {
-  if (vip !== undefined) return [`endpoint: https://${bracketed(vip)}:6443 # the VIP`];
-  return [`endpoint: https://${bracketed(first.address)}:6443 # the control plane; with several, a VIP`];
+  if (vip !== undefined) return [`endpoint: https://${bracketIpv6(vip)}:6443 # the VIP`];
+  return [`endpoint: https://${bracketIpv6(first.address)}:6443 # the control plane; with several, a VIP`];
 }
 
-function bracketed(ip: string): string {
+function bracketIpv6(ip: string): string {
   return ip.includes(':') ? `[${ip}]` : ip;
 }
 

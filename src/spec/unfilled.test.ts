@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { unfilledIn } from './unfilled.ts';
+import { findUnfilledValues } from './unfilled.ts';
 
 function found(document: unknown, literal: readonly string[] = []): readonly string[] {
-  return unfilledIn(document, literal).map(({ path, text, kind }) => `${kind} ${path.join('.')} ${text}`);
+  return findUnfilledValues(document, literal).map(({ path, text, kind }) => `${kind} ${path.join('.')} ${text}`);
 }
 
 // @proves S1-13

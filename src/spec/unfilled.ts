@@ -6,7 +6,7 @@ import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
 import { isSecretVariable } from './secret-names.ts';
 
-export interface Unfilled {
+export interface UnfilledValue {
   readonly path: readonly (string | number)[];
   /** The unfilled text, such as `${TAILSCALE_AUTHKEY}` or `TS_AUTHKEY=`. Listing it under `literal:` suppresses the finding. */
   readonly text: string;
@@ -14,16 +14,16 @@ export interface Unfilled {
 }
 
 /** Finds unfilled values in a config document or fragment, ignoring the texts in `literal`. */
-export function unfilledIn(document: unknown, literal: readonly string[] = []): readonly Unfilled[] {
+export function findUnfilledValues(document: unknown, literal: readonly string[] = []): readonly UnfilledValue[] {
   const literals = new Set(literal);
   const known = new Set(environmentOf(document).map((entry) => entry.split('=')[0] ?? ''));
   return placeholdersIn(document, [], known)
-    .concat(emptyIn(document))
+    .concat(findEmptyVariables(document))
     .filter(({ text }) => !literals.has(text));
 }
 
 export function unfilledFinding(
-  { text, kind, path }: Unfilled,
+  { text, kind, path }: UnfilledValue,
   node: string,
   where: SourcePosition | undefined,
 ): Finding {
@@ -43,13 +43,13 @@ export function unfilledFinding(
             : `Write the value; for a secret, declare its source under \`variables\`. ${literalHint}`,
         };
   // Empty variables and placeholders in files or manifests may be intended. They are warnings, unless the name suggests a secret.
-  const mayBeIntended = kind === 'empty' || path.some((step) => PASSED_ON.has(step));
+  const mayBeIntended = kind === 'empty' || path.some((step) => PASS_THROUGH_KEYS.has(step));
   const severity = mayBeIntended && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
   return { severity, ...problem, node, ...(where === undefined ? {} : { where }) };
 }
 
 /** Keys whose values Talos passes on to other programs. */
-const PASSED_ON: ReadonlySet<string | number> = new Set(['content', 'contents', 'manifest', 'pod', 'pods']);
+const PASS_THROUGH_KEYS: ReadonlySet<string | number> = new Set(['content', 'contents', 'manifest', 'pod', 'pods']);
 
 const NODE_VALUES =
   'A patch can use ${ichor.node}, ${ichor.talos}, ${ichor.kubernetes} and, unless the address is `dhcp`, ${ichor.address}.';
@@ -70,7 +70,7 @@ const SHELL_VARIABLES: ReadonlySet<string> = new Set(['HOME', 'HOSTNAME', 'PATH'
 
 type Path = readonly (string | number)[];
 
-function placeholdersIn(value: unknown, path: Path, known: ReadonlySet<string>): readonly Unfilled[] {
+function placeholdersIn(value: unknown, path: Path, known: ReadonlySet<string>): readonly UnfilledValue[] {
   if (typeof value === 'string') {
     const text = value.includes('\n') ? placeholderInBlock(value, known) : placeholderInLine(value);
     return text === undefined ? [] : [{ path, text, kind: 'placeholder' }];
@@ -99,10 +99,10 @@ function placeholderInBlock(text: string, known: ReadonlySet<string>): string | 
 }
 
 /** Finds an extension's environment variables that were left empty. */
-function emptyIn(document: unknown): readonly Unfilled[] {
+function findEmptyVariables(document: unknown): readonly UnfilledValue[] {
   return environmentOf(document).flatMap((entry, index) =>
     /^[A-Za-z_][A-Za-z0-9_]*=$/.test(entry)
-      ? [{ path: ['environment', index], text: entry, kind: 'empty' } satisfies Unfilled]
+      ? [{ path: ['environment', index], text: entry, kind: 'empty' } satisfies UnfilledValue]
       : [],
   );
 }

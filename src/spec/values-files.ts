@@ -7,7 +7,7 @@ import { byRule } from '../reference/rules/rules.ts';
 import { originAt, type AssembleInput } from './assembly.ts';
 import type { Finding } from './finding.ts';
 import { valueAt } from './patch-facts.ts';
-import { beside } from './secret-reference.ts';
+import { resolveRelativeToFile } from './secret-reference.ts';
 import type { Path } from './tree.ts';
 
 /** Replaces each `values` that is a path or a list with the merged map. */
@@ -44,7 +44,7 @@ function documentsOf(
   findings: Finding[],
 ): readonly Fields[] {
   const where = originAt(tree, place)?.where;
-  const path = beside(where?.file ?? file, item.replace(/^@/, ''));
+  const path = resolveRelativeToFile(where?.file ?? file, item.replace(/^@/, ''));
   const none = (finding: Finding): readonly Fields[] => {
     findings.push({ ...(where && { where }), ...finding });
     return [];

@@ -12,7 +12,7 @@ const IP_SAMPLE = '192.0.2.213';
 const HOST_SAMPLE = `${TEXT_SAMPLE}.invalid`;
 
 /** The first pattern that matches `KIND.KEY.KEY=VALUE` wins. In VALUE, `#` is the variable. */
-const FORMS: readonly (readonly [RegExp, string])[] = [
+const SAMPLES_BY_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/(logging\.destinations\.endpoint|^KmsgLogConfig\.url)=#$/, `tcp://${HOST_SAMPLE}:514`],
   [/(peers|^EventSinkConfig)\.endpoint=#$/, `${IP_SAMPLE}:51820`],
   [/\.endpoint=#:/, IP_SAMPLE],
@@ -31,7 +31,7 @@ const FORMS: readonly (readonly [RegExp, string])[] = [
 export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
   return new Map(
     variableUses(cluster).flatMap(({ name, setting }) => {
-      const sample = FORMS.find(([pattern]) => pattern.test(setting))?.[1];
+      const sample = SAMPLES_BY_PATTERN.find(([pattern]) => pattern.test(setting))?.[1];
       return sample === undefined ? [] : [[name, sample] as const];
     }),
   );
@@ -62,7 +62,7 @@ function isSamePlace(one: SourcePosition | undefined, other: SourcePosition | un
 
 interface VariableUse {
   readonly name: string;
-  /** `KIND.KEY.KEY=VALUE`, as matched by `FORMS`. */
+  /** `KIND.KEY.KEY=VALUE`, as matched by `SAMPLES_BY_PATTERN`. */
   readonly setting: string;
   readonly where: SourcePosition | undefined;
   /** The start of the patch that uses the variable. */

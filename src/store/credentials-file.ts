@@ -28,7 +28,7 @@ const TMPFS = 0x01021994;
 
 export function writeCredentialsFile(
   content: string,
-  { env, folders = foldersOf(env) }: CredentialsFileOptions,
+  { env, folders = defaultFolders(env) }: CredentialsFileOptions,
 ): CredentialsFile {
   for (const folder of folders) removeAbandonedFiles(folder);
   const place = folders.find(isInMemory) ?? tmpdir();
@@ -39,7 +39,7 @@ export function writeCredentialsFile(
   return { path, remove: () => rmSync(own, { recursive: true, force: true }) };
 }
 
-function foldersOf(env: CredentialsFileOptions['env']): readonly string[] {
+function defaultFolders(env: CredentialsFileOptions['env']): readonly string[] {
   const { XDG_RUNTIME_DIR: runtime = '' } = env;
   return [...(runtime === '' ? [] : [runtime]), '/dev/shm', tmpdir()];
 }

@@ -32,7 +32,7 @@ export function createFileJournal(directory: string): Journal {
     return done;
   }
 
-  function begin(path: string): Batch {
+  function startBatch(path: string): Batch {
     const records: JournalRecord[] = [];
     const written = queue(async () => {
       openBatch = undefined;
@@ -47,8 +47,8 @@ export function createFileJournal(directory: string): Journal {
 
   return {
     append(cluster, record) {
-      const path = fileOf(directory, cluster, record.runId);
-      if (openBatch?.path !== path) openBatch = begin(path);
+      const path = runFilePath(directory, cluster, record.runId);
+      if (openBatch?.path !== path) openBatch = startBatch(path);
       openBatch.records.push(record);
       return openBatch.written;
     },
@@ -58,7 +58,7 @@ export function createFileJournal(directory: string): Journal {
       return runs.toSorted((left, right) => right.startedAt - left.startedAt);
     },
     read(cluster, runId) {
-      const path = fileOf(directory, cluster, runId);
+      const path = runFilePath(directory, cluster, runId);
       return queue(async () => {
         const records = await readRecords(path);
         for (const record of records) refuseNewerFormat(record, path, 1);
@@ -78,7 +78,10 @@ async function listRuns(
   const runs: RunSummary[] = [];
   for (const name of await namesIn(join(directory, toPathSegment(cluster), 'runs'))) {
     const runId = name.slice(0, -SUFFIX.length);
-    runs.push({ runId, startedAt: starts.get(runId) || timeOf(await firstRecord(fileOf(directory, cluster, runId))) });
+    runs.push({
+      runId,
+      startedAt: starts.get(runId) || timeOf(await firstRecord(runFilePath(directory, cluster, runId))),
+    });
   }
   return runs;
 }
@@ -127,7 +130,7 @@ async function appendLines(path: string, text: string, { flush }: AppendOptions)
   }
 }
 
-function fileOf(directory: string, cluster: string, runId: string): string {
+function runFilePath(directory: string, cluster: string, runId: string): string {
   return join(directory, toPathSegment(cluster), 'runs', `${toPathSegment(runId)}${SUFFIX}`);
 }
 

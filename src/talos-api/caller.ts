@@ -53,7 +53,7 @@ interface OpenStream {
 }
 
 /** A constant abort reason. Without one, every abort would allocate an exception with a stack trace. */
-const ENDED = 'the caller stopped reading the stream';
+const STREAM_ENDED_REASON = 'the caller stopped reading the stream';
 
 export class Caller {
   readonly #options: CallerOptions;
@@ -81,11 +81,17 @@ export class Caller {
     request: Omit<StreamCall<never>, 'kind' | 'run'>,
   ): Promise<readonly MessageShape<O>[]> {
     const messages: MessageShape<O>[] = [];
-    await this.#ready(request);
+    await this.#waitForProbe(request);
     const { controller, watch, end } = this.#open({ ...request, kind: 'finite' });
     const { signal } = controller;
     const read = async (): Promise<void> => {
-      const reply = await this.#options.channel.transport.stream(method, signal, undefined, this.#headers, only(input));
+      const reply = await this.#options.channel.transport.stream(
+        method,
+        signal,
+        undefined,
+        this.#headers,
+        singleMessageStream(input),
+      );
       for await (const message of reply.message) {
         watch.heard();
         messages.push(message);
@@ -96,28 +102,28 @@ export class Caller {
       await raceWithSignal(signal, read());
       return messages;
     } catch (reason) {
-      throw this.#failed(reason, request.call, signal);
+      throw this.#handleFailure(reason, request.call, signal);
     } finally {
       end();
     }
   }
 
   async unary<T>(request: UnaryCall<T>): Promise<T> {
-    await this.#ready(request);
+    await this.#waitForProbe(request);
     const { clock } = this.#options;
     const deadline = withDeadline(clock, request.options?.timeoutMs ?? request.deadlineMs, request.options?.signal);
     try {
       deadline.signal.throwIfAborted();
       return await raceWithSignal(deadline.signal, request.run({ signal: deadline.signal, headers: this.#headers }));
     } catch (reason) {
-      throw this.#failed(reason, request.call, deadline.signal);
+      throw this.#handleFailure(reason, request.call, deadline.signal);
     } finally {
       deadline.dispose();
     }
   }
 
   async *stream<T>(request: StreamCall<T>): AsyncGenerator<T, void, undefined> {
-    await this.#ready(request);
+    await this.#waitForProbe(request);
     const { controller, watch, end } = this.#open(request);
     let isOver = false;
     try {
@@ -133,10 +139,10 @@ export class Caller {
         yield next.value;
       }
     } catch (reason) {
-      throw this.#failed(reason, request.call, controller.signal);
+      throw this.#handleFailure(reason, request.call, controller.signal);
     } finally {
       end();
-      if (!isOver) controller.abort(ENDED); // The consumer broke out of its loop.
+      if (!isOver) controller.abort(STREAM_ENDED_REASON); // The consumer broke out of its loop.
     }
   }
 
@@ -159,7 +165,7 @@ export class Caller {
     return { controller, watch, end };
   }
 
-  #failed(reason: unknown, call: string, signal: AbortSignal | undefined): TalosApiError {
+  #handleFailure(reason: unknown, call: string, signal: AbortSignal | undefined): TalosApiError {
     const { node } = this.#options;
     if (this.#closed)
       return new TalosApiError('cancelled', `${node}: ${call} was stopped: the session was closed`, { cause: reason });
@@ -171,14 +177,14 @@ export class Caller {
   }
 
   /** Waits for a running liveness probe. The wait does not count towards the call's deadline. */
-  async #ready({ call, options }: Pick<UnaryCall<unknown>, 'call' | 'options'>): Promise<void> {
+  async #waitForProbe({ call, options }: Pick<UnaryCall<unknown>, 'call' | 'options'>): Promise<void> {
     const probe = this.#probe;
     if (probe === undefined) return;
     const signal = options?.signal;
     try {
       await (signal === undefined ? probe : raceWithSignal(signal, probe));
     } catch (reason) {
-      throw this.#failed(reason, call, signal);
+      throw this.#handleFailure(reason, call, signal);
     }
   }
 
@@ -250,7 +256,7 @@ export class Caller {
   }
 }
 
-async function* only<T>(message: T): AsyncGenerator<T> {
+async function* singleMessageStream<T>(message: T): AsyncGenerator<T> {
   yield message;
 }
 

@@ -63,7 +63,7 @@ export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOp
     async stream(method, signal, ...rest) {
       const [, header, input] = rest;
       if (method.methodKind !== 'server_streaming') return uploads().stream(method, signal, ...rest);
-      const answer = await open(method, header, await only(method.input, input), signal);
+      const answer = await open(method, header, await encodeFirstMessage(method.input, input), signal);
       const message = messagesOf(method.output, answer);
       return new Reply(true, method, message);
     },
@@ -108,7 +108,10 @@ async function* messagesOf<O extends DescMessage>(
   }
 }
 
-async function only<I extends DescMessage>(schema: I, input: AsyncIterable<MessageInitShape<I>>): Promise<Uint8Array> {
+async function encodeFirstMessage<I extends DescMessage>(
+  schema: I,
+  input: AsyncIterable<MessageInitShape<I>>,
+): Promise<Uint8Array> {
   for await (const message of input) return encode(schema, message);
   throw new StatusError('the request has no message to send', Code.Internal);
 }
@@ -169,13 +172,13 @@ class ResponseReader {
     stream.on('trailers', (headers) => {
       this.#trailers = headers;
     });
-    stream.on('data', (chunk: Buffer) => this.#take(chunk));
+    stream.on('data', (chunk: Buffer) => this.#consumeChunk(chunk));
     stream.on('end', () => {
-      if ((this.#trailers ?? this.#head)?.['grpc-status'] !== undefined) this.#finish(this.#verdict());
+      if ((this.#trailers ?? this.#head)?.['grpc-status'] !== undefined) this.#finish(this.#finalStatusError());
     });
     stream.on('error', (reason) => this.#finish(reason));
     stream.on('close', () => {
-      if (this.#end === undefined) this.#finish(this.#verdict());
+      if (this.#end === undefined) this.#finish(this.#finalStatusError());
     });
     if (signal?.aborted === true) this.#onAbort();
     else signal?.addEventListener('abort', this.#onAbort, { once: true });
@@ -209,7 +212,7 @@ class ResponseReader {
     this.#finish(this.#signal?.reason ?? new StatusError('the call was stopped', Code.Canceled));
   };
 
-  #take(chunk: Buffer): void {
+  #consumeChunk(chunk: Buffer): void {
     let rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     while (rest.length >= PREFIX_BYTES) {
       const length = rest.readUInt32BE(1);
@@ -242,7 +245,7 @@ class ResponseReader {
   }
 
   /** The error for the call's final status, or undefined if the status is OK. */
-  #verdict(): StatusError | undefined {
+  #finalStatusError(): StatusError | undefined {
     const status = Number(this.#head?.[constants.HTTP2_HEADER_STATUS] ?? 200);
     if (status !== 200) return new StatusError(`HTTP ${status}`, HTTP_CODES[status] ?? Code.Unknown);
     const statusHeaders = this.#trailers ?? this.#head;

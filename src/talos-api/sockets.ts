@@ -19,15 +19,15 @@ export interface SocketOptions {
    * Minimum wall-clock duration of a deadline, because a simulation can speed up its clock but not TLS handshakes. Default: 0 on a real
    * network or with a clock that waits for work, otherwise one second.
    */
-  readonly leastWallMs?: number;
+  readonly minWallMs?: number;
 }
 
 /** Talos' limit for both requests and responses. */
 const MAX_MESSAGE_BYTES = 32 * 1024 * 1024;
 
 export function createTalosConnector(options: SocketOptions): TalosConnector {
-  const { dialer, leastWallMs = clockCoversHandshakes(options) ? 0 : 1_000 } = options;
-  const clock = withMinimumWallTime(options.clock, leastWallMs);
+  const { dialer, minWallMs = clockCoversHandshakes(options) ? 0 : 1_000 } = options;
+  const clock = withMinimumWallTime(options.clock, minWallMs);
   const contexts = new SecureContexts();
   const specs = createSpecReader();
   return {

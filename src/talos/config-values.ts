@@ -11,14 +11,14 @@ import { plainValue } from './yaml/plain.ts';
  * never hit.
  */
 const MAX_CACHED_TEXTS = 16_384;
-const known = createMemo<readonly unknown[] | undefined>(MAX_CACHED_TEXTS);
+const valuesCache = createMemo<readonly unknown[] | undefined>(MAX_CACHED_TEXTS);
 
 /** Returns the non-empty documents in order, or undefined for invalid YAML. The result is shared and must not be modified. */
 export function configValues(config: string): readonly unknown[] | undefined {
   const values: unknown[] = [];
   // `---` at the start of a line always separates documents, even inside a quoted string.
   for (const text of config.split(/^---\n/m)) {
-    const read = known(text, () => readValues(text));
+    const read = valuesCache(text, () => readValues(text));
     if (read === undefined) return undefined;
     values.push(...read);
   }
@@ -38,18 +38,18 @@ function readValues(text: string): readonly unknown[] | undefined {
 }
 
 /** Talos passes the values under these keys through unchanged, so empty values such as `[]` or `emptyDir: {}` are meaningful. */
-export const VERBATIM =
+export const VERBATIM_KEYS =
   /^(extraConfig|config|configuration|baseRuntimeSpecOverrides|overrides|auditPolicy|pods?|webhook)$/;
 /** Keys whose empty map selects a type of encryption key. */
-const MARKERS: ReadonlySet<string> = new Set(['nodeID', 'tpm']);
+const KEY_TYPE_MARKERS: ReadonlySet<string> = new Set(['nodeID', 'tpm']);
 const emptySettings = new WeakSet<object>();
 
 function markMeaningfulEmpties(value: unknown, isVerbatim: boolean): void {
   if (typeof value !== 'object' || value === null) return;
   for (const [key, inner] of Object.entries(value)) {
     if (typeof inner !== 'object' || inner === null) continue;
-    if (Object.keys(inner).length > 0) markMeaningfulEmpties(inner, isVerbatim || VERBATIM.test(key));
-    else if (isVerbatim || MARKERS.has(key)) emptySettings.add(inner);
+    if (Object.keys(inner).length > 0) markMeaningfulEmpties(inner, isVerbatim || VERBATIM_KEYS.test(key));
+    else if (isVerbatim || KEY_TYPE_MARKERS.has(key)) emptySettings.add(inner);
   }
 }
 

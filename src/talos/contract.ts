@@ -83,7 +83,7 @@ export function hasHostDns(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.7');
 }
 
-export function namesClusterOnWorkers(contract: VersionContract): boolean {
+export function hasClusterNameOnWorkers(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.8');
 }
 
@@ -171,7 +171,7 @@ export function writesKubeSpanOff(minor: TalosMinor): boolean {
 }
 
 /** True before Talos 1.14. The 1.14 generator accepts just one custom CNI manifest, and no longer writes `cni: {name: none}`. */
-export function takesCniNames(minor: TalosMinor): boolean {
+export function supportsCniNames(minor: TalosMinor): boolean {
   return !isAtLeastMinor(minor, '1.14');
 }
 

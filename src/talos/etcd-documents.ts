@@ -47,7 +47,8 @@ export function etcdAsFields<Value>(documents: readonly Value[]): readonly (Valu
   return documents.flatMap((document): readonly (Value | Fields)[] => {
     const fields = fieldsOf(document);
     const cluster = fieldsOf(fields['cluster']);
-    if (isLegacy(document)) return [{ ...fields, cluster: { ...cluster, etcd: merged(cluster['etcd'], moved) } }];
+    if (isLegacy(document))
+      return [{ ...fields, cluster: { ...cluster, etcd: mergeEtcdFields(cluster['etcd'], moved) } }];
     if (!isEtcdDocument(document)) return [document];
     const left = documentOnlyKeys(fields);
     return left.length === 0 ? [] : [pick(fields, ['apiVersion', 'kind', ...left])];
@@ -76,7 +77,7 @@ export function etcdAsDocuments<Value>(given: readonly Value[]): readonly (Value
 }
 
 /** Merges etcd settings as Talos merges a patch: lists are appended, and arguments are replaced by name. */
-function merged(etcd: unknown, moved: Fields): Fields {
+function mergeEtcdFields(etcd: unknown, moved: Fields): Fields {
   const before = fieldsOf(etcd);
   const entries = Object.entries(moved).map(([key, value]) => {
     const old = before[key];

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { generateIdentity } from '../../src/secrets/age.ts';
 import { encryptSops } from '../../src/secrets/sops/file.ts';
 import { renderBundle } from '../../src/secrets/bundle.ts';
-import { sortFiles } from '../../src/spec/import/machine-configs.ts';
+import { classifyFiles } from '../../src/spec/import/machine-configs.ts';
 import { parseVariables } from '../../src/spec/import/talhelper/substitute.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
@@ -428,12 +428,12 @@ describe.each(['v1.11.6', 'v1.13.9'] as const)('ichor import talosctl of configs
       ].join('\n');
     write('mc.yaml', `${resource('v1alpha1')}\n---\n${resource('persistent')}\n`);
 
-    const { configs } = sortFiles([{ file: 'mc.yaml', text: readFileSync(join(folder, 'mc.yaml'), 'utf8') }]);
+    const { configs } = classifyFiles([{ file: 'mc.yaml', text: readFileSync(join(folder, 'mc.yaml'), 'utf8') }]);
     const said = await ichor(['import', 'talosctl', 'mc.yaml', '--output', 'json']);
 
     expect(configs).toHaveLength(1);
     expect(configs[0]?.documents.length).toBe(
-      sortFiles([{ file: 'c.yaml', text: config }]).configs[0]?.documents.length,
+      classifyFiles([{ file: 'c.yaml', text: config }]).configs[0]?.documents.length,
     );
     expect(JSON.stringify(json(said)['differences'])).not.toContain('"isSameMeaning":false');
   });

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from 'vitest';
 import { addonsOfSimulation } from '../../src/app/runs/addon-sources.ts';
 import { jsonValue } from '../../src/cli/output.ts';
 import { workerTaints } from '../../src/observe/facts/node-keys.ts';
-import { published } from '../../src/observe/inventory/published.ts';
+import { toPublished } from '../../src/observe/inventory/published.ts';
 import { generateIdentity } from '../../src/secrets/age.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound } from '../support/cluster-file.ts';
@@ -97,7 +97,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
     const file = {
       v: 1,
       cluster: 'home',
-      observation: published(observation),
+      observation: toPublished(observation),
       taints: workerTaints(cluster),
       ...seen,
       addons,

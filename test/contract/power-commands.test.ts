@@ -336,7 +336,7 @@ describe('ichor power boot --wipe', () => {
     const states = new Set<string>();
     const serve = async (): Promise<void> => {
       await server.refresh();
-      await server.takeSingleBoots();
+      await server.acknowledgeSingleBoots();
       states.add(server.stateOf('w-1'));
     };
     const timers = Array.from({ length: 20 }, (_, index) => sleep(clock, 3_000 * index).then(serve));

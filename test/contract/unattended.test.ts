@@ -1,7 +1,7 @@
 /** Unattended runs on simulated machines: what the runner does of a plan, and what it leaves. */
 import { beforeAll, expect, test } from 'vitest';
 import { classifyRunResult } from '../../src/app/gitops/attempt.ts';
-import { remainderOf } from '../../src/app/gitops/remainder.ts';
+import { describeRemainingWork } from '../../src/app/gitops/remainder.ts';
 import { cordonNode } from '../../src/kubernetes/drain/cordon.ts';
 import { convergeUnattended } from '../../src/lifecycle/apply/converge-operation.ts';
 import type { Plan } from '../../src/lifecycle/core/plan/plan.ts';
@@ -49,7 +49,7 @@ test('blank machines get no config, and etcd is not bootstrapped', async () => {
   const result = await run(home, 'all', false);
 
   expect([result.exit, home.changes(), home.births()]).toEqual([2, [], 0]);
-  expect(remainderOf(result.plan as Plan)).toMatchObject({
+  expect(describeRemainingWork(result.plan as Plan)).toMatchObject({
     state: 'held',
     message: expect.stringContaining('it installs Talos'),
   });
@@ -64,7 +64,7 @@ test('without a window a setting is applied, and an upgrade and a reboot are lef
     ['cp-1', 'w-1', 'w-2'].map((name) => `change-config/${name} done`),
   );
   expect(classifyRunResult(result, true)).toMatchObject({ kind: 'ended', hasChanged: true });
-  expect(remainderOf(result.plan as Plan)).toMatchObject({
+  expect(describeRemainingWork(result.plan as Plan)).toMatchObject({
     state: 'held',
     message: expect.stringContaining('the file has no maintenance window'),
     confirm: expect.arrayContaining(['reboot:cp-1', 'reboot:w-1']),
@@ -77,7 +77,7 @@ test("outside the window a cordon of a person's run is taken back, and allows no
   const result = await run(await workersAt('v1.13.9', 300));
 
   expect([await cordoned(), callsInTurn(home, 'Upgrade')]).toEqual([[], []]);
-  expect(remainderOf(result.plan as Plan)).toMatchObject({ state: 'waiting', confirm: ['skip:window'] });
+  expect(describeRemainingWork(result.plan as Plan)).toMatchObject({ state: 'waiting', confirm: ['skip:window'] });
 });
 
 test('a run for leftovers takes a cordon back, and upgrades nothing in an open window', async () => {
@@ -110,7 +110,7 @@ test.each([
   const result = await run(await edited(limits, { talos }, { confirmed }));
 
   expect([result.exit, result.outcomes]).toEqual([2, []]);
-  expect(remainderOf(result.plan as Plan)?.confirm).toEqual(confirmed);
+  expect(describeRemainingWork(result.plan as Plan)?.confirm).toEqual(confirmed);
 });
 
 test('a node that is off holds no change of the others back', async () => {
@@ -121,5 +121,8 @@ test('a node that is off holds no change of the others back', async () => {
     expect.arrayContaining(['cp-1', 'w-1']),
   );
   expect(classifyRunResult(result, true)).toMatchObject({ kind: 'ended' });
-  expect(remainderOf(result.plan as Plan)).toMatchObject({ state: 'waiting', message: 'waiting for w-2 to answer' });
+  expect(describeRemainingWork(result.plan as Plan)).toMatchObject({
+    state: 'waiting',
+    message: 'waiting for w-2 to answer',
+  });
 });

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
 import { configDifferences } from '../../src/spec/import/differences.ts';
-import { sortFiles } from '../../src/spec/import/machine-configs.ts';
-import { inDocuments } from '../../src/spec/import/talhelper/early-documents.ts';
+import { classifyFiles } from '../../src/spec/import/machine-configs.ts';
+import { migrateToDocuments } from '../../src/spec/import/talhelper/early-documents.ts';
 import { renderAsTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { howToBuild, real } from '../support/real.ts';
 import { BUNDLE_FILE, bundle, importProject, PROJECTS, projectNames } from '../support/talhelper-import.ts';
@@ -26,14 +26,16 @@ describe.skipIf(talhelper === undefined)(`talhelper 3.1.16 (${howToBuild('talhel
       cwd: join(PROJECTS, name),
     });
     const files = readdirSync(out).filter((file) => file !== 'talosconfig');
-    const { configs } = sortFiles(files.map((file) => ({ file, text: readFileSync(join(out, file), 'utf8') })));
+    const { configs } = classifyFiles(files.map((file) => ({ file, text: readFileSync(join(out, file), 'utf8') })));
     const { project } = await importProject(name);
 
     expect(configs).toHaveLength(project.nodes.length);
     for (const node of project.nodes) {
       const theirs = configs.find(({ file }) => file.endsWith(`${node.hostname}.yaml`));
-      const made = inDocuments(renderAsTalhelper(project, node, bundle), project.talos);
-      expect(configDifferences(node.hostname, inDocuments(theirs?.documents ?? [], project.talos), made)).toEqual([]);
+      const made = migrateToDocuments(renderAsTalhelper(project, node, bundle), project.talos);
+      expect(
+        configDifferences(node.hostname, migrateToDocuments(theirs?.documents ?? [], project.talos), made),
+      ).toEqual([]);
     }
   });
 });

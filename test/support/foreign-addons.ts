@@ -1,7 +1,7 @@
 /** Objects as Helm, Flux and Argo CD leave them in a cluster, for tests of what Ichor did not install. */
 import { merge } from '../../src/base/merge.ts';
 import type { Fields } from '../../src/base/record.ts';
-import { Kinds } from '../../src/kubernetes/addons/kinds.ts';
+import { KindResolver } from '../../src/kubernetes/addons/kinds.ts';
 import { referenceOf } from '../../src/kubernetes/addons/manifests.ts';
 import { encodeHelmRelease } from '../../src/kubernetes/helm-releases.ts';
 import type { Manifest, ObjectServer } from '../../src/kubernetes/port.ts';
@@ -107,7 +107,7 @@ export async function install(world: OperatorWorld, objects: readonly Manifest[]
 
 async function applyAll(server: ObjectServer, objects: readonly Manifest[]): Promise<void> {
   for (const one of objects) {
-    const address = await new Kinds(server).addressOf(referenceOf(one));
+    const address = await new KindResolver(server).addressOf(referenceOf(one));
     if (address === undefined) throw new Error(`the cluster has no kind ${one.kind}`);
     const manager = MANAGERS.find(([mark]) => JSON.stringify(one.metadata).includes(mark))?.[1] ?? 'kubectl';
     await server.apply(address, one, { manager, force: true });

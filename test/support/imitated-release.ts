@@ -1,11 +1,11 @@
 /** Writes a chart into a cluster in the format of Ichor 0.1.0 and 0.2.0, which applied the objects and wrote Helm's record themselves. */
 import { previewChart } from '../../src/addons/helm/commands.ts';
 import type { Helm } from '../../src/addons/helm/port.ts';
-import { findReleased } from '../../src/addons/live-addon.ts';
+import { findReleaseObjects } from '../../src/addons/live-addon.ts';
 import type { Recipe } from '../../src/addons/recipe.ts';
 import { recipeText } from '../../src/addons/recipes.ts';
 import { withHelmMarks } from '../../src/kubernetes/addons/claim.ts';
-import { Kinds } from '../../src/kubernetes/addons/kinds.ts';
+import { KindResolver } from '../../src/kubernetes/addons/kinds.ts';
 import { objectKey, referenceOf } from '../../src/kubernetes/addons/manifests.ts';
 import { encodeHelmRelease } from '../../src/kubernetes/helm-releases.ts';
 import type { KubernetesSession, Manifest } from '../../src/kubernetes/port.ts';
@@ -16,10 +16,10 @@ export async function writeImitatedRelease(session: KubernetesSession, helm: Hel
   if (recipe?.source.kind !== 'chart') throw new Error('the add-on has no chart');
   const { source, version, name: addon } = recipe;
   const { signal } = new AbortController();
-  const kinds = new Kinds(session.objects);
+  const kinds = new KindResolver(session.objects);
   const place = { name: source.release, namespace: source.namespace };
   const preview = await previewChart(helm, { ...source, version }, session, signal);
-  const found = await findReleased(kinds, [...preview.crds, ...preview.objects], place.namespace, signal);
+  const found = await findReleaseObjects(kinds, [...preview.crds, ...preview.objects], place.namespace, signal);
   const objects = found.map(({ applied }) => withHelmMarks(applied, place));
   const release = encodeHelmRelease({
     ...place,

@@ -9,7 +9,7 @@ import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { configDifferences, type ConfigDifference } from '../../src/spec/import/differences.ts';
 import { resolvedVariables } from '../../src/spec/import/secret-variables.ts';
-import { inDocuments } from '../../src/spec/import/talhelper/early-documents.ts';
+import { migrateToDocuments } from '../../src/spec/import/talhelper/early-documents.ts';
 import { importTalhelper, type ImportTools, type TalhelperImport } from '../../src/spec/import/talhelper/import.ts';
 import { renderAsTalhelper } from '../../src/spec/import/talhelper/made.ts';
 import { readProject, type Project } from '../../src/spec/import/talhelper/project.ts';
@@ -63,8 +63,8 @@ export function differencesOf({ project, imported, cluster }: ImportedProject): 
   return imported.nodes.flatMap(({ name, source }) =>
     configDifferences(
       name,
-      inDocuments(renderAsTalhelper(project, source, bundle), project.talos),
-      inDocuments(rendered.get(name)?.documents ?? [], project.talos),
+      migrateToDocuments(renderAsTalhelper(project, source, bundle), project.talos),
+      migrateToDocuments(rendered.get(name)?.documents ?? [], project.talos),
     ),
   );
 }

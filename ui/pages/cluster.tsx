@@ -1,6 +1,6 @@
 /** The frame of a cluster's pages: its state, the run in progress, and the tabs. */
 import type { ClusterSummary } from '../../src/server/ui/model.ts';
-import { Empty, Mark, Rollout, State, Tabs, When } from '../parts/basics.tsx';
+import { Empty, Mark, Rollout, State, Tabs, RelativeTime } from '../parts/basics.tsx';
 import { clusterLink } from '../route.ts';
 import { NodePage } from './node.tsx';
 import { Overview } from './overview.tsx';
@@ -37,7 +37,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
           {observedAt !== undefined && (
             <>
               {' '}
-              observed <When at={observedAt} />
+              observed <RelativeTime at={observedAt} />
             </>
           )}
         </span>
@@ -50,7 +50,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
         <a class="running" href={clusterLink(name, 'runs', run.id)}>
           <Mark tone="busy" />
           <span>
-            <b>{run.command}</b> is running, started <When at={run.startedAt} />
+            <b>{run.command}</b> is running, started <RelativeTime at={run.startedAt} />
           </span>
           <span class="link number">Follow the run</span>
         </a>

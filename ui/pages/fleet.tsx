@@ -1,7 +1,7 @@
 /** The fleet pages: a list of all clusters, and a list of all their nodes. */
 import type { ClusterSummary, FleetView, NodesView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Figures, Loaded, Notes, Prose, Rollout, State, When } from '../parts/basics.tsx';
+import { Figures, Loaded, Notes, Prose, Rollout, State, RelativeTime } from '../parts/basics.tsx';
 import { Table, type Column } from '../parts/list.tsx';
 import { NodeTable } from '../parts/node-table.tsx';
 import { clusterLink } from '../route.ts';
@@ -48,7 +48,7 @@ const COLUMNS: readonly Column<ClusterSummary>[] = [
   ],
   [
     'Backup',
-    ({ backupAt }) => (backupAt === undefined ? <span class="dim">-</span> : <When at={backupAt} />),
+    ({ backupAt }) => (backupAt === undefined ? <span class="dim">-</span> : <RelativeTime at={backupAt} />),
     'tight wide',
   ],
 ];

@@ -1,7 +1,7 @@
 /** One node: hardware, disks and services; its logs; its config. */
 import type { ClusterView, DiskView, NodeView, PodsView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Card, Empty, FactList, Loaded, Notes, State, Tabs, Tags, When } from '../parts/basics.tsx';
+import { Card, Empty, FactList, Loaded, Notes, State, Tabs, Tags, RelativeTime } from '../parts/basics.tsx';
 import { Table } from '../parts/list.tsx';
 import { clusterLink, pathOf } from '../route.ts';
 import { counted, percent, size } from '../words.ts';
@@ -111,7 +111,7 @@ function Pods({ path }: { readonly path: string }) {
       columns={[
         ['Pod', ({ name }) => name, 'name'],
         ['State', (pod) => <State of={pod} />, 'tight'],
-        ['Since', ({ since }) => (since === undefined ? '-' : <When at={since} />), 'tight wide'],
+        ['Since', ({ since }) => (since === undefined ? '-' : <RelativeTime at={since} />), 'tight wide'],
         ['Message', ({ message }) => message, 'dim wide'],
       ]}
       textOf={({ name, word, message }) => `${name} ${word} ${message}`}

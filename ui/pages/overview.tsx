@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ClusterSummary, ClusterView, DoctorView, NodeSummary } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Card, Empty, Figures, Loaded, Mark, Notes, Prose, State, Tags, When } from '../parts/basics.tsx';
+import { Card, Empty, Figures, Loaded, Mark, Notes, Prose, State, Tags, RelativeTime } from '../parts/basics.tsx';
 import { NodeTable } from '../parts/node-table.tsx';
 import { clusterLink, pathOf } from '../route.ts';
 import { counted } from '../words.ts';
@@ -37,7 +37,7 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
             ]}
           />
           <Alerts cluster={name} />
-          <Picture cluster={cluster} />
+          <ClusterDiagram cluster={cluster} />
           <Doctor name={name} isNeeded={summary.tone === 'bad' && summary.run === undefined} />
           <NodeTable nodes={cluster.nodes} />
           <Usage cluster={name} />
@@ -49,7 +49,7 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
   );
 }
 
-function Picture({ cluster: { nodes, vip, api, endpoint, etcd } }: { readonly cluster: ClusterView }) {
+function ClusterDiagram({ cluster: { nodes, vip, api, endpoint, etcd } }: { readonly cluster: ClusterView }) {
   const planes = nodes.filter(({ role }) => role === 'control plane');
   const workers = nodes.filter(({ role }) => role === 'worker');
   return (
@@ -138,7 +138,7 @@ function Diagnosis({ name }: { readonly name: string }) {
       aside={
         live.data && (
           <span class="dim">
-            examined <When at={live.data.at} />
+            examined <RelativeTime at={live.data.at} />
           </span>
         )
       }

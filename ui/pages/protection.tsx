@@ -1,7 +1,7 @@
 /** The pages for a cluster's backups and certificates. */
 import type { ProtectionView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
-import { Loaded, Notes, Prose, State, When } from '../parts/basics.tsx';
+import { Loaded, Notes, Prose, State, RelativeTime } from '../parts/basics.tsx';
 import { Table } from '../parts/list.tsx';
 import { pathOf } from '../route.ts';
 import { dateTime, size } from '../words.ts';
@@ -18,7 +18,7 @@ export function ProtectionPage({ cluster }: { readonly cluster: string }) {
             aside={<span class="dim mono wide">{place}</span>}
             columns={[
               ['Taken', ({ takenAt }) => dateTime(takenAt), 'tight'],
-              ['Age', ({ takenAt }) => <When at={takenAt} />, 'tight'],
+              ['Age', ({ takenAt }) => <RelativeTime at={takenAt} />, 'tight'],
               ['Size', ({ sizeBytes }) => size(sizeBytes), 'tight'],
               ['By', ({ source }) => source, 'tight wide'],
               ['Location', ({ location }) => location, 'mono dim fill wide'],
@@ -35,7 +35,8 @@ export function ProtectionPage({ cluster }: { readonly cluster: string }) {
               ['State', (one) => <State of={one} />, 'tight'],
               [
                 'Expires',
-                ({ expiresAt }) => (expiresAt === undefined ? <span class="dim">never</span> : <When at={expiresAt} />),
+                ({ expiresAt }) =>
+                  expiresAt === undefined ? <span class="dim">never</span> : <RelativeTime at={expiresAt} />,
                 'tight',
               ],
               ['Renewal', ({ renewal }) => <Prose text={renewal} />, 'dim wide'],

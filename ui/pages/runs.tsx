@@ -2,13 +2,13 @@
 import { roughDuration } from '../../src/base/duration.ts';
 import type { BootsView, RunSummary, RunsView, RunView } from '../../src/server/ui/model.ts';
 import { now, useLive } from '../api.ts';
-import { Loaded, Prose, State, When } from '../parts/basics.tsx';
+import { Loaded, Prose, State, RelativeTime } from '../parts/basics.tsx';
 import { Table } from '../parts/list.tsx';
 import { Timeline } from '../parts/timeline.tsx';
 import { clusterLink, pathOf } from '../route.ts';
 import { counted, duration, percent } from '../words.ts';
 
-function took({ startedAt, endedAt = now() }: RunSummary): string {
+function runDurationText({ startedAt, endedAt = now() }: RunSummary): string {
   return duration(Math.max(0, endedAt - startedAt));
 }
 
@@ -30,8 +30,8 @@ export function RunsPage({ cluster }: { readonly cluster: string }) {
               ),
             ],
             ['State', (run) => <State of={run} />, 'tight'],
-            ['Started', ({ startedAt }) => <When at={startedAt} />, 'tight'],
-            ['Took', took, 'tight wide'],
+            ['Started', ({ startedAt }) => <RelativeTime at={startedAt} />, 'tight'],
+            ['Took', runDurationText, 'tight wide'],
             ['Result', ({ message }) => <Prose text={message} />, 'dim wide'],
           ]}
           textOf={({ command, commit = '', word, message }) => `${command} ${commit} ${word} ${message}`}
@@ -85,13 +85,13 @@ function Headline({ run }: { readonly run: RunView }) {
       <h2>
         {run.command}
         <State of={run} />
-        <span class="dim number">{`${run.stepsDone} of ${counted(run.stepsAll, 'step')}, ${took(run)}`}</span>
+        <span class="dim number">{`${run.stepsDone} of ${counted(run.stepsAll, 'step')}, ${runDurationText(run)}`}</span>
       </h2>
       <span class={`meter ${run.tone}`} aria-hidden="true">
         <i style={{ width: percent(run.stepsDone, run.stepsAll) }} />
       </span>
       <p class="dim">
-        Started <When at={run.startedAt} />
+        Started <RelativeTime at={run.startedAt} />
         {run.endedAt === undefined && run.stepsAll > 0 && `, planned to take about ${roughDuration(run.estimateMs)}`}
       </p>
       {run.message !== '' && (

@@ -3,7 +3,7 @@ import type { AlertsView, AlertView } from '../../src/server/ui/model.ts';
 import { useLive } from '../api.ts';
 import { pathOf } from '../route.ts';
 import { dateTime, span } from '../words.ts';
-import { Loaded, Prose, State, When } from './basics.tsx';
+import { Loaded, Prose, State, RelativeTime } from './basics.tsx';
 import { Table } from './list.tsx';
 
 export function Alerts({ cluster }: { readonly cluster: string }) {
@@ -25,7 +25,7 @@ export function Alerts({ cluster }: { readonly cluster: string }) {
               'tight',
             ],
             ['State', (alert) => <State of={alert} />, 'tight'],
-            ['Began', (alert) => <Began of={alert} />, 'tight'],
+            ['Began', (alert) => <AlertStartTime of={alert} />, 'tight'],
             ['Summary', ({ text }) => <Prose text={text} />, 'dim wide fill'],
           ]}
           textOf={({ name, word, text }) => `${name} ${word} ${text}`}
@@ -36,10 +36,10 @@ export function Alerts({ cluster }: { readonly cluster: string }) {
   );
 }
 
-function Began({ of: { since, mayBeOlder, endedAt } }: { readonly of: AlertView }) {
+function AlertStartTime({ of: { since, mayBeOlder, endedAt } }: { readonly of: AlertView }) {
   return (
     <>
-      <When at={since} />
+      <RelativeTime at={since} />
       {mayBeOlder && <p class="dim">or earlier</p>}
       {endedAt !== undefined && <p class="dim">{`seen for ${span((endedAt - since) / 1000)}`}</p>}
     </>

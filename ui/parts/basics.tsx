@@ -56,7 +56,7 @@ export function Prose({ text }: { readonly text: string }) {
   return <>{text.split(/`([^`]+)`/).map((part, index) => (index % 2 === 0 ? part : <code>{part}</code>))}</>;
 }
 
-export function When({ at }: { readonly at: number }) {
+export function RelativeTime({ at }: { readonly at: number }) {
   return <time title={dateTime(at)}>{relative(at)}</time>;
 }
 

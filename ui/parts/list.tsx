@@ -5,7 +5,7 @@ import { Card, Empty } from './basics.tsx';
 
 const PAGE = 50;
 /** Lists with more items than this get a filter box. */
-const FEW = 8;
+const FILTER_THRESHOLD = 8;
 
 interface ListProps<T> {
   readonly title: string;
@@ -55,7 +55,7 @@ export function List<T>(props: ListProps<T> & { readonly children: (page: readon
       {label}
     </button>
   );
-  const hasFilter = items.length > FEW || filter !== '';
+  const hasFilter = items.length > FILTER_THRESHOLD || filter !== '';
   return (
     <Card
       title={title}

@@ -26,8 +26,8 @@ export function Usage({ cluster }: { readonly cluster: string }) {
                 'tight',
               ],
               ['Load (5 min)', ({ load, processors }) => <Load value={load?.[1]} processors={processors} />],
-              ['Memory', ({ memory }) => <Filled share={memory} />],
-              ['etcd database', ({ etcd }) => <Filled share={etcd} />, 'wide'],
+              ['Memory', ({ memory }) => <UsageMeter share={memory} />],
+              ['etcd database', ({ etcd }) => <UsageMeter share={etcd} />, 'wide'],
               ['Uptime', uptime, 'tight'],
             ]}
             textOf={({ name }) => name}
@@ -73,7 +73,7 @@ function Load({ value, processors }: { readonly value: number | undefined; reado
   return <Meter text={`${value.toFixed(2)} on ${counted(processors, 'CPU')}`} width={percent(value, processors)} />;
 }
 
-function Filled({ share }: { readonly share: Share | undefined }) {
+function UsageMeter({ share }: { readonly share: Share | undefined }) {
   if (share === undefined) return <>-</>;
   return (
     <Meter

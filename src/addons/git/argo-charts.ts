@@ -2,14 +2,14 @@
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import {
-  chartAt,
+  chartReference,
   resolveInRepository,
   valuesIn,
   type GitDocument,
   type GitFiles,
   type GitChart,
 } from './held-chart.ts';
-import { dependencies, dependenciesOf } from './outer-chart.ts';
+import { resolveDependencies, declaredDependencies } from './outer-chart.ts';
 
 export function argoCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap(({ file, fields }) => {
@@ -39,10 +39,17 @@ function chartsOf(application: Fields, { kind, file, files }: ManifestSource): r
     const { values, unknown } = valuesOf(helm, { sources, files, ...(folder === undefined ? {} : { folder }) });
     const found =
       folder !== undefined
-        ? dependencies(folder, files, values)
+        ? resolveDependencies(folder, files, values)
         : chart === undefined || repository === undefined
           ? []
-          : [{ chart: chartAt(chart, repository), ...(version === undefined ? {} : { version }), values, unknown: [] }];
+          : [
+              {
+                chart: chartReference(chart, repository),
+                ...(version === undefined ? {} : { version }),
+                values,
+                unknown: [],
+              },
+            ];
     return found.map((one) => ({
       place: `${kind} ${name} (${file})`,
       file,
@@ -68,7 +75,7 @@ function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
   const folders = [...files.keys()]
     .filter((file) => /(^|\/)Chart\.yaml$/.test(file))
     .map((file) => file.split('/').slice(0, -1).join('/'))
-    .filter((folder) => dependenciesOf(folder, files).length > 0 && matchesDirectoryPatterns(folder, patterns));
+    .filter((folder) => declaredDependencies(folder, files).length > 0 && matchesDirectoryPatterns(folder, patterns));
   if (folders.length === 0) return [template];
   const text = JSON.stringify(template);
   return folders.map((folder) => {

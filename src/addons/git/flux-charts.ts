@@ -1,9 +1,9 @@
 /** Charts that Flux installs: HelmReleases with their HelmRepository or OCIRepository. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import { chartAt, folderOf, resolveInRepository, isBelow, valuesIn } from './held-chart.ts';
+import { chartReference, folderOf, resolveInRepository, isBelow, valuesIn } from './held-chart.ts';
 import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
-import { dependencies } from './outer-chart.ts';
+import { resolveDependencies } from './outer-chart.ts';
 
 export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap((document) => {
@@ -21,7 +21,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
         ? single === undefined
           ? []
           : [{ ...single, values, unknown: [] }]
-        : dependencies(folder, files, values);
+        : resolveDependencies(folder, files, values);
     return found.map((one) => ({
       place: `HelmRelease ${name} (${file})`,
       file,
@@ -77,7 +77,7 @@ function sourceOf(spec: Fields, documents: readonly GitDocument[]): FoundSource 
   const [name, url] = [textField(chart, 'chart'), repository && textField(repository, 'url')];
   if (name === undefined || url === undefined || chart['sourceRef'] === undefined) return undefined;
   if (fieldsOf(chart['sourceRef'])['kind'] !== 'HelmRepository') return undefined;
-  return { chart: chartAt(name, url), ...versionField(textField(chart, 'version')) };
+  return { chart: chartReference(name, url), ...versionField(textField(chart, 'version')) };
 }
 
 function versionField(version: string | undefined): { readonly version?: string } {

@@ -4,7 +4,7 @@ import { documentsOf, type GitDocument, type GitFiles } from './held-chart.ts';
 
 /** Collects the `postBuild` variables. Undefined if no Kustomization substitutes variables. */
 export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<string, string> | undefined {
-  const orders = documents.flatMap(({ fields }) => {
+  const postBuilds = documents.flatMap(({ fields }) => {
     const spec = fieldsOf(fields['spec']);
     const isFlux = (textField(fields, 'apiVersion') ?? '').startsWith('kustomize.toolkit.fluxcd.io/');
     // A patch may add `postBuild` to other Kustomizations.
@@ -12,12 +12,14 @@ export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<st
       .filter(isRecord)
       .flatMap((patch) => documentsOf('', textField(patch, 'patch') ?? ''))
       .map((patch) => fieldsOf(fieldsOf(patch.fields['spec'])['postBuild']));
-    return isFlux ? [fieldsOf(spec['postBuild']), ...patches].filter((order) => Object.keys(order).length > 0) : [];
+    return isFlux
+      ? [fieldsOf(spec['postBuild']), ...patches].filter((postBuild) => Object.keys(postBuild).length > 0)
+      : [];
   });
-  if (orders.length === 0) return undefined;
+  if (postBuilds.length === 0) return undefined;
   const names = new Set(
-    orders.flatMap((order) =>
-      listField(order, 'substituteFrom')
+    postBuilds.flatMap((postBuild) =>
+      listField(postBuild, 'substituteFrom')
         .filter(isRecord)
         .flatMap((reference) => (reference['kind'] === 'ConfigMap' ? (textField(reference, 'name') ?? []) : [])),
     ),
@@ -27,18 +29,20 @@ export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<st
   );
   const entries = [
     ...maps.flatMap(({ fields }) => Object.entries(fieldsOf(fields['data']))),
-    ...orders.flatMap((order) => Object.entries(fieldsOf(order['substitute']))),
+    ...postBuilds.flatMap((postBuild) => Object.entries(fieldsOf(postBuild['substitute']))),
   ];
   return new Map(entries.map(([name, value]) => [name, String(value)]));
 }
 
 /** Substitutes the variables in all files. Variables whose value is not in Git stay as written. */
-export function fillIn(files: GitFiles, variables: ReadonlyMap<string, string>): GitFiles {
-  return new Map([...files].map(([file, text]) => [file, text.includes('${') ? filled(text, variables) : text]));
+export function substituteInFiles(files: GitFiles, variables: ReadonlyMap<string, string>): GitFiles {
+  return new Map(
+    [...files].map(([file, text]) => [file, text.includes('${') ? substituteInText(text, variables) : text]),
+  );
 }
 
-function filled(text: string, variables: ReadonlyMap<string, string>): string {
-  return text.replaceAll(/\$?\$\{([A-Za-z_]\w*)(?::?[=-]([^}]*))?\}/g, (whole, name: string, byDefault?: string) =>
-    whole.startsWith('$$') ? whole.slice(1) : (variables.get(name) ?? byDefault ?? whole),
+function substituteInText(text: string, variables: ReadonlyMap<string, string>): string {
+  return text.replaceAll(/\$?\$\{([A-Za-z_]\w*)(?::?[=-]([^}]*))?\}/g, (whole, name: string, defaultValue?: string) =>
+    whole.startsWith('$$') ? whole.slice(1) : (variables.get(name) ?? defaultValue ?? whole),
   );
 }

@@ -56,7 +56,7 @@ export function isBelow(folder: string, path: string): boolean {
 }
 
 /** A chart reference in Helm's form: an OCI chart is named by its URL. */
-export function chartAt(name: string, repository: string): Pick<ChartSource, 'chart' | 'repository'> {
+export function chartReference(name: string, repository: string): Pick<ChartSource, 'chart' | 'repository'> {
   const isRegistry = repository.startsWith('oci://') || !repository.includes('://');
   if (!isRegistry) return { chart: name, repository };
   const address = repository.replace(/^oci:\/\//, '').replace(/\/+$/, '');

@@ -8,10 +8,10 @@ import { gitOpsOf, type RepositoryWants } from '../../spec/gitops.ts';
 import { missingForTalos } from '../cilium.ts';
 import { argoCharts } from './argo-charts.ts';
 import { fluxCharts } from './flux-charts.ts';
-import { fillIn, fluxVariables } from './flux-variables.ts';
+import { substituteInFiles, fluxVariables } from './flux-variables.ts';
 import { documentsOf, folderOf, resolveInRepository, isBelow } from './held-chart.ts';
 import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
-import { dependencies } from './outer-chart.ts';
+import { resolveDependencies } from './outer-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
 
 export type CniInGit =
@@ -50,7 +50,7 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const { wants, repository } = both;
   const documents = documentsIn(files);
   const variables = fluxVariables(documents);
-  const texts = variables === undefined ? files : fillIn(files, variables);
+  const texts = variables === undefined ? files : substituteInFiles(files, variables);
   const known = variables === undefined ? documents : documentsIn(texts);
   const named = [argoCharts, fluxCharts, kustomizeCharts]
     .flatMap((read) => read(known, texts))
@@ -71,7 +71,7 @@ function findUninstalledWrapperChart(name: string, files: GitFiles): CniInGit {
   const found = [...files.keys()].find(
     (file) =>
       /(^|\/)Chart\.yaml$/.test(file) &&
-      dependencies(folderOf(file), files, {}).some(({ chart }) => lastPathSegment(chart.chart) === name),
+      resolveDependencies(folderOf(file), files, {}).some(({ chart }) => lastPathSegment(chart.chart) === name),
   );
   if (found === undefined) return { kind: 'none' };
   return { kind: 'unclear', why: `${found} depends on ${name}, and no Application or HelmRelease there installs it` };
@@ -80,7 +80,7 @@ function findUninstalledWrapperChart(name: string, files: GitFiles): CniInGit {
 /** Fills each unresolved variable from the cluster file's value at the same path, if there is one. */
 function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): CniInGit {
   const open: string[] = [...found.unknown];
-  const values = filledFrom(found.source.values, wants.values ?? {}, { path: '', open });
+  const values = fillFromClusterFile(found.source.values, wants.values ?? {}, { path: '', open });
   const chart = { ...found, source: { ...found.source, values } };
   const { version, source, place } = chart;
   for (const text of [version ?? '', source.release, source.namespace, source.repository ?? source.chart])
@@ -103,17 +103,17 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
 /** Matches a Flux or ApplicationSet variable. */
 const VARIABLE = /\$\{[A-Za-z_]\w*[^}]*\}|\{\{/;
 
-interface Filling {
+interface FillContext {
   readonly path: string;
   /** Collects the paths that have no value. */
   readonly open: string[];
 }
 
-function filledFrom(values: Fields, written: Fields, { path, open }: Filling): Fields {
+function fillFromClusterFile(values: Fields, written: Fields, { path, open }: FillContext): Fields {
   return Object.fromEntries(
     Object.entries(values).map(([key, value]) => {
       const place = path === '' ? key : `${path}.${key}`;
-      if (isRecord(value)) return [key, filledFrom(value, fieldsOf(written[key]), { path: place, open })];
+      if (isRecord(value)) return [key, fillFromClusterFile(value, fieldsOf(written[key]), { path: place, open })];
       if (!VARIABLE.test(JSON.stringify(value) ?? '')) return [key, value];
       if (written[key] === undefined) open.push(`a value for \`${place}\``);
       return [key, written[key]];
@@ -122,11 +122,11 @@ function filledFrom(values: Fields, written: Fields, { path, open }: Filling): F
 }
 
 /** Lists the keys whose values differ. The values are omitted because they may be secrets. */
-function differentKeys(written: Fields, held: Fields, path: string): readonly string[] {
+function differentKeys(written: Fields, gitValues: Fields, path: string): readonly string[] {
   return Object.entries(written).flatMap(([key, value]) => {
     const place = path === '' ? key : `${path}.${key}`;
-    if (isRecord(value)) return differentKeys(value, fieldsOf(held[key]), place);
-    return JSON.stringify(value) === JSON.stringify(held[key]) ? [] : [`the value \`${place}\``];
+    if (isRecord(value)) return differentKeys(value, fieldsOf(gitValues[key]), place);
+    return JSON.stringify(value) === JSON.stringify(gitValues[key]) ? [] : [`the value \`${place}\``];
   });
 }
 

@@ -2,7 +2,7 @@
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import {
-  chartAt,
+  chartReference,
   folderOf,
   resolveInRepository,
   valuesIn,
@@ -25,7 +25,7 @@ export function kustomizeCharts(documents: readonly GitDocument[], files: GitFil
             file,
             source: {
               kind: 'chart' as const,
-              ...chartAt(name, repository),
+              ...chartReference(name, repository),
               release: textField(entry, 'releaseName') ?? name,
               namespace,
               ...valuesOf(entry, { folder: folderOf(file), files }),

@@ -1,7 +1,7 @@
 /** Wrapper charts in the repository. A dependency renders as it would on its own, given the values that the wrapper has under its name. */
 import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
-import { chartAt, valuesIn, type GitFiles, type GitChart } from './held-chart.ts';
+import { chartReference, valuesIn, type GitFiles, type GitChart } from './held-chart.ts';
 
 export interface Dependency {
   readonly chart: Pick<GitChart['source'], 'chart' | 'repository'>;
@@ -11,15 +11,15 @@ export interface Dependency {
 }
 
 /** The `dependencies` entries of the folder's Chart.yaml. Empty if the folder has no chart. */
-export function dependenciesOf(folder: string, files: GitFiles): readonly Fields[] {
-  return listField(valuesIn(files.get(`${prefixOf(folder)}Chart.yaml`)), 'dependencies').filter(isRecord);
+export function declaredDependencies(folder: string, files: GitFiles): readonly Fields[] {
+  return listField(valuesIn(files.get(`${pathPrefix(folder)}Chart.yaml`)), 'dependencies').filter(isRecord);
 }
 
 /** Resolves a wrapper chart's enabled dependencies. `values` override the wrapper chart's `values.yaml`. */
-export function dependencies(folder: string, files: GitFiles, values: Fields): readonly Dependency[] {
-  const all = merge(valuesIn(files.get(`${prefixOf(folder)}values.yaml`)), values);
-  const locked = listField(valuesIn(files.get(`${prefixOf(folder)}Chart.lock`)), 'dependencies').filter(isRecord);
-  return dependenciesOf(folder, files).flatMap((entry) => {
+export function resolveDependencies(folder: string, files: GitFiles, values: Fields): readonly Dependency[] {
+  const all = merge(valuesIn(files.get(`${pathPrefix(folder)}values.yaml`)), values);
+  const locked = listField(valuesIn(files.get(`${pathPrefix(folder)}Chart.lock`)), 'dependencies').filter(isRecord);
+  return declaredDependencies(folder, files).flatMap((entry) => {
     const name = textField(entry, 'name');
     if (name === undefined || isDisabled(entry, all)) return [];
     const lock = locked.find((other) => other['name'] === name) ?? {};
@@ -29,7 +29,7 @@ export function dependencies(folder: string, files: GitFiles, values: Fields): r
     const shared = fieldsOf(all['global']);
     return [
       {
-        chart: chartAt(name, repository),
+        chart: chartReference(name, repository),
         ...(version === undefined ? {} : { version }),
         values: Object.keys(shared).length === 0 ? own : { ...own, global: merge(fieldsOf(own['global']), shared) },
         // `@name` is a local repository alias. Without a repository, the chart is vendored in the wrapper.
@@ -46,6 +46,6 @@ function isDisabled(entry: Fields, values: Fields): boolean {
   return conditionValues.find((value) => typeof value === 'boolean') === false;
 }
 
-function prefixOf(folder: string): string {
+function pathPrefix(folder: string): string {
   return folder === '' ? '' : `${folder}/`;
 }

@@ -25,7 +25,7 @@ export interface GitFetchOptions {
 
 const FETCH_TIMEOUT_MS = 60_000;
 /** Larger files are skipped, since Helm values and manifests are far smaller. */
-const LARGEST_FILE = 1024 * 1024;
+const MAX_FILE_BYTES = 1024 * 1024;
 
 /** Reads the work tree, including uncommitted changes. */
 export async function readCheckout(folder: string): Promise<GitFiles> {
@@ -37,7 +37,7 @@ export async function readCheckout(folder: string): Promise<GitFiles> {
       // Skip symlinks, which may point outside the repository.
       if (!entry.isFile() || !/\.(?:ya?ml|json)$|^Chart\.lock$/.test(entry.name)) continue;
       const at = join(folder, place);
-      if ((await stat(at)).size <= LARGEST_FILE) files.set(place, await readFile(at, 'utf8'));
+      if ((await stat(at)).size <= MAX_FILE_BYTES) files.set(place, await readFile(at, 'utf8'));
     }
   };
   try {
@@ -133,14 +133,18 @@ async function sshSettings(
   return { ...command, ...own };
 }
 
-interface Call {
+interface ProcessOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly signal: AbortSignal;
   readonly input?: string;
 }
 
 /** Resolves with the program's output, or rejects with its last error message. */
-export function run(program: string, args: readonly string[], { env, signal, input = '' }: Call): Promise<string> {
+export function run(
+  program: string,
+  args: readonly string[],
+  { env, signal, input = '' }: ProcessOptions,
+): Promise<string> {
   return new Promise((resolve, reject) => {
     // `extractGitError` reads Git's English messages.
     const child = spawn(program, args, { env: { ...env, LANGUAGE: 'en' }, signal, stdio: ['pipe', 'pipe', 'pipe'] });

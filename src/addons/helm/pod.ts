@@ -32,7 +32,7 @@ const PLACE = { namespace: RECORD_NAMESPACE, name: NAME } as const;
 const RBAC = 'rbac.authorization.k8s.io';
 const ACCOUNT_FILES = '/var/run/secrets/kubernetes.io/serviceaccount';
 const PAUSE_MS = 1_000;
-const REMOVAL_MS = 10_000;
+const REMOVAL_TIMEOUT_MS = 10_000;
 
 /** The Helm pod and its supporting objects, in removal order: permissions first. */
 const HELM_POD_OBJECTS: readonly ObjectAddress[] = [
@@ -44,10 +44,10 @@ const HELM_POD_OBJECTS: readonly ObjectAddress[] = [
 export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): Helm {
   return async (command, session, signal) => {
     let log = '';
-    const pod = podOf(command, image);
+    const pod = helmPodManifest(command, image);
     const proof = {
       name: 'helm',
-      rounds: roundsOf(command, pod, session.target.port),
+      rounds: creationRounds(command, pod, session.target.port),
       async beforeRemoval() {
         if (!changesCluster(command)) log = await readLog(session, readNodeFile, signal);
       },
@@ -65,7 +65,7 @@ export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): H
       }
     } finally {
       // The cleanup also runs after an interruption. If the cleanup fails, the objects are removed when the Job expires.
-      const limit = withDeadline(clock, REMOVAL_MS);
+      const limit = withDeadline(clock, REMOVAL_TIMEOUT_MS);
       await removeHelmPod(session.objects, limit.signal).catch(() => undefined);
       limit.dispose();
     }
@@ -81,7 +81,7 @@ export async function removeHelmPod(server: ObjectServer, signal: AbortSignal): 
 }
 
 /** An expiring Job owns the account, the values and the pod, so Kubernetes removes them after a run that was killed. */
-function roundsOf(command: HelmCommand, pod: Manifest, port: number): readonly Round[] {
+function creationRounds(command: HelmCommand, pod: Manifest, port: number): readonly Round[] {
   const kubeconfig = kubeconfigText(
     { server: `https://localhost:${port}`, 'certificate-authority': `${ACCOUNT_FILES}/ca.crt` },
     { tokenFile: `${ACCOUNT_FILES}/token` },
@@ -112,7 +112,7 @@ function roundsOf(command: HelmCommand, pod: Manifest, port: number): readonly R
   return [() => [expiringJob(pod, HELM_DEADLINE_MS)], owned];
 }
 
-function podOf(command: HelmCommand, image: string): Manifest {
+function helmPodManifest(command: HelmCommand, image: string): Manifest {
   const variables = {
     HOME: '/tmp',
     VALUES: '/input/values.yaml',

@@ -3,14 +3,14 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { listField } from '../../base/record.ts';
 import { claimObject, markedRelease, withHelmMarks } from '../../kubernetes/addons/claim.ts';
 import { differsFrom } from '../../kubernetes/addons/edits.ts';
-import { Kinds, type FoundObject } from '../../kubernetes/addons/kinds.ts';
+import { KindResolver, type FoundObject } from '../../kubernetes/addons/kinds.ts';
 import { NEVER_PRUNED, objectKey, readManifests, type ObjectReference } from '../../kubernetes/addons/manifests.ts';
 import { FIELD_MANAGER, HELM_MANAGER, ownerOf } from '../../kubernetes/addons/owner.ts';
 import { readHelmHistory, runningRevision, type HelmRelease } from '../../kubernetes/helm-releases.ts';
 import { map, objects, text } from '../../kubernetes/objects.ts';
 import type { KubernetesSession, LiveObject, NamespacedName } from '../../kubernetes/port.ts';
 import { RECORD_FIELDS, RECORDS } from '../../kubernetes/records.ts';
-import { findReleased } from '../live-addon.ts';
+import { findReleaseObjects } from '../live-addon.ts';
 import { changedValues, isOtherVersion } from '../release-changes.ts';
 import { rollbackCommand, uninstallCommand, upgradeCommand, type ChartRequest } from './commands.ts';
 import type { Helm } from './port.ts';
@@ -42,10 +42,10 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   const { objects: server } = session;
   const place = { name: chartRequest.release, namespace: chartRequest.namespace };
   for (const name of new Set([chartRequest.namespace, chartRequest.storage ?? chartRequest.namespace]))
-    await provideNamespace(name, run);
+    await ensureNamespace(name, run);
   if (running?.name === place.name) await moveRecords(server, storageOf(running), place.namespace, signal);
   const claimed = await prepareObjects(upgrade, place, run);
-  await recover(chartRequest, place, run);
+  await recoverFailedRelease(chartRequest, place, run);
   const revision = ((await readHelmHistory(server, place, { signal })).at(-1)?.revision ?? 0) + 1;
   report(`Helm is installing revision ${revision} of the release ${place.namespace}/${place.name}`);
   const labels = { [RECORDS.revision.name]: String(revision), [RECORD_FIELDS.digest]: upgrade.digest };
@@ -57,7 +57,7 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   await moveRecords(server, place, chartRequest.storage ?? place.namespace, signal);
 }
 
-async function provideNamespace(name: string, { session: { objects: server }, signal }: HelmRun): Promise<void> {
+async function ensureNamespace(name: string, { session: { objects: server }, signal }: HelmRun): Promise<void> {
   const address = { apiVersion: 'v1', plural: 'namespaces', name };
   if ((await server.get(address, { signal })) !== undefined) return;
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
@@ -71,7 +71,7 @@ async function prepareObjects(
   { session, signal }: HelmRun,
 ): Promise<readonly string[]> {
   const { objects: server } = session;
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const keysOf = (all: readonly FoundObject[]): ReadonlySet<string> =>
     new Set(all.map(({ reference }) => objectKey(reference)));
   const [wanted, known] = [keysOf(upgrade.objects), keysOf(upgrade.former)];
@@ -95,7 +95,7 @@ export function isInRelease(live: LiveObject, { name, namespace }: NamespacedNam
 }
 
 /** Cleans up after a killed or failed attempt. That attempt cannot still be running, because this run holds the Lease. */
-async function recover(chartRequest: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
+async function recoverFailedRelease(chartRequest: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
   const { helm, session, signal, report } = run;
   const history = await readHelmHistory(session.objects, place, { signal });
   const [latest, deployed] = [history.at(-1), history.findLast(({ status }) => status === 'deployed')];
@@ -129,8 +129,8 @@ export async function restoreObjects(
 ): Promise<void> {
   if (keys.size === 0) return;
   const manifests = readManifests(release.manifest, `the Helm release ${release.name}`);
-  for (const { address, live, applied, reference } of await findReleased(
-    new Kinds(server),
+  for (const { address, live, applied, reference } of await findReleaseObjects(
+    new KindResolver(server),
     manifests,
     release.namespace,
     signal,
@@ -152,7 +152,12 @@ export async function uninstallRelease(
   const history = await readHelmHistory(server, storage, { signal });
   const latest = history.at(-1);
   if (latest === undefined) return [];
-  const all = await findReleased(new Kinds(server), history.flatMap(releaseOutline), latest.namespace, signal);
+  const all = await findReleaseObjects(
+    new KindResolver(server),
+    history.flatMap(releaseOutline),
+    latest.namespace,
+    signal,
+  );
   const own = [...new Map(all.map((object) => [objectKey(object.reference), object])).values()].filter(
     ({ live }) => live !== undefined && isInRelease(live, latest),
   );

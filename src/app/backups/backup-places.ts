@@ -61,7 +61,7 @@ export async function openPlaceForCopies(
 ): Promise<BackupPlace> {
   if (environment.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, environment));
   const named = podCopyLocation(cluster, environment);
-  if (named === undefined) throw lostWithPod(cluster);
+  if (named === undefined) throw lostWithPodError(cluster);
   if (isEncrypted) return openPlace(host, named, cluster);
   throw new IchorError('refused', `a copy of etcd would be stored in ${named} unencrypted: set \`backup.recipients\``);
 }
@@ -70,7 +70,7 @@ export async function openPlaceForCopies(
 export function durableBackupLocation(cluster: Cluster, environment: BackupEnvironment): string {
   const named = defaultBackupLocation(cluster, environment);
   if (environment.isStateLostWithPod === true && podCopyLocation(cluster, environment) === undefined)
-    throw lostWithPod(cluster);
+    throw lostWithPodError(cluster);
   return named;
 }
 
@@ -82,7 +82,7 @@ function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): st
 }
 
 /** The error for a backup that would be lost with the pod. The fix is in the message, not a hint, because steps quote the message. */
-function lostWithPod({ name }: Cluster): IchorError {
+function lostWithPodError({ name }: Cluster): IchorError {
   return new IchorError(
     'refused',
     `the etcd backup of ${name} would be lost with this pod: set \`backup.to\` to an S3 bucket, or mount a volume and set ICHOR_VOLUME to its path`,
@@ -108,8 +108,8 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
     });
   }
   const { endpoint, region } = resolveS3Store(cluster?.backup?.s3, host.env);
-  const accessKeyId = await credential(host, cluster, 'accessKeyId');
-  const secretAccessKey = await credential(host, cluster, 'secretAccessKey');
+  const accessKeyId = await resolveS3Credential(host, cluster, 'accessKeyId');
+  const secretAccessKey = await resolveS3Credential(host, cluster, 'secretAccessKey');
   const { createS3Place } = await import('../../backup/places/s3.ts');
   return createS3Place({
     ...address,
@@ -137,9 +137,13 @@ function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string |
   throw new IchorError('invalid-input', `${subject} has no PEM certificate`, { hint });
 }
 
-const VARIABLES = { accessKeyId: 'AWS_ACCESS_KEY_ID', secretAccessKey: 'AWS_SECRET_ACCESS_KEY' } as const;
+const S3_CREDENTIAL_VARIABLES = { accessKeyId: 'AWS_ACCESS_KEY_ID', secretAccessKey: 'AWS_SECRET_ACCESS_KEY' } as const;
 
-async function credential(host: Host, cluster: Cluster | undefined, key: keyof typeof VARIABLES): Promise<string> {
+async function resolveS3Credential(
+  host: Host,
+  cluster: Cluster | undefined,
+  key: keyof typeof S3_CREDENTIAL_VARIABLES,
+): Promise<string> {
   const reference = cluster && parseSecretReference(cluster.backup?.s3[key], cluster.file);
   if (cluster !== undefined && reference !== undefined) {
     const sources = createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
@@ -149,9 +153,13 @@ async function credential(host: Host, cluster: Cluster | undefined, key: keyof t
     throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, but Ichor cannot use temporary credentials', {
       hint: 'Use an access key, or copy the backup with `aws s3 cp`.',
     });
-  const value = host.env[VARIABLES[key]];
+  const value = host.env[S3_CREDENTIAL_VARIABLES[key]];
   if (value) return value;
-  throw new IchorError('secret-unavailable', `there are no credentials for S3: ${VARIABLES[key]} is not set`, {
-    hint: `Set ${VARIABLES[key]}, or \`backup.s3.${key}\` in the cluster file.`,
-  });
+  throw new IchorError(
+    'secret-unavailable',
+    `there are no credentials for S3: ${S3_CREDENTIAL_VARIABLES[key]} is not set`,
+    {
+      hint: `Set ${S3_CREDENTIAL_VARIABLES[key]}, or \`backup.s3.${key}\` in the cluster file.`,
+    },
+  );
 }

@@ -9,34 +9,38 @@ import { readTextFileIfThere } from '../../base/text-file.ts';
 import { createPrivateFile } from '../../secrets/private-file.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster, SecretReference } from '../../spec/model.ts';
-import { beside, parseSecretReference } from '../../spec/secret-reference.ts';
+import { resolveRelativeToFile, parseSecretReference } from '../../spec/secret-reference.ts';
 import { pathFinding } from '../project/confinement.ts';
 import type { Host } from '../environment/host.ts';
 
 /** Collects the files to back up. Without `withSecrets`, omits the bundle and files referenced by `{file: …}`, which may be plaintext secrets. */
 export async function collectProject(host: Host, used: Cluster, withSecrets: boolean): Promise<Project> {
   const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
-  const { cluster, named } = await loadAgain(folder, file);
+  const { cluster, named } = await reloadClusterFile(folder, file);
   if (cluster === undefined) return { files: [], notIncluded: [`${used.file}, which no longer loads`] };
-  const { references, secrets, wanted: all } = filesOf({ cluster, named }, folder, withSecrets);
+  const { references, secrets, wanted: all } = listProjectFiles({ cluster, named }, folder, withSecrets);
   const { confinement } = host;
-  const wanted = all.filter((path) => confinement === undefined || !pathFinding(confinement, beside(used.file, path)));
-  const there = [...new Set(wanted)].filter((path) => statSync(resolve(folder, path), NO_THROW)?.isFile() === true);
-  refuseLarge(there.map((path) => statSync(resolve(folder, path)).size));
-  const inArchive = archivePaths(folder, there);
-  const files = new Map(there.map((path) => [inArchive(path), path]));
+  const wanted = all.filter(
+    (path) => confinement === undefined || !pathFinding(confinement, resolveRelativeToFile(used.file, path)),
+  );
+  const existingPaths = [...new Set(wanted)].filter(
+    (path) => statSync(resolve(folder, path), NO_THROW)?.isFile() === true,
+  );
+  refuseOversizedProject(existingPaths.map((path) => statSync(resolve(folder, path)).size));
+  const inArchive = archivePaths(folder, existingPaths);
+  const files = new Map(existingPaths.map((path) => [inArchive(path), path]));
   const notIncluded = [
     ...[...references, ...placeholdersIn(resolve(folder, cluster.secrets))].flatMap(describeOmittedSecret),
     ...fieldsNamed(cluster.gitops, 'checkout').map((path) => `the Git checkout ${path}`),
     ...(withSecrets ? [] : secrets.map((path) => `${path} (a secret, and this copy is not encrypted)`)),
-    ...wanted.filter((path) => !there.includes(path)).map((path) => `${path} (no such file)`),
+    ...wanted.filter((path) => !existingPaths.includes(path)).map((path) => `${path} (no such file)`),
     ...(cluster.gates ?? []).flatMap((gate) =>
       'http' in gate && Object.keys(gate).length === 2 ? [] : `the programs of the gate ${gate.name}`,
     ),
   ];
   return {
     clusterFile: inArchive(file),
-    bundle: withSecrets && there.includes(cluster.secrets) ? inArchive(cluster.secrets) : undefined,
+    bundle: withSecrets && existingPaths.includes(cluster.secrets) ? inArchive(cluster.secrets) : undefined,
     files: [...files].map(([path, as]) => ({
       path,
       content: readFileSync(resolve(folder, as)),
@@ -49,13 +53,17 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
 /** The absolute paths of all files that define the cluster, including its secret files. */
 export async function referredFiles(host: Host, used: Cluster): Promise<readonly string[]> {
   const folder = dirname(resolve(host.cwd, used.file));
-  const { cluster, named } = await loadAgain(folder, basename(used.file));
+  const { cluster, named } = await reloadClusterFile(folder, basename(used.file));
   return cluster === undefined
     ? []
-    : filesOf({ cluster, named }, folder, true).wanted.map((path) => resolve(folder, path));
+    : listProjectFiles({ cluster, named }, folder, true).wanted.map((path) => resolve(folder, path));
 }
 
-function filesOf({ cluster, named }: { cluster: Cluster; named: string[] }, folder: string, withSecrets: boolean) {
+function listProjectFiles(
+  { cluster, named }: { cluster: Cluster; named: string[] },
+  folder: string,
+  withSecrets: boolean,
+) {
   const references = referencesIn(
     { ...cluster, nodes: cluster.nodes.map((node) => ({ ...node, patches: [] })) },
     cluster.file,
@@ -73,7 +81,10 @@ function filesOf({ cluster, named }: { cluster: Cluster; named: string[] }, fold
 const NO_THROW = { throwIfNoEntry: false };
 
 /** Reloads the cluster file from its own folder, so that paths stay as the user wrote them. */
-async function loadAgain(folder: string, file: string): Promise<{ cluster: Cluster | undefined; named: string[] }> {
+async function reloadClusterFile(
+  folder: string,
+  file: string,
+): Promise<{ cluster: Cluster | undefined; named: string[] }> {
   const named: string[] = [];
   const readFile = (name: string): string | undefined => {
     named.push(name);
@@ -159,15 +170,15 @@ function describeOmittedSecret(reference: SecretReference): readonly string[] {
 
 /** Maps files to archive paths. Relative paths keep their layout below their common ancestor; absolute paths go below `absolute/`. */
 function archivePaths(folder: string, paths: readonly string[]): (path: string) => string {
-  const ups = paths.map((path) => (isAbsolute(path) ? 0 : join(path).split(sep).lastIndexOf('..') + 1));
-  const root = resolve(folder, '../'.repeat(Math.max(0, ...ups)));
+  const parentDepths = paths.map((path) => (isAbsolute(path) ? 0 : join(path).split(sep).lastIndexOf('..') + 1));
+  const root = resolve(folder, '../'.repeat(Math.max(0, ...parentDepths)));
   return (path) =>
     (isAbsolute(path) ? join('absolute', resolve(path).replace(':', '')) : relative(root, resolve(folder, path)))
       .split(sep)
       .join('/');
 }
 
-function refuseLarge(sizes: readonly number[]): void {
+function refuseOversizedProject(sizes: readonly number[]): void {
   if (sizes.reduce((sum, size) => sum + size, 0) < MAX_PROJECT_BYTES / 2) return;
   throw new IchorError('invalid-input', 'the files that the cluster file refers to exceed 128 MiB in total', {
     hint: 'A local chart is included with its whole folder: move unrelated files out of that folder.',

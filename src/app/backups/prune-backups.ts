@@ -3,7 +3,7 @@ import { openStoredDatabase, requireIntactDatabase } from '../../backup/database
 import { markMissingKey, missingKeyText, removeBackup } from '../../backup/missing-key.ts';
 import { backupsIn, goodBackups, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import type { BackupPlace } from '../../backup/places/port.ts';
-import { retained, type Retention } from '../../backup/retention.ts';
+import { selectRetainedBackups, type Retention } from '../../backup/retention.ts';
 import { IchorError } from '../../base/errors.ts';
 import { NewerFormatError } from '../../base/format-version.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -47,8 +47,8 @@ export async function pruneBackups(
     });
   const all = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
   const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
-  const ahead = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
-  if (backups.length === 0) return ahead;
+  const futureBackups = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
+  if (backups.length === 0) return futureBackups;
   const pruned: PrunedBackup[] = [];
   // Prune each source separately: talos-backup's snapshots lack the files and the bundle, so they must not displace Ichor's backups.
   for (const source of new Set(backups.map((one) => one.source))) {
@@ -64,7 +64,7 @@ export async function pruneBackups(
     if (backup.keptAs.length > 0 || isDryRun) continue;
     if (!(await removeBackup(place, backup))) pruned[index] = { ...backup, keptAs: ['locked'] };
   }
-  return [...ahead, ...pruned.toSorted(newestFirst)];
+  return [...futureBackups, ...pruned.toSorted(newestFirst)];
 }
 
 /**
@@ -76,7 +76,10 @@ function applyRetention(
   retention: Retention,
   verified: string | undefined,
 ): readonly PrunedBackup[] {
-  const [amongGood, amongAll] = [retained(goodBackups(backups), retention), retained(backups, retention)];
+  const [amongGood, amongAll] = [
+    selectRetainedBackups(goodBackups(backups), retention),
+    selectRetainedBackups(backups, retention),
+  ];
   return backups.map((backup, index) => {
     if (backup.isMissingKey === true) return { ...backup, keptAs: amongAll.has(backup) ? [KEY_MISSING] : [] };
     const isNewest = index === 0 || backup.name === verified;

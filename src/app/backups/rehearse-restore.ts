@@ -3,7 +3,7 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
 import type { UsedKey } from '../../backup/contents.ts';
 import type { StoredDatabase, WholeDatabase } from '../../backup/database-file.ts';
-import { tryInEtcd, type Served } from '../../backup/trial-etcd.ts';
+import { tryInEtcd, type EtcdTrialResult } from '../../backup/trial-etcd.ts';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -30,7 +30,7 @@ export async function rehearseRestore(
   const { objects = {}, secretKeys, kubernetesCa } = inspection.contents;
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw new IchorError('invalid-input', `${file.path} is an etcd database, but not of a Kubernetes cluster`);
-  const served = await serve(host, file, inspection);
+  const served = await loadIntoLocalEtcd(host, file, inspection);
   const used = secretKeys.map((key) => withServedSample(key, served));
   const keys = await chooseKeys(host, { path: file.path, archive: inspection.archive, used }, cluster);
   const notChecked = [
@@ -55,13 +55,17 @@ export async function rehearseRestore(
  * Each encryption key is tested on a sample Secret. This replaces the sample with the value that the local etcd returned, unless that Secret was
  * deleted or is now encrypted with another key.
  */
-function withServedSample(used: UsedKey, served: Served | undefined): UsedKey {
+function withServedSample(used: UsedKey, served: EtcdTrialResult | undefined): UsedKey {
   const value = served?.values.get(used.sample.key);
   const isSame = value?.includes(`:${used.name}:`) === true;
   return value !== undefined && isSame ? { ...used, sample: { key: used.sample.key, value } } : used;
 }
 
-async function serve(host: Host, file: StoredDatabase, inspection: WholeDatabase): Promise<Served | undefined> {
+async function loadIntoLocalEtcd(
+  host: Host,
+  file: StoredDatabase,
+  inspection: WholeDatabase,
+): Promise<EtcdTrialResult | undefined> {
   const program = findProgram(host, 'etcd');
   if (program === undefined) return undefined;
   const keys = inspection.contents.secretKeys.map(({ sample }) => sample.key);

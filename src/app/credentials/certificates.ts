@@ -29,8 +29,8 @@ function expiryStatus(pem: string, now: number, noticeMs: number): Pick<Expiry, 
   const leftMs = notAfter.getTime() - now;
   // Short-lived certificates count as expiring only in the last 10 % of their lifetime. Talos renews its 24-hour certificates at 50 %, and the
   // kubelet by 90 %.
-  const isLate = leftMs < Math.min(noticeMs, (notAfter.getTime() - notBefore.getTime()) / 10);
-  return { expiresAt: notAfter.toISOString(), state: leftMs <= 0 ? 'expired' : isLate ? 'expiring' : 'valid' };
+  const expiresSoon = leftMs < Math.min(noticeMs, (notAfter.getTime() - notBefore.getTime()) / 10);
+  return { expiresAt: notAfter.toISOString(), state: leftMs <= 0 ? 'expired' : expiresSoon ? 'expiring' : 'valid' };
 }
 
 export function bundleExpiries({ cluster, bundle, environment }: AccessRequest): readonly Expiry[] {
@@ -120,7 +120,7 @@ export async function expiriesOfNode(
 }
 
 /** Node certificates renew automatically or last a year from boot, so only nodes with this much uptime are queried. */
-const LONG_UP_MS = 300 * DAY_MS;
+const MIN_UPTIME_TO_CHECK_MS = 300 * DAY_MS;
 
 /** The certificates that may be close to expiry. */
 export async function watchedExpiries(
@@ -131,7 +131,7 @@ export async function watchedExpiries(
   const { cluster, environment } = way;
   const old = cluster.nodes.filter(({ name }) => {
     const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
-    return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < environment.clock.now() - LONG_UP_MS;
+    return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < environment.clock.now() - MIN_UPTIME_TO_CHECK_MS;
   });
   return [
     ...bundleExpiries(way),

@@ -20,7 +20,7 @@ export interface ClientTarget {
   environment(): Environment;
 }
 
-type Verdict = 'accepted' | 'refused' | 'unknown';
+type CredentialTestResult = 'accepted' | 'refused' | 'unknown';
 
 const TIMEOUT_MS = 5_000;
 
@@ -61,7 +61,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
   };
 }
 
-interface Call {
+interface CredentialTestCall {
   readonly environment: Environment;
   /** A host, `host:port`, or the URL of an API server. */
   readonly endpoint: string;
@@ -71,8 +71,8 @@ interface Call {
 async function tryCredential(
   api: ClientTarget['api'],
   credential: ClientCredential | undefined,
-  call: Call,
-): Promise<Verdict> {
+  call: CredentialTestCall,
+): Promise<CredentialTestResult> {
   if (credential === undefined) return 'unknown';
   const { ca, crt, key } = credential;
   try {
@@ -87,12 +87,12 @@ async function tryCredential(
 
 /** For each API, a call that every authenticated client may make. */
 const CALLS = {
-  async Talos(identity: ClientIdentity, { environment, endpoint, signal }: Call): Promise<void> {
+  async Talos(identity: ClientIdentity, { environment, endpoint, signal }: CredentialTestCall): Promise<void> {
     const { connector } = talosNetwork(environment);
     const session = connector.secure({ node: endpoint, ...parseEndpoint(endpoint, TALOS_API_PORT) }, identity);
     await session.version({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());
   },
-  async Kubernetes(identity: ClientIdentity, { environment, endpoint, signal }: Call): Promise<void> {
+  async Kubernetes(identity: ClientIdentity, { environment, endpoint, signal }: CredentialTestCall): Promise<void> {
     const connector = environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment);
     const session = connector.connect(parseEndpoint(endpoint, KUBERNETES_API_PORT), identity);
     await session.objects.apiVersions({ signal, timeoutMs: TIMEOUT_MS }).finally(() => session.close());

@@ -34,12 +34,13 @@ export async function prepareRotation(
 ): Promise<{ readonly bundle: SecretsBundle; readonly rotation?: PreparedRotation }> {
   if (rotates === undefined) return { bundle: stored };
   const { secret: request, dropsOld } = rotates;
-  const begun = stored.ichor?.rotation?.request;
-  if (begun !== undefined && (begun !== request || dropsOld))
-    throw unfinishedRotation(begun, 'another rotation cannot begin');
+  const pendingRequest = stored.ichor?.rotation?.request;
+  if (pendingRequest !== undefined && (pendingRequest !== request || dropsOld))
+    throw unfinishedRotation(pendingRequest, 'another rotation cannot begin');
   const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
   const generation = { now: wallClock.date(), random: host.random };
-  const bundle = begun !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, generation);
+  const bundle =
+    pendingRequest !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, generation);
   const changes = dropsOld ? await droppableKeys(host, site, stored) : pendingRotations(bundle);
   const final = finishRotation(
     bundle,
@@ -53,7 +54,7 @@ export async function prepareRotation(
       changes,
       file: site.cluster.secrets,
       copy,
-      isResumed: begun !== undefined,
+      isResumed: pendingRequest !== undefined,
       skipped: stored.ichor?.rotation?.skipped ?? [],
       isSimulated: site.environment.simulated !== undefined,
       finalConfig: finalConfigs(site.cluster, final),
@@ -112,10 +113,10 @@ async function droppableKeys(
   const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, environment)).at(-1);
   if (oldest === undefined) return retirementsOf(bundle);
   // Add a second of tolerance: backup names are accurate only to the second, and a rotation takes a backup right after it retires a key.
-  const free = retired
+  const unneededKeyNames = retired
     .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt + 1_000)
     .map(({ name }) => name);
-  if (free.length > 0) return retirementsOf(bundle).filter(({ id }) => free.includes(id));
+  if (unneededKeyNames.length > 0) return retirementsOf(bundle).filter(({ id }) => unneededKeyNames.includes(id));
   throw new IchorError(
     'refused',
     `the backup ${oldest.location} from ${timeText(oldest.takenAt)} still needs an old Secrets encryption key`,

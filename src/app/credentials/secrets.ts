@@ -38,7 +38,7 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
       path,
       exec: secretCommands(host, cluster),
       env: host.env,
-      identities: sourcesOf(host, cluster).identities,
+      identities: clusterSecretSources(host, cluster).identities,
       now: wallClock.date(),
     }),
   );
@@ -63,13 +63,17 @@ async function createSnapshotEncryptor(
 
 /** The user's age keys. Works without a cluster file. */
 export function identitiesOf(host: Host, cluster: Cluster | undefined): DatabaseKeys['identities'] {
-  return (cluster === undefined ? createSystemSources({ ...host, folder: host.cwd }) : sourcesOf(host, cluster))
-    .identities;
+  return (
+    cluster === undefined ? createSystemSources({ ...host, folder: host.cwd }) : clusterSecretSources(host, cluster)
+  ).identities;
 }
 
 /** The keys for encrypting and decrypting etcd snapshots. Decryption uses the same age keys as the secrets bundle. */
 export function snapshotKeys(host: Host, cluster: Cluster): DatabaseKeys {
-  return { encryptor: () => createSnapshotEncryptor(host, cluster), identities: sourcesOf(host, cluster).identities };
+  return {
+    encryptor: () => createSnapshotEncryptor(host, cluster),
+    identities: clusterSecretSources(host, cluster).identities,
+  };
 }
 
 /** Whether the cluster has secrets yet. */
@@ -129,7 +133,7 @@ export async function issueCredentials(bundle: SecretsBundle, host: Host): Promi
 
 /** Options for opening the bundle file. Keys are looked up once, so that no passphrase prompt appears in the middle of a run. */
 export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions, 'now'> {
-  const { identities } = sourcesOf(host, cluster);
+  const { identities } = clusterSecretSources(host, cluster);
   let found: ReturnType<typeof identities> | undefined;
   return {
     path: bundlePath(host, cluster),
@@ -141,14 +145,14 @@ export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions
 
 /** Returns undefined if files from Git may not run commands, since a vals reference can run any command. */
 function secretCommands(host: Host, cluster: Cluster): LoadBundleOptions['exec'] {
-  return host.confinement?.allowsExec === false ? undefined : sourcesOf(host, cluster).exec;
+  return host.confinement?.allowsExec === false ? undefined : clusterSecretSources(host, cluster).exec;
 }
 
 function bundlePath(host: Host, cluster: Cluster): string {
   return resolve(host.cwd, cluster.secrets);
 }
 
-function sourcesOf(host: Host, cluster: Cluster) {
+function clusterSecretSources(host: Host, cluster: Cluster) {
   return createSystemSources({
     folder: dirname(resolve(host.cwd, cluster.file)),
     env: host.env,

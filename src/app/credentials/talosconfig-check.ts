@@ -111,13 +111,13 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
 
 function lifetimeFindings({ cluster, path, now }: TalosconfigCheck, crt: string): readonly Finding[] {
   const { notAfter } = inspectCertificate(decodePem(crt));
-  const left = notAfter.getTime() - now.getTime();
-  if (left > NOTICE_MS) return [];
+  const remainingMs = notAfter.getTime() - now.getTime();
+  if (remainingMs > NOTICE_MS) return [];
   const when = notAfter.toISOString().slice(0, 10);
   return [
     {
       ...byRule('talosconfig-expires'),
-      message: `the certificate of context ${cluster.name} in ${path} ${left < 0 ? 'expired' : 'expires'} on ${when}`,
+      message: `the certificate of context ${cluster.name} in ${path} ${remainingMs < 0 ? 'expired' : 'expires'} on ${when}`,
       hint: RENEW,
     },
   ];

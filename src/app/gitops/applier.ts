@@ -21,12 +21,12 @@ import { digestOfSpec } from '../watch/spec-digest.ts';
 import { shortCommit, troubleText, type ApplyStatus, type ClusterState, type Problem } from '../watch/state.ts';
 import type { Attempt, attempt } from './attempt.ts';
 import { rewrittenHint, type Branch } from './branch.ts';
-import { rolloutWaitReason, type Order } from './order.ts';
+import { rolloutWaitReason, type RolloutOrder } from './order.ts';
 import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
-import { applyCommand, remainderOf } from './remainder.ts';
+import { applyCommand, describeRemainingWork } from './remainder.ts';
 
 export interface ApplierOptions {
-  readonly order: Order;
+  readonly order: RolloutOrder;
   /** The states of all clusters, including those that other replicas watch. */
   readonly states: () => readonly ClusterState[];
   readonly branch?: Pick<Branch, 'line' | 'includes'> | undefined;
@@ -34,7 +34,7 @@ export interface ApplierOptions {
 }
 
 /** In-memory state for one cluster. */
-interface Memory {
+interface ClusterRetryState {
   /** A failure that is not yet saved in the store. */
   unsaved?: ApplyRecord | undefined;
   /** Backoff after a run that could not start. */
@@ -45,13 +45,13 @@ interface Memory {
 
 type StatusReport = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;
 
-const FIRST_PAUSE_MS = 60_000;
-const LONGEST_PAUSE_MS = 30 * 60_000;
+const INITIAL_BACKOFF_MS = 60_000;
+const MAX_BACKOFF_MS = 30 * 60_000;
 /** Limits restarts: a watcher that is always rescheduled onto the node it drains would loop forever. */
 const MAX_STARTS = 10;
 
 export function createApplier(options: ApplierOptions): Actor {
-  const memories = new Map<string, Memory>();
+  const memories = new Map<string, ClusterRetryState>();
   return {
     name: APPLIER,
     act(turn) {
@@ -63,32 +63,32 @@ export function createApplier(options: ApplierOptions): Actor {
 }
 
 class Decision {
-  readonly #turn: ActorContext;
+  readonly #context: ActorContext;
   readonly #options: ApplierOptions;
-  readonly #memory: Memory;
+  readonly #memory: ClusterRetryState;
   readonly #revision: string;
-  readonly #allowed: Plan;
+  readonly #allowedPlan: Plan;
   #record: ApplyRecord | undefined;
 
-  constructor(turn: ActorContext, options: ApplierOptions, memory: Memory) {
+  constructor(turn: ActorContext, options: ApplierOptions, memory: ClusterRetryState) {
     const { spec, plan, observation } = turn.poll;
-    [this.#turn, this.#options, this.#memory] = [turn, options, memory];
+    [this.#context, this.#options, this.#memory] = [turn, options, memory];
     this.#revision = turn.state.revision ?? digestOfSpec(spec);
-    this.#allowed = unattendedSubplan(plan, { cluster: spec, observation });
+    this.#allowedPlan = unattendedSubplan(plan, { cluster: spec, observation });
   }
 
   /** Resolves with whether the cluster was changed. */
   async make(): Promise<boolean> {
-    const { state, poll, environment } = this.#turn;
+    const { state, poll, environment } = this.#context;
     if (this.#memory.unsaved !== undefined) await this.#save(this.#memory.unsaved);
     this.#record = await readApplyRecord(environment.store.records, state.name);
-    const behind = await this.#whyBehind();
+    const behind = await this.#staleCommitStatus();
     if (behind !== undefined) return this.#hold(behind);
     const { plan, conditions } = poll;
     if (isEmpty(plan) && barringFindings(plan).length === 0 && isSettled(conditions)) return this.#noteApplied();
     if (this.#currentRecord?.state === 'failed') return this.#hold(this.#failure(this.#currentRecord.message ?? ''));
     if (this.#currentRecord?.state === 'applied') await this.#write('drifted');
-    if (this.#allowed.steps.length === 0) return this.#report(this.#remainderStatus(this.#allowed));
+    if (this.#allowedPlan.steps.length === 0) return this.#report(this.#remainderStatus(this.#allowedPlan));
     // Apply nothing while newer files are invalid: they may revert this change.
     if (state.fileError !== undefined)
       return this.#hold({ state: 'waiting', message: `newer files have an error: ${troubleText(state.fileError)}` });
@@ -104,10 +104,10 @@ class Decision {
   }
 
   /** Prevents a rollback by a replica that has not fetched the newest commit, or that started after a force-push. */
-  async #whyBehind(): Promise<StatusReport | undefined> {
+  async #staleCommitStatus(): Promise<StatusReport | undefined> {
     const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
     if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
-    if (await branch.includes(revision, record.revision, this.#turn.host.signal)) return undefined;
+    if (await branch.includes(revision, record.revision, this.#context.host.signal)) return undefined;
     const message = `the cluster already received commit ${shortCommit(record.revision)}, which is not an ancestor of this commit`;
     return { state: 'held', message, fix: rewrittenHint(revision, record.revision) };
   }
@@ -118,46 +118,49 @@ class Decision {
     this.#memory.pause = undefined;
     const status = { state: 'applied', message: 'the cluster is healthy and matches the cluster file' } as const;
     // Changes that are planned only with consent, such as removing an add-on, do not block other clusters.
-    if (hasRun || remainderOf(this.#allowed) === undefined) this.#report(status, hasRun);
-    return remainderOf(this.#allowed) !== undefined && this.#report(this.#remainderStatus(this.#allowed));
+    if (hasRun || describeRemainingWork(this.#allowedPlan) === undefined) this.#report(status, hasRun);
+    return (
+      describeRemainingWork(this.#allowedPlan) !== undefined && this.#report(this.#remainderStatus(this.#allowedPlan))
+    );
   }
 
   /** Holds the revision back, but still cleans up after an interrupted run, for example by uncordoning. */
   async #hold(status: StatusReport): Promise<boolean> {
     this.#report(status);
-    if (!this.#allowed.steps.some((step) => traitsOf(step).cleansUp) || this.#delayReason() !== undefined) return false;
-    const result = await this.#options.attempt(this.#turn, 'leftovers');
-    if (result.kind === 'failed' || result.kind === 'refused') this.#pause(status);
+    if (!this.#allowedPlan.steps.some((step) => traitsOf(step).cleansUp) || this.#delayReason() !== undefined)
+      return false;
+    const result = await this.#options.attempt(this.#context, 'leftovers');
+    if (result.kind === 'failed' || result.kind === 'refused') this.#startBackoff(status);
     return result.kind === 'ended' && result.hasChanged;
   }
 
   async #run(): Promise<boolean> {
     const delay = this.#delayReason();
     if (delay !== undefined) return this.#report(delay);
-    const [steps, before] = [digestOfSteps(this.#allowed.steps), this.#currentRecord?.unfinished];
+    const [steps, before] = [digestOfSteps(this.#allowedPlan.steps), this.#currentRecord?.unfinished];
     const starts = before?.steps === steps ? before.starts + 1 : 1;
     if (starts > MAX_STARTS) {
       const message = `${MAX_STARTS} runs in a row were interrupted without progress; \`ichor watch\` may be draining the only node that it can run on`;
-      return this.#conclude({ kind: 'failed', message });
+      return this.#handleRunResult({ kind: 'failed', message });
     }
     await this.#write('begun', { steps, starts });
-    const { length } = this.#allowed.steps;
+    const { length } = this.#allowedPlan.steps;
     // A refused run is usually refused again, so keep reporting its problem during the retry.
     if (this.#memory.pause?.revision !== this.#revision)
       this.#report({ state: 'running', message: `${counted(length, 'step')} to run` });
-    return this.#conclude(await this.#options.attempt(this.#turn, 'all'));
+    return this.#handleRunResult(await this.#options.attempt(this.#context, 'all'));
   }
 
-  async #conclude(result: Attempt): Promise<boolean> {
+  async #handleRunResult(result: Attempt): Promise<boolean> {
     if (result.kind === 'interrupted') {
-      this.#turn.host.say(
+      this.#context.host.say(
         'The run was interrupted. The next `ichor watch` that takes over this cluster will finish it.',
       );
       return false;
     }
     if (result.kind !== 'failed') await this.#write('begun');
     if (result.kind === 'superseded') {
-      this.#turn.host.say(
+      this.#context.host.say(
         'The run was stopped, because newer files change this cluster. The next plan will use those files.',
       );
       return true;
@@ -165,37 +168,43 @@ class Decision {
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
       // If the run changed the cluster, the watch polls again at once, and that poll reports the status.
-      return result.hasChanged || this.#report(this.#remainderStatus(result.plan ?? this.#allowed));
+      return result.hasChanged || this.#report(this.#remainderStatus(result.plan ?? this.#allowedPlan));
     }
     const { kind, message, hint } = result;
     if (kind === 'busy') return this.#report({ state: 'waiting', message });
-    if (kind === 'refused') return this.#report(this.#pause({ state: 'held', message, fix: this.#command([], hint) }));
+    if (kind === 'refused')
+      return this.#report(this.#startBackoff({ state: 'held', message, fix: this.#manualFixText([], hint) }));
     this.#report(this.#failure(message));
-    this.#memory.unsaved = { ...this.#recordOf('failed'), message };
+    this.#memory.unsaved = { ...this.#buildRecord('failed'), message };
     await this.#save(this.#memory.unsaved);
     return true;
   }
 
   /** The reason to delay the run, if any. Ignores other watchers' runs: the lock and the Lease handle those, and also detect a dead holder. */
   #delayReason(): StatusReport | undefined {
-    const [{ poll, environment }, { pause }] = [this.#turn, this.#memory];
+    const [{ poll, environment }, { pause }] = [this.#context, this.#memory];
     if (poll.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, poll.run.holder))
       return { state: 'waiting', message: `the cluster is being changed by ${poll.run.holder}` };
     return pause?.revision === this.#revision && monotonic(environment.clock) < pause.until ? pause.status : undefined;
   }
 
-  #pause(status: StatusReport): StatusReport {
+  #startBackoff(status: StatusReport): StatusReport {
     const { pause } = this.#memory;
-    const ms = pause?.revision === this.#revision ? Math.min(2 * pause.ms, LONGEST_PAUSE_MS) : FIRST_PAUSE_MS;
-    this.#memory.pause = { revision: this.#revision, ms, until: monotonic(this.#turn.environment.clock) + ms, status };
+    const ms = pause?.revision === this.#revision ? Math.min(2 * pause.ms, MAX_BACKOFF_MS) : INITIAL_BACKOFF_MS;
+    this.#memory.pause = {
+      revision: this.#revision,
+      ms,
+      until: monotonic(this.#context.environment.clock) + ms,
+      status,
+    };
     return status;
   }
 
   #remainderStatus(plan: Plan): StatusReport {
-    const rest = remainderOf(plan);
+    const rest = describeRemainingWork(plan);
     if (rest !== undefined)
-      return { state: rest.state, message: rest.message, fix: this.#command(rest.confirm, rest.hint) };
-    const unsettled = this.#turn.poll.conditions.find((condition) => !isSettled([condition]));
+      return { state: rest.state, message: rest.message, fix: this.#manualFixText(rest.confirm, rest.hint) };
+    const unsettled = this.#context.poll.conditions.find((condition) => !isSettled([condition]));
     const why = unsettled === undefined ? '' : `: ${unsettled.title}: ${unsettled.message}`;
     return { state: 'waiting', message: `nothing is left to run, but the cluster is not healthy yet${why}` };
   }
@@ -205,12 +214,12 @@ class Decision {
     return {
       state: 'failed',
       message,
-      fix: `The run is not retried automatically. To retry, ${again}. ${this.#command([])}`,
+      fix: `The run is not retried automatically. To retry, ${again}. ${this.#manualFixText([])}`,
     };
   }
 
-  #command(confirm: readonly string[], hint?: string): string {
-    const { state, environment } = this.#turn;
+  #manualFixText(confirm: readonly string[], hint?: string): string {
+    const { state, environment } = this.#context;
     const where = state.revision === undefined ? '' : `, in a clone at commit ${shortCommit(state.revision)}`;
     const command = applyCommand(state.file, confirm, environment.simulated);
     // Commands in hints assume the default cluster.yaml, so tell the user to add --file.
@@ -220,7 +229,7 @@ class Decision {
 
   /** Reports the status. Always returns false, meaning that the cluster was not changed. */
   #report(status: StatusReport, hasRun = false): false {
-    const { state, report } = this.#turn;
+    const { state, report } = this.#context;
     const subject = state.revision === undefined ? state.file : `Commit ${shortCommit(state.revision)}`;
     const verb = {
       applied: 'is applied to',
@@ -249,18 +258,18 @@ class Decision {
     return false;
   }
 
-  #recordOf(state: ApplyRecord['state']): ApplyRecord {
+  #buildRecord(state: ApplyRecord['state']): ApplyRecord {
     return { v: 1, revision: this.#revision, line: this.#options.branch?.line, state };
   }
 
   #write(state: ApplyRecord['state'], unfinished?: ApplyRecord['unfinished']): Promise<void> {
     // Do not write after another replica has taken over.
-    this.#turn.host.signal.throwIfAborted();
-    return this.#save({ ...this.#recordOf(state), unfinished });
+    this.#context.host.signal.throwIfAborted();
+    return this.#save({ ...this.#buildRecord(state), unfinished });
   }
 
   async #save(record: ApplyRecord): Promise<void> {
-    await writeApplyRecord(this.#turn.environment.store.records, this.#turn.state.name, record);
+    await writeApplyRecord(this.#context.environment.store.records, this.#context.state.name, record);
     [this.#record, this.#memory.unsaved] = [record, undefined];
   }
 }

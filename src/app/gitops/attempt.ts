@@ -39,7 +39,7 @@ async function runUnattended(
       lastWaits.set(event.step, event.what);
       host.say(`${event.step}: waiting for ${event.what}`);
     }
-    const text = textOf(event);
+    const text = describeRunEvent(event);
     if (text !== undefined) host.say(text);
   };
   // Ignore the health of image and feature components, since the run installs them.
@@ -76,7 +76,7 @@ function classifyRunError(reason: unknown, hasBegun: boolean): Attempt {
   return { kind: hasBegun || code === 'invalid-input' ? 'failed' : 'refused', message, hint };
 }
 
-function textOf(event: RunEvent): string | undefined {
+function describeRunEvent(event: RunEvent): string | undefined {
   switch (event.kind) {
     case 'step-started':
       return `${event.step}: ${event.description}`;

@@ -38,27 +38,27 @@ export class Branch implements FileSource {
   constructor(host: Host, options: BranchOptions) {
     const { url, branch, fromCommit, stateFolder } = options;
     [this.#host, this.#options] = [host, options];
-    this.line = idOf(url, branch, fromCommit);
+    this.line = hashId(url, branch, fromCommit);
     // `_git` cannot collide with a cluster's folder name.
-    this.#folder = join(stateFolder, '_git', idOf(url));
+    this.#folder = join(stateFolder, '_git', hashId(url));
   }
 
   /** Falls back to the last commit on errors. Rejects only if no commit was ever fetched. */
   async read(signal: AbortSignal): Promise<SourceFiles> {
     const clone = this.#clone(signal);
-    const last = this.#current?.commit ?? (await clone.followed(this.line));
+    const last = this.#current?.commit ?? (await clone.lastFollowedCommit(this.line));
     let error: Trouble | undefined;
     try {
       const tip = await clone.fetchTip(last);
       if (tip !== last) await this.#refuseRewritten(clone, tip, last);
-      return await this.#filesOf(clone, tip);
+      return await this.#filesAtCommit(clone, tip);
     } catch (reason) {
       signal.throwIfAborted();
       if (last === undefined) throw reason;
       const trouble = troubleOf(reason);
       error = { ...trouble, message: `${trouble.message}; commit ${shortCommit(last)} stays in use` };
     }
-    return { ...(await this.#filesOf(clone, last)), error };
+    return { ...(await this.#filesAtCommit(clone, last)), error };
   }
 
   /** Whether `earlier` is in the history of `commit`, or is that commit. */
@@ -93,11 +93,11 @@ export class Branch implements FileSource {
     });
   }
 
-  async #filesOf(clone: Clone, commit: string): Promise<SourceFiles> {
+  async #filesAtCommit(clone: Clone, commit: string): Promise<SourceFiles> {
     if (this.#current?.commit !== commit) {
       const tree = this.#newTree();
       const links = await clone.checkOut(commit, tree);
-      await clone.follow(this.line, commit);
+      await clone.recordFollowedCommit(this.line, commit);
       this.#current = { commit, tree };
       this.#host.say(`Following commit ${shortCommit(commit)} of ${this.#options.url}.`);
       if (links.length > 0)
@@ -107,7 +107,7 @@ export class Branch implements FileSource {
     }
     const { paths, confinement } = this.#options;
     const cwd = this.#current.tree;
-    const host = { ...this.#host, cwd, env: envOf(this.#host), confinement };
+    const host = { ...this.#host, cwd, env: envWithAbsolutePaths(this.#host), confinement };
     return { host, paths: paths.length > 0 ? paths : [defaultFile(cwd)], revision: commit };
   }
 
@@ -127,12 +127,12 @@ export function rewrittenHint(tip: string, earlier: string): string {
   return `If that is intended, push \`git merge -s ours ${shortCommit(earlier)}\`, or start \`ichor watch\` with --from-commit ${shortCommit(tip)}.`;
 }
 
-function idOf(...parts: readonly (string | undefined)[]): string {
+function hashId(...parts: readonly (string | undefined)[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16);
 }
 
 /** Child processes start in the checkout, so anchor the operator's relative paths to the original working directory. */
-function envOf({ cwd, env }: Host): Host['env'] {
+function envWithAbsolutePaths({ cwd, env }: Host): Host['env'] {
   const { PATH: path, SOPS_AGE_KEY_CMD: command } = env;
   const own = Object.entries(env).filter(([name]) => !/^ICHOR_(?:GIT_|UI_TOKEN$)/.test(name));
   return {

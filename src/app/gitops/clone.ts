@@ -73,12 +73,12 @@ export class Clone {
   }
 
   /** Returns the last commit recorded for the history `line` (see `Branch.line`), possibly by an earlier process. */
-  async followed(line: string): Promise<string | undefined> {
+  async lastFollowedCommit(line: string): Promise<string | undefined> {
     if (!existsSync(this.#folder)) return undefined;
     return (await this.#git(['rev-parse', '--verify', '--quiet', `refs/heads/${line}`]).catch(() => undefined))?.trim();
   }
 
-  async follow(line: string, commit: string): Promise<void> {
+  async recordFollowedCommit(line: string, commit: string): Promise<void> {
     // Ignore failures: another local process may hold the ref's lock while writing the same commit.
     await this.#git(['update-ref', `refs/heads/${line}`, commit]).catch(() => undefined);
   }
@@ -126,7 +126,7 @@ export class Clone {
       };
       return await this.#run(
         args,
-        { GIT_TERMINAL_PROMPT: '0', ...ssh, ...loginOf(env) },
+        { GIT_TERMINAL_PROMPT: '0', ...ssh, ...gitCredentialEnv(env) },
         AbortSignal.any([signal, timeout]),
       );
     } catch (reason) {
@@ -150,7 +150,7 @@ export class Clone {
 }
 
 /** Builds the environment that passes credentials to Git. Rereads the password file each time, because a mounted token may be renewed. */
-function loginOf(env: Host['env']): Host['env'] {
+function gitCredentialEnv(env: Host['env']): Host['env'] {
   const file = env['ICHOR_GIT_PASSWORD_FILE'];
   const password = file ? readTextFile(file).trim() : env['ICHOR_GIT_PASSWORD'];
   return passwordHelper({ ...optional('username', env['ICHOR_GIT_USERNAME']), ...optional('password', password) });

@@ -5,7 +5,7 @@ import type { ClusterState } from '../watch/state.ts';
 import { digestOfSpec } from '../watch/spec-digest.ts';
 import { readApplyRecord } from './record.ts';
 
-export interface Order {
+export interface RolloutOrder {
   /** The clusters named in `--order`. They are updated first, one at a time. */
   readonly first: readonly string[];
   /** True if the cluster files were listed individually. Clusters not in `first` are then updated in that order, instead of in parallel. */
@@ -13,12 +13,16 @@ export interface Order {
 }
 
 /** Returns the clusters that must be updated before `name`. `all` lists every cluster name, in file order. */
-export function clustersBefore(name: string, all: readonly string[], { first, isByFiles }: Order): readonly string[] {
+export function clustersBefore(
+  name: string,
+  all: readonly string[],
+  { first, isByFiles }: RolloutOrder,
+): readonly string[] {
   const ordered = [...new Set([...first, ...(isByFiles ? all : [])])];
   return ordered.includes(name) ? ordered.slice(0, ordered.indexOf(name)) : ordered;
 }
 
-export function refuseUnknownNames({ first }: Order, states: readonly ClusterState[]): void {
+export function refuseUnknownNames({ first }: RolloutOrder, states: readonly ClusterState[]): void {
   const unknown = first.find((name) => !states.some((state) => state.name === name));
   // The unknown name may belong to a file that failed to load. Later clusters then wait for it.
   if (unknown === undefined || states.some(({ spec }) => spec === undefined)) return;
@@ -34,7 +38,7 @@ export async function rolloutWaitReason(
     order,
     states,
     records,
-  }: { readonly order: Order; readonly states: readonly ClusterState[]; readonly records: Records },
+  }: { readonly order: RolloutOrder; readonly states: readonly ClusterState[]; readonly records: Records },
 ): Promise<string | undefined> {
   for (const name of clustersBefore(
     own.name,

@@ -4,7 +4,7 @@ import { plural } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   barringFindings,
-  leftReasons,
+  skippedStepReasons,
   nodesWithVerb,
   pendingDifferences,
   settingsText,
@@ -14,7 +14,7 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { isWaitingReason } from '../../observe/facts/waiting-reason.ts';
 
-export interface Remainder {
+export interface RemainingWork {
   /** `held`: a person must act before the work continues. `waiting`: the work continues automatically. */
   readonly state: 'held' | 'waiting';
   readonly message: string;
@@ -26,10 +26,10 @@ export interface Remainder {
 const MAX_REASONS = 5;
 
 /** Describes the work that `unattendedSubplan` removed from the plan. Undefined if there is none. */
-export function remainderOf(plan: Plan): Remainder | undefined {
+export function describeRemainingWork(plan: Plan): RemainingWork | undefined {
   const { left = [], held = [] } = plan;
   const errors = barringFindings(plan);
-  const reasons = (to: string): readonly string[] => leftReasons(left.filter((one) => one.to === to));
+  const reasons = (to: string): readonly string[] => skippedStepReasons(left.filter((one) => one.to === to));
   const manualReasons = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
   const waitReasons = [...reasons('cluster'), ...windowTexts(held)];
   // List pending differences only if there is no other reason, since the other reasons usually cause them.

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { sortFiles, type MachineConfig } from '../../spec/import/machine-configs.ts';
+import { classifyFiles, type MachineConfig } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { PatchFile } from '../../spec/import/patch-files.ts';
 import { schematicEntries } from './schematics.ts';
@@ -25,7 +25,7 @@ export function readConfigsFolder(
   const folder = isFolder ? path : dirname(path);
   const names = isFolder ? ['', 'patches'].flatMap((inner) => yamlFiles(folder, inner)) : [basename(path)];
   const files = names.map((file) => ({ file, text: readTextFile(join(folder, file), file) }));
-  const { configs, patches, others, unreadable } = sortFiles(files);
+  const { configs, patches, others, unreadable } = classifyFiles(files);
   const otherWay = suggestImporter(folder, 'talosctl');
   // Fail on an unreadable config, since skipping it would drop a node.
   const broken = unreadable.find(({ file }) => files.some((one) => one.file === file && /^\s+token:/m.test(one.text)));

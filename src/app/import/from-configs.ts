@@ -9,9 +9,9 @@ import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { Change } from '../../spec/import/config-patch.ts';
-import { documentsOf, effectiveOf, versionsOf } from '../../spec/import/config-keys.ts';
+import { documentsOfKind, effectiveConfigOf, versionsOf } from '../../spec/import/config-keys.ts';
 import { configDifferences } from '../../spec/import/differences.ts';
-import { factored, type FactoredSpec } from '../../spec/import/factored.ts';
+import { factorOutSharedValues, type FactoredSpec } from '../../spec/import/factored.ts';
 import {
   draftFromConfigs,
   OPTIONAL_KEYS,
@@ -23,17 +23,17 @@ import type { MachineConfig } from '../../spec/import/machine-configs.ts';
 import { kernelArgumentNotes, machineImage } from '../../spec/import/machine-image.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { withPatchFiles, type PatchFile } from '../../spec/import/patch-files.ts';
-import { remainderOf, withPatches } from '../../spec/import/remainder.ts';
+import { remainingChanges, withPatches } from '../../spec/import/remainder.ts';
 import { secretsOfDocuments } from '../../spec/import/secret-texts.ts';
 import {
   resolvedVariables,
-  revealedNotes,
+  exposedSecretNotes,
   variableNotes,
   withReferences,
   type SecretVariable,
 } from '../../spec/import/secret-variables.ts';
-import { isOfKey } from '../../spec/import/settings.ts';
-import { inDocuments } from '../../spec/import/talhelper/early-documents.ts';
+import { isControlledByKey } from '../../spec/import/settings.ts';
+import { migrateToDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -48,7 +48,7 @@ import { importedImageKeys, pinnedNotes } from './image-keys.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
 import { findSchematics, type ReadSchematic } from './schematics.ts';
-import { adviceOn } from '../../spec/import/advice.ts';
+import { manualStepNotes } from '../../spec/import/advice.ts';
 import { withLiterals } from '../../spec/import/literals.ts';
 import { withPatchesInFiles } from '../../spec/import/long-patches.ts';
 import { withoutNegatedLabel } from '../../spec/import/negated-labels.ts';
@@ -101,7 +101,7 @@ export interface ConfigsImport extends ImportReport {
 export async function importConfigs(input: ConfigsInput, tools: ImportTools): Promise<ConfigsImport> {
   const working = input.configs.map(withoutNegatedLabel);
   const configs = working.map(({ config }) => normalizeConfigFormat(config));
-  const own = bundleOf(configs);
+  const own = extractBundle(configs);
   const hasBundle = !('missing' in own);
   const bundle = hasBundle ? own : await sampleBundle(FALLBACK_VERSIONS.talos, tools.random);
   const images = await imagesOf(configs, input, tools);
@@ -112,7 +112,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     rendering,
   );
   const files = withPatchFiles(made.draft, input.patchFiles ?? [], (node, text) =>
-    changes(made.configs.get(node), text),
+    patchChangesConfig(made.configs.get(node), text),
   );
   const referring = withReferences(
     withLiterals(
@@ -132,7 +132,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     ...secretValuesOf(bundle),
     ...secretsOfDocuments(configs.flatMap(({ documents }) => documents.map(({ value }) => value))),
   ];
-  const spec = factored(draft);
+  const spec = factorOutSharedValues(draft);
   const { cluster, ...written } = await writtenFiles(spec, { ...tools, secrets });
   const compare = (loaded: Cluster) => differencesOf(loaded, made.configs, { ...rendering, variables });
   return {
@@ -143,11 +143,11 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       ...addonNotes(input.addons, cluster),
       ...[...working, made, images, files].flatMap(({ notes }) => notes),
       ...variableNotes(variables),
-      ...adviceOn(draft, spec),
+      ...manualStepNotes(draft, spec),
       ...[...made.configs].flatMap(([name, config]) =>
         kernelArgumentNotes(name, config, images.imageOf(config).image?.['kernelArgs']),
       ),
-      ...revealedNotes([written.text, ...written.files.values()].join('\n'), input.encryptedValues ?? []),
+      ...exposedSecretNotes([written.text, ...written.files.values()].join('\n'), input.encryptedValues ?? []),
     ],
     secrets,
     bundle: own,
@@ -168,15 +168,15 @@ async function writtenFiles(whole: FactoredSpec, tools: ImportTools & FileCheck)
 /** Normalises the config format. Generators that predate Talos 1.14 mixed its new documents with legacy fields. */
 function normalizeConfigFormat(given: MachineConfig): MachineConfig {
   const config = { ...given, documents: mapDocuments(given.documents, etcdAsFields) };
-  const has = (kind: string): boolean => documentsOf(config, kind).length > 0;
+  const has = (kind: string): boolean => documentsOfKind(config, kind).length > 0;
   if (has('KubeClusterConfig') || !has('KubeNetworkConfig')) return config;
-  return { ...config, documents: inDocuments(config.documents, ANY_RELEASE) };
+  return { ...config, documents: migrateToDocuments(config.documents, ANY_RELEASE) };
 }
 
 /** A Talos version whose codec accepts the documents of every release. */
 const ANY_RELEASE = futurePatchOf(NEWEST.minor);
 
-function bundleOf(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
+function extractBundle(configs: readonly MachineConfig[]): ConfigsImport['bundle'] {
   let missing = 'no control plane config was found';
   for (const { documents, file } of configs.filter(({ role }) => role === 'controlplane')) {
     const extraction = bundleFromMachineConfig(encodeDocumentsFor(documents, ANY_RELEASE), file);
@@ -203,7 +203,7 @@ function bundleVariables({ secrets }: SecretsBundle, paths: ConfigsInput['paths'
 
 async function imagesOf(configs: readonly MachineConfig[], input: ConfigsInput, { readSchematic }: ImportTools) {
   const installers = configs.flatMap((config) =>
-    config.facts?.booted === undefined ? (config.facts?.installer ?? effectiveOf(config).installer ?? []) : [],
+    config.facts?.booted === undefined ? (config.facts?.installer ?? effectiveConfigOf(config).installer ?? []) : [],
   );
   const found = await findSchematics(installers, { texts: input.schematicTexts ?? [], read: readSchematic });
   const schematics = new Map([...found.schematics, ...(input.schematics ?? [])]);
@@ -224,15 +224,18 @@ async function draftWithoutConflictingKeys(
   options: DraftOptions,
   rendering: Rendering,
 ): Promise<ConfigsDraft> {
-  const unfit = new Set<string>();
+  const droppedKeys = new Set<string>();
   for (;;) {
-    const made = draftFromConfigs(configs, { ...options, needsPatch: (node, key) => unfit.has(`${node} ${key}`) });
+    const made = draftFromConfigs(configs, {
+      ...options,
+      needsPatch: (node, key) => droppedKeys.has(`${node} ${key}`),
+    });
     const remainders = await remaindersOf(made, rendering);
-    const before = unfit.size;
+    const before = droppedKeys.size;
     for (const [node, remainder] of remainders)
       for (const key of keysToDrop(remainder))
-        unfit.add(`${node} ${key === 'links' && unfit.has(`${node} links`) ? 'vip' : key}`);
-    if (unfit.size > before) continue;
+        droppedKeys.add(`${node} ${key === 'links' && droppedKeys.has(`${node} links`) ? 'vip' : key}`);
+    if (droppedKeys.size > before) continue;
     const all = [...remainders].map(([node, remainder]) => {
       if (remainder instanceof IchorError) throw remainder;
       return [node, remainder] as const;
@@ -247,14 +250,14 @@ function keysToDrop(remainder: readonly Change[] | IchorError): readonly string[
   const undone = remainder.filter(({ kind }) => kind === 'delete');
   // Ignore the control plane label and taint, which Talos adds itself.
   const own = undone.filter(({ path }) => !/^node(-role)?\.kubernetes\.io\//.test(path.at(-1) ?? ''));
-  return (['links', ...OPTIONAL_KEYS] as const).filter((key) => own.some((change) => isOfKey(key, change)));
+  return (['links', ...OPTIONAL_KEYS] as const).filter((key) => own.some((change) => isControlledByKey(key, change)));
 }
 
 async function remaindersOf(
   { draft, configs, cards }: ConfigsDraft,
   { bundle, hasBundle, variables, readFile }: Rendering,
 ): Promise<ReadonlyMap<string, readonly Change[] | IchorError>> {
-  const text = specText(factored(draft));
+  const text = specText(factorOutSharedValues(draft));
   const { understood: cluster, findings } = await loadCluster({
     path: CLUSTER_FILE,
     readFile: (path) => (path === CLUSTER_FILE ? text : readFile?.(path)),
@@ -270,7 +273,7 @@ async function remaindersOf(
       try {
         return [
           node.name,
-          remainderOf({ rendered: render(node, original), original, card: cards.get(node.name), hasBundle }),
+          remainingChanges({ rendered: render(node, original), original, card: cards.get(node.name), hasBundle }),
         ];
       } catch (reason) {
         if (reason instanceof IchorError) return [node.name, reason];
@@ -295,7 +298,7 @@ function differencesOf(
 }
 
 /** Whether a patch would still change the config. */
-function changes(config: MachineConfig | undefined, patch: string): boolean {
+function patchChangesConfig(config: MachineConfig | undefined, patch: string): boolean {
   try {
     const { documents = [] } = config ?? {};
     const patched = applyPatches(documents, [patch], ANY_RELEASE).documents;

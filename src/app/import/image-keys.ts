@@ -11,7 +11,7 @@ import type { ImportedImageKeys, MachineImage } from '../../spec/import/machine-
 import { valueAt } from '../../spec/patch-facts.ts';
 import { textList, type PlainMap } from '../../spec/import/plain-yaml.ts';
 import { holdsSecret } from '../../spec/import/secret-texts.ts';
-import { without } from '../../spec/import/talhelper/devices.ts';
+import { withoutUnsetKeys } from '../../spec/import/talhelper/devices.ts';
 import { VANILLA_SCHEMATIC_ID, type Schematic } from '../../talos/schematic/schematic.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 
@@ -38,7 +38,7 @@ export function importedImageKeys(
   // The QEMU guest agent extension implies a VM, so write `hardware: [qemu]`, which includes that extension.
   const extensions = textList(valueAt(content, 'extensions'));
   const isGuest = extensions.includes(GUEST_AGENT);
-  const image = without({
+  const image = withoutUnsetKeys({
     ...content,
     extensions: nonEmpty(extensions.filter((name) => name !== GUEST_AGENT)),
     factory: isPublicFactory(address) ? undefined : address,
@@ -102,7 +102,7 @@ function schematicAsImageKeys(
     throw reason;
   }
   return {
-    overlay: overlay && without({ ...overlay }),
+    overlay: overlay && withoutUnsetKeys({ ...overlay }),
     extensions: nonEmpty(extensions),
     kernelArgs: nonEmpty(kernelArgs),
   };

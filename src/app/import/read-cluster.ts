@@ -9,7 +9,7 @@ import type { KubernetesConnector, KubernetesSession } from '../../kubernetes/po
 import { issueKubernetesClientCertificate } from '../../pki/issue.ts';
 import { bundleFromMachineConfig } from '../../secrets/bundle-extract.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
-import { effectiveOf } from '../../spec/import/config-keys.ts';
+import { effectiveConfigOf } from '../../spec/import/config-keys.ts';
 import type { MachineConfig } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { hostOfUrl, parseIp } from '../../spec/ip.ts';
@@ -59,26 +59,28 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
   const failures = new Map<ListedNode, string>();
   const notes: ImportNote[] = [];
   const readOthers = async (named: readonly ListedNode[]): Promise<void> => {
-    const fresh = distinct(named).filter(
+    const fresh = distinctNodes(named).filter(
       (one) =>
-        !nodes.some((node) => isSame(one, toListedNode(node))) &&
-        ![...failures.keys()].some((other) => isSame(one, other)),
+        !nodes.some((node) => isSameNode(one, toListedNode(node))) &&
+        ![...failures.keys()].some((other) => isSameNode(one, other)),
     );
-    for (const [one, found] of await reachAll(access, fresh, entry.target)) {
+    for (const [one, found] of await tryReadNodes(access, fresh, entry.target)) {
       if (typeof found === 'string') failures.set(one, found);
-      else if (!nodes.some((node) => isSame(toListedNode(found), toListedNode(node)))) nodes.push(found);
+      else if (!nodes.some((node) => isSameNode(toListedNode(found), toListedNode(node)))) nodes.push(found);
     }
   };
-  const hosts = [...access.endpoints.map((text) => targetOf(text).host), ...access.nodes];
-  await readOthers(await using(access, entry.target, undefined, (session) => members(session, access)));
+  const hosts = [...access.endpoints.map((text) => parseTalosTarget(text).host), ...access.nodes];
+  await readOthers(
+    await withTalosSession(access, entry.target, undefined, (session) => listDiscoveryMembers(session, access)),
+  );
   const plane = nodes.find(({ config }) => config.role === 'controlplane');
-  if (plane !== undefined) await readOthers(await registered(access, { plane, entry: entry.target }, notes));
+  if (plane !== undefined) await readOthers(await listRegisteredNodes(access, { plane, entry: entry.target }, notes));
   const listed = new Set(failures.keys());
   await readOthers(hosts.map((host) => ({ name: host, addresses: [host] })));
   // Ignore unreachable hosts that only the talosconfig lists: they may be load balancers or removed nodes.
   const missing = [...failures].filter(([one]) => listed.has(one) || access.nodes.includes(one.name));
   return {
-    ...inputOf(nodes, [...notes, ...missingNotes(missing, access)]),
+    ...toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]),
     addons: await readRunningAddons(access, nodes),
   };
 }
@@ -92,7 +94,7 @@ async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningN
   for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
     try {
       return await withKubernetes(access, config, ({ objects }) =>
-        readAddons(objects, effectiveOf(config).kubernetes, access.signal),
+        readAddons(objects, effectiveConfigOf(config).kubernetes, access.signal),
       );
     } catch (failure) {
       if (!(failure instanceof IchorError) || access.signal.aborted) throw failure;
@@ -107,7 +109,7 @@ async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningN
 }
 
 function toListedNode({ hostname, addresses, config }: RunningNode): ListedNode {
-  const { vips } = effectiveOf(config);
+  const { vips } = effectiveConfigOf(config);
   return {
     name: hostname,
     addresses: addresses.filter((ip) => ip === config.address || (!vips.includes(ip) && !LOCAL.test(ip))),
@@ -117,21 +119,21 @@ function toListedNode({ hostname, addresses, config }: RunningNode): ListedNode 
 /** Addresses that are identical on every node: Talos' host DNS and node-local caches. */
 const LOCAL = /^(169\.254\.|fd54:616c:6f73:)/;
 
-function isSame(one: ListedNode, other: ListedNode): boolean {
+function isSameNode(one: ListedNode, other: ListedNode): boolean {
   return one.name === other.name || one.addresses.some((ip) => other.addresses.includes(ip));
 }
 
-function distinct(named: readonly ListedNode[]): readonly ListedNode[] {
+function distinctNodes(named: readonly ListedNode[]): readonly ListedNode[] {
   return named.filter((one, index) => named.findIndex((other) => one.name === other.name) === index);
 }
 
-function targetOf(text: string): TalosTarget {
+function parseTalosTarget(text: string): TalosTarget {
   const [, bracketed, plain, port] = /^(?:\w+:\/\/)?(?:\[(.+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? [];
   const host = parseIp(text) === undefined ? (bracketed ?? plain ?? text) : text;
   return { node: host, host, port: port === undefined ? TALOS_API_PORT : Number(port) };
 }
 
-async function using<T>(
+async function withTalosSession<T>(
   access: ClusterAccess,
   target: TalosTarget,
   via: TalosTarget | undefined,
@@ -149,9 +151,12 @@ async function readFirstReachableNode(
   access: ClusterAccess,
 ): Promise<{ readonly target: TalosTarget; readonly node: RunningNode }> {
   const reasons: IchorError[] = [];
-  for (const target of [...access.endpoints, ...access.nodes].map(targetOf)) {
+  for (const target of [...access.endpoints, ...access.nodes].map(parseTalosTarget)) {
     try {
-      return { target, node: await using(access, target, undefined, (session) => readNode(session, access)) };
+      return {
+        target,
+        node: await withTalosSession(access, target, undefined, (session) => readNode(session, access)),
+      };
     } catch (reason) {
       if (isTalosError(reason, 'permission-denied'))
         throw new IchorError(
@@ -176,7 +181,7 @@ async function readFirstReachableNode(
   });
 }
 
-async function reachAll(
+async function tryReadNodes(
   access: ClusterAccess,
   all: readonly ListedNode[],
   entry: TalosTarget,
@@ -184,23 +189,23 @@ async function reachAll(
   const found = new Map<ListedNode, RunningNode | string>();
   const waiting = all.values();
   const work = async (): Promise<void> => {
-    for (const one of waiting) found.set(one, await reach(access, one, entry));
+    for (const one of waiting) found.set(one, await tryReadNode(access, one, entry));
   };
   await Promise.all(Array.from({ length: PARALLEL }, work));
   return found;
 }
 
 /** Reads a node directly, then through the endpoint as talosctl does. Returns the error message if both fail. */
-async function reach(
+async function tryReadNode(
   access: ClusterAccess,
   { addresses }: ListedNode,
   entry: TalosTarget,
 ): Promise<RunningNode | string> {
   const reasons: string[] = [];
   for (const via of [undefined, entry]) {
-    for (const target of addresses.map(targetOf)) {
+    for (const target of addresses.map(parseTalosTarget)) {
       try {
-        return await using(access, target, via, (session) => readNode(session, access));
+        return await withTalosSession(access, target, via, (session) => readNode(session, access));
       } catch (reason) {
         if (!isTalosError(reason) || access.signal.aborted) throw reason;
         reasons.push(messageOf(reason));
@@ -211,20 +216,20 @@ async function reach(
 }
 
 /** Lists the nodes known to Talos cluster discovery. Empty if discovery is disabled. */
-async function members(session: TalosNodeSession, access: ClusterAccess): Promise<readonly ListedNode[]> {
+async function listDiscoveryMembers(session: TalosNodeSession, access: ClusterAccess): Promise<readonly ListedNode[]> {
   const all = await readAll(session, memberKind, access);
   return all.map(({ hostname, addresses }) => ({ name: hostname.split('.')[0] ?? hostname, addresses }));
 }
 
 /** Lists etcd members and Kubernetes Nodes. Adds a note if either list cannot be read. */
-async function registered(
+async function listRegisteredNodes(
   access: ClusterAccess,
   { plane, entry }: { readonly plane: RunningNode; readonly entry: TalosTarget },
   notes: ImportNote[],
 ): Promise<readonly ListedNode[]> {
-  const target = targetOf(plane.config.address ?? entry.host);
+  const target = parseTalosTarget(plane.config.address ?? entry.host);
   const etcd = async (): Promise<readonly ListedNode[]> => {
-    const list = await using(access, target, target.host === entry.host ? undefined : entry, (session) =>
+    const list = await withTalosSession(access, target, target.host === entry.host ? undefined : entry, (session) =>
       session.etcdMemberList({}, access),
     );
     return list.map(({ hostname, peerUrls }) => ({
@@ -276,7 +281,7 @@ async function withKubernetes<T>(
     random: access.random,
     ttlMs: 15 * 60_000,
   });
-  const target = { host: plane.address ?? '', port: effectiveOf(plane).kubernetes.apiPort };
+  const target = { host: plane.address ?? '', port: effectiveConfigOf(plane).kubernetes.apiPort };
   const session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
   try {
     return await task(session);
@@ -305,7 +310,7 @@ function missingNotes(
   }));
 }
 
-function inputOf(found: readonly RunningNode[], notes: readonly ImportNote[]): Omit<ConfigsInput, 'paths'> {
+function toConfigsInput(found: readonly RunningNode[], notes: readonly ImportNote[]): Omit<ConfigsInput, 'paths'> {
   const order = new Intl.Collator('en', { numeric: true });
   const nodes = found.toSorted(
     (left, right) => order.compare(left.config.role, right.config.role) || order.compare(left.hostname, right.hostname),

@@ -1,6 +1,6 @@
 /** Reads a running node's machine config, versions, identity, system disk and booted image. Changes nothing. */
 import { IchorError } from '../../base/errors.ts';
-import { configuredDisk, effectiveOf } from '../../spec/import/config-keys.ts';
+import { configuredDisk, effectiveConfigOf } from '../../spec/import/config-keys.ts';
 import { configsIn, type MachineConfig, type MachineFacts } from '../../spec/import/machine-configs.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -29,7 +29,7 @@ export interface RunningNode {
 
 export async function readNode(session: TalosNodeSession, options: CallOptions): Promise<RunningNode> {
   const { host } = session.target;
-  const { active, persistent = active } = await configsOf(session, options);
+  const { active, persistent = active } = await readNodeConfigs(session, options);
   const [written] = configsIn({ file: host, text: active.text });
   if (written === undefined)
     throw new IchorError('failed', `${host} has only a partial machine config`, {
@@ -47,7 +47,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
   const gateways = routes
     .filter(({ destination, gateway }) => destination === '' && gateway !== '')
     .map(({ gateway }) => gateway);
-  const own = ownAddress(addresses, { dialled: host, vips: effectiveOf(written).vips, gateways });
+  const own = ownAddress(addresses, { dialled: host, vips: effectiveConfigOf(written).vips, gateways });
   const gateway = gateways.find((ip) => own !== undefined && isInside(ip, own.address));
   const prefix = parseCidr(own?.address ?? '')?.prefix;
   const isContainer = version.platform === 'container';
@@ -66,7 +66,7 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
     ...(!isContainer && {
       arch: version.arch,
       ...identifyingNics(links, own),
-      ...(await hardwareOf(session, written, options)),
+      ...(await readHardwareFacts(session, written, options)),
     }),
   };
   return {
@@ -78,18 +78,18 @@ export async function readNode(session: TalosNodeSession, options: CallOptions):
   };
 }
 
-async function configsOf(session: TalosNodeSession, options: CallOptions) {
+async function readNodeConfigs(session: TalosNodeSession, options: CallOptions) {
   const { host } = session.target;
-  const held = await readActiveAndStoredConfigs(session, options);
-  if (held === undefined)
+  const nodeConfigs = await readActiveAndStoredConfigs(session, options);
+  if (nodeConfigs === undefined)
     throw new IchorError('failed', `${host} runs no machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
-  if (isInTryMode(held))
+  if (isInTryMode(nodeConfigs))
     throw new IchorError('refused', `${host} is running a temporary config in try mode`, {
       hint: 'Nothing was written. Import again once the node has left try mode.',
     });
-  return held;
+  return nodeConfigs;
 }
 
 interface AddressHints {
@@ -99,7 +99,7 @@ interface AddressHints {
 }
 
 /** Pod and tunnel interfaces, which never hold the machine's main address. */
-const OVERLAY = /^(lo$|cni|cilium|flannel|lxc|kube|tailscale|siderolink|vxlan|tunl|cali)/;
+const OVERLAY_LINK_PATTERN = /^(lo$|cni|cilium|flannel|lxc|kube|tailscale|siderolink|vxlan|tunl|cali)/;
 
 /** Picks the node's main address: the dialled one unless it is a VIP or tunnel address, otherwise one in the default gateway's subnet. */
 function ownAddress(
@@ -107,7 +107,8 @@ function ownAddress(
   { dialled, vips, gateways }: AddressHints,
 ): AddressStatus | undefined {
   const own = addresses.filter(
-    ({ address, linkName, scope }) => scope === 'global' && !OVERLAY.test(linkName) && !vips.includes(ipOf(address)),
+    ({ address, linkName, scope }) =>
+      scope === 'global' && !OVERLAY_LINK_PATTERN.test(linkName) && !vips.includes(ipOf(address)),
   );
   // Avoid /32 and /128 addresses, which tools such as kube-vip add.
   const networks = own.filter(({ address }) => !/\/(32|128)$/.test(address));
@@ -140,7 +141,7 @@ function identifyingNics(
   return { macs, hasSeveralCards: plugged.length > 1 };
 }
 
-async function hardwareOf(
+async function readHardwareFacts(
   session: TalosNodeSession,
   config: MachineConfig,
   options: CallOptions,
@@ -152,7 +153,7 @@ async function hardwareOf(
     readAll(session, systemDiskKind, options),
   ]);
   const disk = disks.find(({ devPath }) => devPath === systemDisk?.devPath);
-  const installDisk = disk && installDiskOf(disk, disks, configuredDisk(config));
+  const installDisk = disk && stableDiskSelector(disk, disks, configuredDisk(config));
   return {
     secureboot: security?.isSecureBoot === true,
     ...(system !== undefined && isUuid(system.uuid) && { uuid: system.uuid }),
@@ -169,7 +170,7 @@ function isUuid(text: string): boolean {
  * Returns a stable selector for the system disk, or undefined if the config's selector is safe. With several disks, names like /dev/sda change
  * between boots, so a reinstall could overwrite the wrong disk.
  */
-function installDiskOf(
+function stableDiskSelector(
   system: Disk,
   all: readonly Disk[],
   configured: MachineFacts['installDisk'],

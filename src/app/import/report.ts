@@ -4,7 +4,7 @@ import { loadConfigured } from '../../render/configured.ts';
 import { createRedactor } from '../../secrets/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { ConfigDifference } from '../../spec/import/differences.ts';
-import { withFixes } from '../../spec/import/fixes.ts';
+import { withFixComments } from '../../spec/import/fixes.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { hasErrors, type LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -50,7 +50,7 @@ export async function checkedFile(draft: string, check: FileCheck): Promise<Chec
     message: redact(message),
     ...(hint !== undefined && { hint: redact(hint) }),
   }));
-  const text = withFixes(draft, redactedFindings, CLUSTER_FILE);
+  const text = withFixComments(draft, redactedFindings, CLUSTER_FILE);
   // Check again, because the inserted comments shift the line numbers.
   const { findings, cluster } = text === draft ? first : await loadAndVerify(text, check);
   return { text, findings: findings.filter(({ severity }) => severity === 'error'), cluster };

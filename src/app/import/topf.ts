@@ -14,7 +14,7 @@ import { plainDocuments } from '../../spec/import/plain-yaml.ts';
 import { topfConfigs } from '../../spec/import/topf/configs.ts';
 import { isTemplate, type TopfFile } from '../../spec/import/topf/patches.ts';
 import { foldersOf, parseTopf, projectNotes, type TopfProject } from '../../spec/import/topf/project.ts';
-import { standIn, TopfSecrets } from '../../spec/import/topf/secrets.ts';
+import { secretPlaceholder, TopfSecrets } from '../../spec/import/topf/secrets.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { FROM_NODES, suggestImporter } from './folder.ts';
 import type { ConfigsInput } from './from-configs.ts';
@@ -56,7 +56,7 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
   for (const { schematicId = '' } of [project, ...project.nodes])
     if (schematicId.startsWith('@'))
       schematics.set(schematicId, await fileAt(resolve(folder, schematicId.slice(1)), request));
-  const own = await bundleOf(project, request);
+  const own = await openProjectBundle(project, request);
   const secrets = new TopfSecrets(request.variables);
   const [encrypted] = main.encrypted === undefined ? [] : plainDocuments(main.encrypted);
   const made = topfConfigs({ project, encrypted, patches, schematics, bundle: own.bundle, env: request.env, secrets });
@@ -70,7 +70,7 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
     paths: { bundle: own.path, variables: request.variables, isBundlePlain: !own.isEncrypted },
     variables: secrets
       .variables()
-      .map((variable) => ({ ...variable, value: variable.value ?? standIn(variable.name) })),
+      .map((variable) => ({ ...variable, value: variable.value ?? secretPlaceholder(variable.name) })),
     encryptedValues: [...secrets.variables(), ...inKeys.variables()].flatMap(({ name, value, reference }) =>
       value === undefined || reference !== undefined ? [] : [{ name, value }],
     ),
@@ -119,7 +119,7 @@ function folderNotes(root: string, patches: ReadonlyMap<string, readonly TopfFil
   const unused = ['control-plane', 'worker', ...inner('class'), ...inner('node')].filter(
     (name) => !patches.has(name) && patchFiles(join(root, name), []).length > 0,
   );
-  const odd = [...patches.values()].flat().filter(({ name }) => !/\.ya?ml(\.tpl)?$/.test(name));
+  const oddlyNamedPatches = [...patches.values()].flat().filter(({ name }) => !/\.ya?ml(\.tpl)?$/.test(name));
   return [
     ...unused.map((name): ImportNote => ({
       kind: 'lost',
@@ -127,7 +127,7 @@ function folderNotes(root: string, patches: ReadonlyMap<string, readonly TopfFil
       what: 'its patches',
       reason: 'they apply to no node of the project',
     })),
-    ...odd.map(({ name }): ImportNote => ({
+    ...oddlyNamedPatches.map(({ name }): ImportNote => ({
       kind: 'check',
       place: name,
       what: 'a patch',
@@ -145,7 +145,10 @@ interface ProjectBundle {
 }
 
 /** Opens the project's bundle, or falls back to a sample. The comparison only needs the same bundle on both sides. */
-async function bundleOf({ secretsPath, secretsProvider }: TopfProject, request: TopfRequest): Promise<ProjectBundle> {
+async function openProjectBundle(
+  { secretsPath, secretsProvider }: TopfProject,
+  request: TopfRequest,
+): Promise<ProjectBundle> {
   const file = resolve(dirname(request.file), secretsPath);
   const path = relative(request.home, file);
   const sample = async (at: string, reason: string): Promise<ProjectBundle> => ({

@@ -8,7 +8,7 @@ interface RunningVm {
   readonly vmid: number;
   readonly host: string;
   /** The VM's SMBIOS UUID and MACs, in lower case. */
-  readonly marks: readonly string[];
+  readonly hardwareIds: readonly string[];
 }
 
 /** Sets `proxmox.vmid` and `proxmox.node` on each node that matches exactly one running VM. Adds a note for every other node. */
@@ -20,8 +20,8 @@ export async function withVirtualMachines(
   const { running, notes } = await readVms(session, signal);
   const placed = configs.map((config) => {
     const { facts = {} } = config;
-    const marks = [facts.uuid ?? [], facts.macs ?? []].flat().map((mark) => mark.toLowerCase());
-    const matches = marks.map((mark) => running.filter((vm) => vm.marks.includes(mark)));
+    const hardwareIds = [facts.uuid ?? [], facts.macs ?? []].flat().map((mark) => mark.toLowerCase());
+    const matches = hardwareIds.map((mark) => running.filter((vm) => vm.hardwareIds.includes(mark)));
     const [vm] = matches.find(({ length }) => length === 1) ?? [];
     if (vm !== undefined)
       return { ...config, facts: { ...facts, values: { ...facts.values, proxmox: { node: vm.host, vmid: vm.vmid } } } };
@@ -43,10 +43,10 @@ async function readVms(session: ProxmoxSession, signal: AbortSignal) {
   for (const { vmid, host } of await session.machines({ signal })) {
     try {
       if (silentHosts.has(host) || !(await session.status(host, vmid, { signal })).isRunning) continue;
-      const marks = Object.entries((await session.config(host, vmid, { signal })) ?? {})
+      const hardwareIds = Object.entries((await session.config(host, vmid, { signal })) ?? {})
         .filter(([key]) => /^(smbios1|net\d+)$/.test(key))
         .flatMap(([, value]) => String(value).toLowerCase().split(/[,=]/));
-      running.push({ vmid, host, marks });
+      running.push({ vmid, host, hardwareIds });
     } catch (reason) {
       if (!(reason instanceof IchorError) || signal.aborted) throw reason;
       if (reason.code === 'unreachable' || reason.code === 'deadline') silentHosts.add(host);

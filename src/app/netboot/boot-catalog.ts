@@ -19,7 +19,7 @@ export interface BootCatalog {
   /** The image files to serve, keyed by their path relative to the server's root. */
   readonly files: ReadonlyMap<string, ServedFile>;
   /** Nodes that cannot be served because they have no MAC, UUID or serial. */
-  readonly left: readonly string[];
+  readonly unidentifiedNodes: readonly string[];
 }
 
 export interface CatalogDeps {
@@ -31,12 +31,12 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
   const fetchTarget = createTargetFetcher(cluster, { fetchImage });
   const planOf = createImagePlanner(cluster);
   const nodes: BootNode[] = [];
-  const left: string[] = [];
+  const unidentifiedNodes: string[] = [];
   const files = new Map<string, ServedFile>();
   for (const node of cluster.nodes) {
     const { macs, uuid, serial } = node.identity;
     if (!isIdentified(node)) {
-      left.push(node.name);
+      unidentifiedNodes.push(node.name);
       continue;
     }
     const isDeferred = matchbox !== undefined && bootsProfile(node, planOf(node), matchbox.tree());
@@ -52,7 +52,7 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
       ...(node.boot.persistent === true && { isPersistent: true }),
     });
   }
-  return { directory: createBootDirectory(nodes, cluster.file), files, left };
+  return { directory: createBootDirectory(nodes, cluster.file), files, unidentifiedNodes };
 }
 
 /**

@@ -46,7 +46,7 @@ export async function openLeases(host: ServerHost, options: LeaseOptions): Promi
       new LeaseBook({
         kept: new Map(kept.filter(([, address]) => isInside(address, of))),
         now: () => monotonic(clock),
-        plan: () => networks().get(of)?.plan ?? NOTHING,
+        plan: () => networks().get(of)?.plan ?? EMPTY_LEASE_PLAN,
         onLease: keep,
       });
     books.set(of, book);
@@ -96,7 +96,7 @@ interface Range {
 
 /** An empty range: only nodes with reserved addresses get a lease. */
 const NO_RANGE: Range = { from: 1, to: 0 };
-const NOTHING: LeasePlan = { ...NO_RANGE, reserved: new Map(), taken: new Set() };
+const EMPTY_LEASE_PLAN: LeasePlan = { ...NO_RANGE, reserved: new Map(), taken: new Set() };
 
 /** The subnets of nodes whose static address is outside the server's subnet. */
 function subnetsBehindRelays({ nodes }: Cluster, own: string): readonly string[] {

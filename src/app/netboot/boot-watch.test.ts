@@ -19,7 +19,7 @@ test('a node that was ordered to netboot is not treated as installed after a ser
     diskOf: () => 'from-network',
     isRecorded: () => true,
     isOrdered: (node) => node === 'w-2',
-    startsOf: () =>
+    latestBoots: () =>
       new Map([
         ['w-1', start('10.0.4.151')],
         ['w-2', start('10.0.4.152')],

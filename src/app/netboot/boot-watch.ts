@@ -3,7 +3,7 @@ import { connectToMachine } from '../../observe/discovery/connect.ts';
 import { createTcpProbe } from '../../observe/discovery/tcp-probe.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { MachineStage } from '../../netboot/boot/event.ts';
-import type { DiskState, Start } from '../../netboot/boot/disk-state.ts';
+import type { DiskState, BootStart } from '../../netboot/boot/disk-state.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { TALOS_API_PORT, type TalosConnector, type TalosCredentials } from '../../talos-api/port.ts';
@@ -24,7 +24,7 @@ export interface BootWatchDeps {
   /** True if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
   isOrdered(node: string): boolean;
   /** The latest boot of each node, from any of the cluster's boot servers. */
-  startsOf(): ReadonlyMap<string, Start>;
+  latestBoots(): ReadonlyMap<string, BootStart>;
   /** Called when a node's stage changes. */
   onStage(node: string, address: string, stage: MachineStage): Promise<void>;
 }
@@ -39,7 +39,7 @@ export interface BootWatch {
 const POLL_INTERVAL_MS = 5_000;
 const SWEEP_MS = 60_000;
 const PARALLEL = 32;
-const LONGEST_BOOT_MS = 60 * 60_000;
+const MAX_BOOT_MS = 60 * 60_000;
 
 export function watchBoots(deps: BootWatchDeps): BootWatch {
   const { clock, dialer, signal } = deps;
@@ -47,7 +47,7 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
   const expected = new Map<string, string>();
   const stages = new Map<string, MachineStage>();
   /** The time of each node's last processed boot. */
-  const taken = new Map<string, number>();
+  const processedBootTimes = new Map<string, number>();
   const probe = createTcpProbe(dialer, clock);
   const connector = createTalosConnector({ clock, dialer });
 
@@ -63,11 +63,11 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
   }
 
   /** Also polls nodes that another server booted, since that server may have stopped. */
-  function expectOthers(): void {
-    for (const [node, { address, time }] of deps.startsOf()) {
-      if (taken.get(node) === time) continue;
-      taken.set(node, time);
-      const isOver = deps.diskOf(node) === 'installed' || clock.now() - time > LONGEST_BOOT_MS;
+  function watchBootsOfOtherServers(): void {
+    for (const [node, { address, time }] of deps.latestBoots()) {
+      if (processedBootTimes.get(node) === time) continue;
+      processedBootTimes.set(node, time);
+      const isOver = deps.diskOf(node) === 'installed' || clock.now() - time > MAX_BOOT_MS;
       if (!isOver && !deps.isOrdered(node) && !expected.has(node)) expected.set(node, address);
     }
   }
@@ -75,7 +75,7 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
   async function run(): Promise<void> {
     let sweptAt = -Infinity;
     while (!signal.aborted) {
-      expectOthers();
+      watchBootsOfOtherServers();
       // Periodically check other nodes too: a server on another computer may have installed them.
       const isSweep = monotonic(clock) - sweptAt >= SWEEP_MS;
       const isFirst = sweptAt === -Infinity;

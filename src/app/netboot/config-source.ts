@@ -2,7 +2,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
 import type { ConfigSource, FoundNode } from '../../netboot/http/config-server.ts';
-import type { AskingMachine } from '../../netboot/http/machine.ts';
+import type { RequestingMachine } from '../../netboot/http/machine.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -62,7 +62,7 @@ export function createConfigSource(host: ServerHost, source: ClusterSource, bund
 }
 
 /** Matches a machine to a node by its reported identity, falling back to the MAC that the request came from. */
-export function findNode(cluster: Cluster, machine: AskingMachine): FoundNode {
+export function findNode(cluster: Cluster, machine: RequestingMachine): FoundNode {
   const { mac, neighbour } = machine;
   const named = nodesWith(cluster, machine, mac);
   const [node, ...others] =
@@ -73,7 +73,11 @@ export function findNode(cluster: Cluster, machine: AskingMachine): FoundNode {
   return { kind: 'node', node: node.name, macs: node.identity.macs.map((known) => known.toLowerCase()) };
 }
 
-function nodesWith(cluster: Cluster, { uuid, serial }: AskingMachine, mac: string | undefined): readonly NodeSpec[] {
+function nodesWith(
+  cluster: Cluster,
+  { uuid, serial }: RequestingMachine,
+  mac: string | undefined,
+): readonly NodeSpec[] {
   const identity = {
     macs: mac === undefined ? [] : [mac],
     ...(uuid !== undefined && { uuid }),

@@ -13,7 +13,7 @@ export interface DiskTargets {
   /** Returns undefined until the image is downloaded. */
   find(node: BootNode, image: DiskImage): BootTarget | undefined;
   /** The image that the cluster file specifies for the node. Undefined until it is downloaded. */
-  findOwn(node: BootNode): BootTarget | undefined;
+  findConfiguredTarget(node: BootNode): BootTarget | undefined;
   readonly files: ReadonlyMap<string, ServedFile>;
 }
 
@@ -23,14 +23,14 @@ export interface DiskTargetOptions {
   cluster(): Cluster;
 }
 
-type Fetched = { readonly target: BootTarget } | { readonly triedAt: number };
+type ImageFetchState = { readonly target: BootTarget } | { readonly triedAt: number };
 
 /** Retry delay while the Image Factory is unreachable. */
 const TRY_AGAIN_MS = 15_000;
 
 export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster }: DiskTargetOptions): DiskTargets {
   const files = new Map<string, ServedFile>();
-  const fetched = new Map<string, Fetched>();
+  const fetched = new Map<string, ImageFetchState>();
 
   async function fetch(key: string, name: string, image?: DiskImage): Promise<void> {
     const spec = cluster();
@@ -65,7 +65,7 @@ export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster
       if (target.image.talos === image.talos && target.image.schematicId === image.schematic) return target;
       return findOrFetch(`${name} ${image.talos} ${image.schematic}`, name, image);
     },
-    findOwn: ({ name, target }) => findOrFetch(`${name} ${target.image.id}`, name),
+    findConfiguredTarget: ({ name, target }) => findOrFetch(`${name} ${target.image.id}`, name),
   };
 }
 

@@ -18,13 +18,13 @@ export interface InstallTracker {
   /** The image to serve to a node that always boots from the network. */
   diskImageOf(node: string): DiskImage | undefined;
   /** Records that the node was served Talos at this address. */
-  started(node: string, address: string): void;
+  recordTalosServed(node: string, address: string): void;
   /** Records the address that Talos uses on the node, which may differ from iPXE's. */
-  isAt(node: string, address: string): void;
+  recordAddress(node: string, address: string): void;
   /** Sets the action for the node's next boot, regardless of its disk's contents. */
   order(node: string, state: 'from-network' | 'wipe'): Promise<void>;
   /** Records that the node fetched the wipe image, so that it is not served twice. */
-  wiped(node: string): Promise<void>;
+  recordWipe(node: string): Promise<void>;
   /** Reads other servers' records. Returns false if the shared store cannot be read. */
   catchUp(): Promise<boolean>;
 }
@@ -52,7 +52,7 @@ export async function startInstallTracker(host: ServerHost, options: InstallTrac
 class JournaledInstallTracker implements InstallTracker {
   readonly #host: ServerHost;
   readonly #options: InstallTrackerOptions;
-  readonly #early = new Map<string, string>();
+  readonly #pendingAddresses = new Map<string, string>();
   #diskStates: DiskStateStore | undefined;
   #watch: BootWatch | undefined;
 
@@ -68,30 +68,30 @@ class JournaledInstallTracker implements InstallTracker {
     return images === undefined ? undefined : imageToServe(images);
   }
 
-  readonly started = (node: string, address: string): void => {
-    this.isAt(node, address);
+  readonly recordTalosServed = (node: string, address: string): void => {
+    this.recordAddress(node, address);
     const diskStates = this.#diskStates;
     const images = diskStates?.imagesOf(node);
     if (diskStates !== undefined && images !== undefined)
-      void this.#keep(diskStates.setImages(node, afterStart(images)));
+      void this.#warnIfWriteFails(diskStates.setImages(node, afterStart(images)));
   };
 
-  readonly isAt = (node: string, address: string): void => {
+  readonly recordAddress = (node: string, address: string): void => {
     const [diskStates, watch] = [this.#diskStates, this.#watch];
     if (diskStates === undefined || watch === undefined) {
-      this.#early.set(node, address);
+      this.#pendingAddresses.set(node, address);
       return;
     }
     watch.expect(node, address);
-    void this.#keep(diskStates.setStart(node, address));
+    void this.#warnIfWriteFails(diskStates.setStart(node, address));
   };
 
   order(node: string, state: 'from-network' | 'wipe'): Promise<void> {
-    return this.#keep(this.#diskStates?.order(node, state) ?? Promise.resolve());
+    return this.#warnIfWriteFails(this.#diskStates?.order(node, state) ?? Promise.resolve());
   }
 
-  wiped(node: string): Promise<void> {
-    return this.#keep(this.#diskStates?.wiped(node) ?? Promise.resolve());
+  recordWipe(node: string): Promise<void> {
+    return this.#warnIfWriteFails(this.#diskStates?.recordWipe(node) ?? Promise.resolve());
   }
 
   readonly catchUp = (): Promise<boolean> =>
@@ -119,17 +119,17 @@ class JournaledInstallTracker implements InstallTracker {
       credentials,
       signal,
       cluster,
-      startsOf: () => diskStates.starts(),
+      latestBoots: () => diskStates.starts(),
       diskOf: diskStates.stateOf,
       isRecorded: diskStates.isRecorded,
       isOrdered: diskStates.isOrdered,
       onStage: async (node, address, stage) => {
         onStage(node, address, stage);
-        if (stage === 'installed') await this.#keep(diskStates.set(node, 'installed'));
+        if (stage === 'installed') await this.#warnIfWriteFails(diskStates.set(node, 'installed'));
       },
     });
     this.#followDisks(diskStates, credentials);
-    for (const [node, address] of this.#early) this.started(node, address);
+    for (const [node, address] of this.#pendingAddresses) this.recordTalosServed(node, address);
     void this.#refreshPeriodically(diskStates);
   }
 
@@ -158,10 +158,11 @@ class JournaledInstallTracker implements InstallTracker {
         return [...new Set(known.filter((address) => address !== undefined))];
       },
       imagesOf: diskStates.imagesOf,
-      keep: (node, images) => this.#keep(diskStates.setImages(node, images)),
+      keep: (node, images) => this.#warnIfWriteFails(diskStates.setImages(node, images)),
       prepare: prepareDisk,
       onEmpty: async (node) => {
-        if (diskStates.stateOf(node) === 'installed') await this.#keep(diskStates.set(node, 'from-network'));
+        if (diskStates.stateOf(node) === 'installed')
+          await this.#warnIfWriteFails(diskStates.set(node, 'from-network'));
       },
     });
   }
@@ -172,11 +173,11 @@ class JournaledInstallTracker implements InstallTracker {
     while (!signal.aborted) {
       await sleep(this.#host.environment.clock, REFRESH_MS, signal).catch(() => undefined);
       await diskStates.refresh().catch(() => undefined);
-      if (!signal.aborted) await this.#keep(diskStates.takeSingleBoots());
+      if (!signal.aborted) await this.#warnIfWriteFails(diskStates.acknowledgeSingleBoots());
     }
   }
 
-  #keep(written: Promise<void>): Promise<void> {
+  #warnIfWriteFails(written: Promise<void>): Promise<void> {
     return written.catch((reason: unknown) =>
       this.#host.warn(
         `the journal could not be written (${messageOf(reason)}); this change will be lost if the server restarts`,

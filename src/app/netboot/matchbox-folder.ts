@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { readMatchboxTree, type MatchboxTree } from '../../netboot/existing/matchbox-tree.ts';
-import { PublicFolder, type Withheld } from '../../netboot/existing/public-folder.ts';
+import { PublicFolder, type WithheldFile } from '../../netboot/existing/public-folder.ts';
 import type { ServedFile } from '../../netboot/http/served-file.ts';
 import { sleep, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
@@ -24,7 +24,7 @@ export function openMatchboxFolder(host: ServerHost, folder: string, clock: Cloc
     if (!warned.has(problem)) host.warn(`matchbox: ${visibleText(problem)}`);
     warned.add(problem);
   };
-  const warnOf = ({ path, why }: Withheld): void => warn(`assets/${path} ${why}: it is not served`);
+  const warnOf = ({ path, why }: WithheldFile): void => warn(`assets/${path} ${why}: it is not served`);
   const assets = new PublicFolder(join(folder, 'assets'));
   const reportProblems = (): void => {
     for (const problem of tree.problems) warn(problem);

@@ -24,11 +24,11 @@ export interface EvidenceRequest {
   readonly store: Store;
 }
 
-type Probing = Pick<ServerHost, 'random' | 'signal'>;
+type ProbeHost = Pick<ServerHost, 'random' | 'signal'>;
 
 const CONFIG_PORT = 8_443;
 
-export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequest): Promise<NetbootEvidence> {
+export async function gatherNetbootEvidence(host: ProbeHost, request: EvidenceRequest): Promise<NetbootEvidence> {
   const { cluster, own, port, store } = request;
   const clock = wallClock;
   const http = `http://${own.address}:${port}`;
@@ -61,7 +61,7 @@ export async function gatherNetbootEvidence(host: Probing, request: EvidenceRequ
   };
 }
 
-async function identifyHttpServer({ signal }: Probing, http: string): Promise<NetbootEvidence['server']> {
+async function identifyHttpServer({ signal }: ProbeHost, http: string): Promise<NetbootEvidence['server']> {
   try {
     const answer = await fetch(`${http}/`, { signal: timeoutSignal(3_000, signal) });
     return (await answer.text()).startsWith('ichor serve netboot') ? 'running' : 'other';
@@ -72,7 +72,7 @@ async function identifyHttpServer({ signal }: Probing, http: string): Promise<Ne
 }
 
 /** Returns an empty list for older servers, which have no `/problems` page. */
-async function readProblems({ signal }: Probing, http: string): Promise<readonly string[]> {
+async function readProblems({ signal }: ProbeHost, http: string): Promise<readonly string[]> {
   const answer = await fetch(`${http}/problems`, { signal });
   const text = await answer.text();
   return answer.ok ? text.split('\n').filter((line) => line !== '') : [];
@@ -119,7 +119,7 @@ function closedPorts(needed: readonly string[]): readonly string[] | undefined {
 }
 
 /** Fetches the iPXE binary for each firmware type over TFTP. */
-async function fetchBinaries({ signal }: Probing, { address }: Interface): Promise<readonly FetchResult[]> {
+async function fetchBinaries({ signal }: ProbeHost, { address }: Interface): Promise<readonly FetchResult[]> {
   const clock = wallClock;
   const found: FetchResult[] = [];
   for (const { file, arch } of FIRMWARE) {
@@ -137,7 +137,7 @@ async function fetchBinaries({ signal }: Probing, { address }: Interface): Promi
 
 /** Checks each distinct URL in the nodes' iPXE scripts. */
 async function fetchImages(
-  { signal }: Probing,
+  { signal }: ProbeHost,
   { cluster }: EvidenceRequest,
   http: string,
 ): Promise<readonly FetchResult[]> {

@@ -8,7 +8,7 @@ import type { BootNode } from '../../netboot/boot/directory.ts';
 import type { NetbootEvent } from '../../netboot/boot/event.ts';
 import { startBootServer } from '../../netboot/boot/server.ts';
 import type { Timelines } from '../../netboot/boot/timeline.ts';
-import { findDhcpServers, LONGEST_PROBE_MS, type FoundDhcpServer } from '../../netboot/dhcp/probe.ts';
+import { findDhcpServers, MAX_PROBE_MS, type FoundDhcpServer } from '../../netboot/dhcp/probe.ts';
 import type { Leases } from '../../netboot/dhcp/server.ts';
 import { remoteNetworks, type RemoteNetwork } from '../../netboot/doctor/remote-networks.ts';
 import type { ConfigServer } from '../../netboot/http/config-server.ts';
@@ -80,17 +80,17 @@ export interface RunningNetboot {
 
 /** Resolves when all ports are open. If it rejects, nothing keeps running. */
 export async function startNetboot(host: ServerHost, request: NetbootRequest): Promise<RunningNetboot> {
-  const ending = new AbortController();
-  const signal = AbortSignal.any([host.signal, ending.signal]);
+  const shutdownController = new AbortController();
+  const signal = AbortSignal.any([host.signal, shutdownController.signal]);
   // Disable Node's listener limit, since each polled machine adds a listener to the signal.
   setMaxListeners(0, signal);
   const closeLater = (resource: { close(): void }): void =>
-    ending.signal.addEventListener('abort', () => resource.close());
+    shutdownController.signal.addEventListener('abort', () => resource.close());
   try {
     const running = await assemble({ host: { ...host, signal }, request, clock: wallClock, closeLater });
-    return { ...running, close: () => ending.abort() };
+    return { ...running, close: () => shutdownController.abort() };
   } catch (reason) {
-    ending.abort();
+    shutdownController.abort();
     throw reason;
   }
 }
@@ -104,7 +104,7 @@ interface StartupContext {
 }
 
 /** State that changes while the server runs. */
-interface Served {
+interface ServerState {
   cluster: Cluster;
   catalog: BootCatalog;
   configs: BootConfigs | undefined;
@@ -112,7 +112,7 @@ interface Served {
   problem?: string | undefined;
 }
 
-interface Machines {
+interface MachineTrackers {
   readonly boots: BootTimelines;
   readonly installTracker: InstallTracker;
   readonly diskTargets: DiskTargets;
@@ -123,7 +123,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
   const { host, request, clock } = setting;
   const { cluster, own, arming, unknown, addresses, ipxeFolder, matchboxFolder } = request;
   const matchbox = matchboxFolder === undefined ? undefined : openMatchboxFolder(host, matchboxFolder, clock);
-  const served: Served = {
+  const served: ServerState = {
     cluster,
     catalog: await loadBootCatalog(cluster, { ...request, matchbox }),
     configs: undefined,
@@ -139,7 +139,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
     random: host.random,
     signal: host.signal,
     onSilence: () =>
-      host.inform(`No DHCP server has answered yet; waiting up to ${LONGEST_PROBE_MS / 1000} s for a slow one.`),
+      host.inform(`No DHCP server has answered yet; waiting up to ${MAX_PROBE_MS / 1000} s for a slow one.`),
   });
   const leases = await openOwnLeases(setting, served, others);
   const machines = await followMachines(setting, served);
@@ -152,7 +152,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
       interface: own.name,
       address: own.address,
       nodes: served.catalog.directory.nodes.map(({ name }) => name),
-      left: served.catalog.left,
+      left: served.catalog.unidentifiedNodes,
       binaries: binaries.map(({ name }) => name),
       unknown,
       remote: remoteNetworks(cluster, own),
@@ -175,7 +175,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
 /** Refuses if another DHCP server is active, since the two could lease the same address twice. */
 async function openOwnLeases(
   { host, request: { addresses: range, own }, clock }: StartupContext,
-  served: Served,
+  served: ServerState,
   others: readonly FoundDhcpServer[] | undefined,
 ): Promise<Leases | undefined> {
   if (range === undefined) return undefined;
@@ -187,7 +187,7 @@ async function openOwnLeases(
 }
 
 /** Tracks the machines' boot progress and disk contents. */
-async function followMachines({ host, request, clock }: StartupContext, served: Served): Promise<Machines> {
+async function followMachines({ host, request, clock }: StartupContext, served: ServerState): Promise<MachineTrackers> {
   const { source, fetchImage, own, onEvent } = request;
   const cluster = (): Cluster => served.cluster;
   const boots = await followTimelines(host, { clock, cluster: cluster().name, emit: onEvent });
@@ -214,7 +214,7 @@ async function followMachines({ host, request, clock }: StartupContext, served: 
   return { boots, installTracker, diskTargets, emit };
 }
 
-async function openConfigs(setting: StartupContext, { boots, installTracker }: Machines): Promise<BootConfigs> {
+async function openConfigs(setting: StartupContext, { boots, installTracker }: MachineTrackers): Promise<BootConfigs> {
   const { host, request, clock } = setting;
   const configs = await startBootConfigs(host, {
     source: request.source,
@@ -225,7 +225,7 @@ async function openConfigs(setting: StartupContext, { boots, installTracker }: M
       request.onConfigEvent(event);
       if (event.kind !== 'served') return;
       boots.take({ kind: 'config', time: event.time, node: event.node });
-      installTracker.isAt(event.node, event.machine.address);
+      installTracker.recordAddress(event.node, event.machine.address);
     },
   });
   setting.closeLater(configs);
@@ -233,7 +233,7 @@ async function openConfigs(setting: StartupContext, { boots, installTracker }: M
   return configs;
 }
 
-interface PortDeps extends Machines {
+interface PortDeps extends MachineTrackers {
   readonly leases: Leases | undefined;
   readonly matchbox: MatchboxFolder | undefined;
   readonly binaries: ReturnType<typeof findIpxeBinaries>;
@@ -242,7 +242,7 @@ interface PortDeps extends Machines {
 /** Opens the ports, and follows the cluster file from then on. */
 async function openPorts(
   { host, request, clock, closeLater }: StartupContext,
-  served: Served,
+  served: ServerState,
   { boots, installTracker, diskTargets, emit, leases, matchbox, binaries }: PortDeps,
 ): Promise<Pick<NetbootSummary, 'http' | 'hearsBroadcasts'>> {
   const { own, unknown, sockets } = request;
@@ -264,11 +264,11 @@ async function openPorts(
     images: () => served.catalog.files,
     diskOf: installTracker.diskOf,
     diskTarget,
-    deferredTarget: diskTargets.findOwn,
+    deferredTarget: diskTargets.findConfiguredTarget,
     configArguments,
-    onTalos: installTracker.started,
+    onTalos: installTracker.recordTalosServed,
     catchUp: installTracker.catchUp,
-    onWipe: (node) => void installTracker.wiped(node),
+    onWipe: (node) => void installTracker.recordWipe(node),
     problems: () => [served.problem, boots.problem()].filter((one) => one !== undefined),
     emit,
     otherFile: (path) => diskTargets.files.get(path) ?? matchbox?.asset(path),

@@ -2,7 +2,7 @@
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { TroubledPod, WarningEvent } from '../../health/evidence.ts';
-import { troubleOf, warningOf } from '../../health/gather/kubernetes.ts';
+import { toTroubledPod, warningOf } from '../../health/gather/kubernetes.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
 import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
@@ -104,7 +104,7 @@ export function unreadyPod(pod: LiveObject, warnings: readonly WarningEvent[], n
   const deletedAt = timeAt(pod.metadata, 'deletionTimestamp');
   const name = nameOf(pod);
   if (deletedAt > 0) return { name, reason: 'Terminating', unreadyMs: Math.max(0, now - deletedAt), messages: [] };
-  if (textAt(pod, 'status', 'phase') !== 'Failed') return troubleOf(pod, warnings, now);
+  if (textAt(pod, 'status', 'phase') !== 'Failed') return toTroubledPod(pod, warnings, now);
   return {
     name,
     reason: textAt(pod, 'status', 'reason') ?? 'Failed',

@@ -74,7 +74,7 @@ export function nodeFields(
 }
 
 /** Kernel arguments that apply only to the boot medium, and must not reach the installed system. */
-const BOOT_ONLY = /^(ip=|talos\.(config|halt_if_installed|platform|hostname|experimental\.wipe|environment))/;
+const BOOT_ONLY_ARGUMENTS = /^(ip=|talos\.(config|halt_if_installed|platform|hostname|experimental\.wipe|environment))/;
 
 /** Builds the node's `image` settings from the booted image, so that the install keeps its board overlay, drivers and kernel arguments. */
 function imageFields({ arch, isSecureBoot, image }: Survey, talos: string): Fields {
@@ -88,7 +88,7 @@ function imageFields({ arch, isSecureBoot, image }: Survey, talos: string): Fiel
       official?.map((name) => name.replace(/^siderolabs\//, '')) ??
       image.extensions.filter((name) => findExtension(name, talos).kind === 'exact'),
     kernelArgs: schematic?.customization?.extraKernelArgs?.filter(
-      (one) => !BOOT_ONLY.test(one) && shownArgument(one) === one,
+      (one) => !BOOT_ONLY_ARGUMENTS.test(one) && shownArgument(one) === one,
     ),
   });
 }

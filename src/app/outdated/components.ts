@@ -35,9 +35,9 @@ export function componentsOf(cluster: Cluster, observation?: Observation): reado
     ({ name, version }) => version !== undefined || name === 'cni' || name === 'gitops',
   );
   return [
-    ...groupsOf(cluster, 'talos').map((nodes) => talosOf(nodes, observation)),
-    ...groupsOf(cluster, 'kubernetes').map((nodes) => kubernetesOf(nodes, observation)),
-    ...addons.map((recipe) => addonOf(cluster, recipe, observation)),
+    ...groupsOf(cluster, 'talos').map((nodes) => talosComponent(nodes, observation)),
+    ...groupsOf(cluster, 'kubernetes').map((nodes) => kubernetesComponent(nodes, observation)),
+    ...addons.map((recipe) => addonComponent(cluster, recipe, observation)),
   ];
 }
 
@@ -54,7 +54,7 @@ function groupsOf(cluster: Cluster, key: string): readonly Group[] {
   return [...groups.values()];
 }
 
-function talosOf(nodes: Group, observation: Observation | undefined): Component {
+function talosComponent(nodes: Group, observation: Observation | undefined): Component {
   const [{ name, talos, image }] = nodes;
   const read = createPatchReader();
   const pinned = nodes.find((node) => (node.image.installer ?? patchedInstaller(node, read)) !== undefined);
@@ -75,7 +75,7 @@ function talosOf(nodes: Group, observation: Observation | undefined): Component 
   };
 }
 
-function kubernetesOf(nodes: Group, observation: Observation | undefined): Component {
+function kubernetesComponent(nodes: Group, observation: Observation | undefined): Component {
   const [{ name, kubernetes }] = nodes;
   const server =
     observation && nodes.some(({ role }) => role === 'controlplane')
@@ -97,15 +97,15 @@ function kubernetesOf(nodes: Group, observation: Observation | undefined): Compo
   };
 }
 
-function addonOf(cluster: Cluster, recipe: Recipe, observation: Observation | undefined): Component {
+function addonComponent(cluster: Cluster, recipe: Recipe, observation: Observation | undefined): Component {
   const { installed, foreign } = observation === undefined ? {} : addonState(recipe.name, observation);
   const running = (foreign ?? installed)?.version;
-  const feed = feedOf(recipe);
+  const feed = releaseFeedFor(recipe);
   const ownFiles =
     feed === undefined ? 'it comes from your own chart or manifests, which have no list of releases' : undefined;
   return {
     name: recipe.product,
-    path: [...keyOf(cluster, recipe), 'version'],
+    path: [...addonKeyPath(cluster, recipe), 'version'],
     file: recipe.written?.version,
     running: running === undefined ? [] : [running],
     fallback: feed && (recipe.version ?? recipe.latest),
@@ -115,7 +115,7 @@ function addonOf(cluster: Cluster, recipe: Recipe, observation: Observation | un
   };
 }
 
-function keyOf(cluster: Cluster, { name, product }: Recipe): readonly string[] {
+function addonKeyPath(cluster: Cluster, { name, product }: Recipe): readonly string[] {
   const { cni } = cluster.network;
   if (name === 'cni') return ['network', 'cni', (cni.kind === 'none' && cni.install?.product) || product];
   if (name === 'gitops') return ['gitops', product];
@@ -124,7 +124,7 @@ function keyOf(cluster: Cluster, { name, product }: Recipe): readonly string[] {
   return [key, ...ofNodes].find((path) => cluster.originOf(path) !== undefined) ?? key;
 }
 
-function feedOf({ source, objects, version }: Recipe): Feed | undefined {
+function releaseFeedFor({ source, objects, version }: Recipe): Feed | undefined {
   if (source.kind === 'chart') {
     if (source.repository !== undefined) return { kind: 'helm', url: source.repository, chart: source.chart };
     return source.chart.startsWith('oci://')

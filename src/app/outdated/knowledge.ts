@@ -50,7 +50,7 @@ export async function withPublishedReleases(
   const now = new Date(environment.clock.now()).toISOString();
   await Promise.all(
     [...feeds].map(([name, feed]) =>
-      ask(host, environment, feed).then(
+      fetchReleases(host, environment, feed).then(
         (releases) => cache.set(name, { asOf: now, releases }),
         (reason: unknown) => failures.set(name, rootCauseMessage(reason)),
       ),
@@ -78,7 +78,11 @@ export async function withPublishedReleases(
   });
 }
 
-async function ask(host: Host, { fetchImages, simulated }: Environment, feed: Feed): Promise<readonly Release[]> {
+async function fetchReleases(
+  host: Host,
+  { fetchImages, simulated }: Environment,
+  feed: Feed,
+): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
     throw new Error('the simulator has no release list for this component');
   const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);

@@ -4,10 +4,10 @@
  */
 import satisfies from 'semver/functions/satisfies.js';
 import validRange from 'semver/ranges/valid.js';
-import { ciliumFor } from '../../addons/cilium.ts';
+import { defaultCiliumVersion } from '../../addons/cilium.ts';
 import { skippedMinor } from '../../addons/upgrade-path.ts';
 import { compareVersions, minorOf, tryParseVersion } from '../../catalog/version.ts';
-import { kubernetesRange, runsKubernetes, versionAdvice } from '../../catalog/versions.ts';
+import { kubernetesRange, supportsKubernetes, versionAdvice } from '../../catalog/versions.ts';
 import { FLUX_OLDEST_KUBERNETES, OLDER_FLUX } from '../../spec/gitops.ts';
 import type { Component } from './components.ts';
 import type { Release } from './feeds.ts';
@@ -21,8 +21,8 @@ export interface Update {
   readonly heldBack: { readonly version: string; readonly why: string } | undefined;
 }
 
-export function updateOf(component: Component, all: readonly Component[]): Update {
-  const current = versionsOf(component).at(-1);
+export function findUpdate(component: Component, all: readonly Component[]): Update {
+  const current = currentVersions(component).at(-1);
   const prefix = /^v/.exec(component.file ?? component.fallback ?? current ?? '')?.[0] ?? '';
   const styled = (version: string | undefined): string | undefined =>
     component.releases.length === 0 ? undefined : version?.replace(/^v?/, prefix);
@@ -61,7 +61,7 @@ function seriesOf(version: string): string | undefined {
 }
 
 /** The versions in the file and in the cluster, oldest first. */
-function versionsOf({ file, running, fallback }: Component): readonly string[] {
+function currentVersions({ file, running, fallback }: Component): readonly string[] {
   const known = [file ?? [], running].flat();
   return (known.length > 0 ? known : [fallback ?? '']).filter(isExact).toSorted(compare);
 }
@@ -70,23 +70,23 @@ type Obstacle = (release: Release) => string | undefined;
 
 function obstacleFor(component: Component, all: readonly Component[]): Obstacle {
   const kubernetes = all.filter(({ name }) => name === 'kubernetes');
-  const present = kubernetes.flatMap(versionsOf);
+  const present = kubernetes.flatMap(currentVersions);
   if (component.nodes === undefined) {
-    const coming = kubernetes.flatMap((one) => updateOf(one, all).compatible ?? []);
+    const coming = kubernetes.flatMap((one) => findUpdate(one, all).compatible ?? []);
     return (release) =>
       skippedMinorObstacle(component, release) ??
       [...present, ...coming].map((version) => rangeObstacle(component.name, release, version)).find(Boolean);
   }
   return ({ version }) => {
     if (tryParseVersion(version) === undefined) return 'it is not a release';
-    const isPatch = seriesOf(version) === seriesOf(versionsOf(component).at(-1) ?? '');
+    const isPatch = seriesOf(version) === seriesOf(currentVersions(component).at(-1) ?? '');
     if (component.name === 'talos') return talosObstacle(version, isPatch ? [] : present);
     return isPatch ? undefined : all.map((other) => kubernetesObstacle(version, other)).find(Boolean);
   };
 }
 
 function talosObstacle(talos: string, kubernetes: readonly string[]): string | undefined {
-  if (kubernetes.some((version) => !runsKubernetes(talos, version)))
+  if (kubernetes.some((version) => !supportsKubernetes(talos, version)))
     return `it needs Kubernetes ${kubernetesRange(talos).oldest} or later`;
   return versionAdvice(talos).find(({ severity }) => severity === 'error')?.message;
 }
@@ -95,12 +95,12 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
   const { name, file, releases } = other;
   // `apply` upgrades Talos first, so only the file's version counts.
   if (name === 'talos' && file !== undefined)
-    return runsKubernetes(file, kubernetes)
+    return supportsKubernetes(file, kubernetes)
       ? undefined
       : `Talos ${file} supports Kubernetes only up to ${kubernetesRange(file).newest}`;
-  const [version] = versionsOf(other);
+  const [version] = currentVersions(other);
   if (other.nodes !== undefined || version === undefined) return undefined;
-  const tested = minorOf(ciliumFor(kubernetes));
+  const tested = minorOf(defaultCiliumVersion(kubernetes));
   if (name === 'cilium' && compare(version, tested) < 0) return `upgrade Cilium to ${tested} first`;
   return rangeObstacle(
     name,
@@ -110,7 +110,7 @@ function kubernetesObstacle(kubernetes: string, other: Component): string | unde
 }
 
 function skippedMinorObstacle(component: Component, { version: to }: Release): string | undefined {
-  const [from = ''] = versionsOf(component);
+  const [from = ''] = currentVersions(component);
   const next = tryParseVersion(from) && tryParseVersion(to) && skippedMinor(component.name, { from, to });
   return next && `it must be upgraded one minor version at a time, so apply ${next} first`;
 }

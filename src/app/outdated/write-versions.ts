@@ -86,9 +86,13 @@ async function verify(
   // Check that no other version changed: through a YAML alias, two components can share one value.
   const expected = new Map(componentsOf(before).map(({ path, file }) => [path.join('.'), file]));
   for (const { component, version } of versions) expected.set(component.path.join('.'), version);
-  const odd = componentsOf(cluster).find(({ path, file }) => expected.get(path.join('.')) !== file);
-  if (odd !== undefined)
-    throw new IchorError('refused', `the edit would give \`${odd.path.join('.')}\` an unintended version`, {
-      hint: 'Nothing was written. Write the versions by hand.',
-    });
+  const misversionedComponent = componentsOf(cluster).find(({ path, file }) => expected.get(path.join('.')) !== file);
+  if (misversionedComponent !== undefined)
+    throw new IchorError(
+      'refused',
+      `the edit would give \`${misversionedComponent.path.join('.')}\` an unintended version`,
+      {
+        hint: 'Nothing was written. Write the versions by hand.',
+      },
+    );
 }

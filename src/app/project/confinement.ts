@@ -16,7 +16,7 @@ import { parseSecretReference } from '../../spec/secret-reference.ts';
 import type { Confinement } from '../environment/host.ts';
 
 /** Variables that hold the watcher's age key. The watcher's other secrets are already removed from the environment. */
-const OWN_VARIABLES = /^SOPS_AGE_/i;
+const WATCHER_SECRET_VARIABLES = /^SOPS_AGE_/i;
 
 /** Lists all confinement violations. The file's `accept` key cannot suppress them. */
 export function confinementFindings(limits: Confinement, cluster: Cluster): readonly Finding[] {
@@ -47,10 +47,10 @@ export function pathFinding({ paths }: Confinement, path: string): Finding | und
   const isAllowed = isAbsolute(path)
     ? !path.split(/[/\\]/).includes('..') && paths.some((folder) => staysInside(relative(folder, path)))
     : staysInside(path);
-  return isAllowed ? undefined : outside(path);
+  return isAllowed ? undefined : outsideRepositoryFinding(path);
 }
 
-function outside(path: string): Finding {
+function outsideRepositoryFinding(path: string): Finding {
   return {
     ...byRule('path-not-allowed'),
     message: `a file from Git refers to ${visibleText(path)}, which is outside the repository`,
@@ -85,7 +85,7 @@ function repositoryFinding(limits: Confinement, { checkout, repo }: RepositoryWa
   const helper = /^(?!file:)[^/]*?(?:::|:\/\/)/.exec(repo)?.[0];
   if (helper !== undefined) return execFinding(limits, `a Git helper for ${helper}`);
   // Git would resolve a relative path against the process's working directory, not the checkout.
-  return isAbsolute(repo) ? pathFinding(limits, repo) : outside(repo);
+  return isAbsolute(repo) ? pathFinding(limits, repo) : outsideRepositoryFinding(repo);
 }
 
 /** Rejects a backup folder inside the checkout, because checkouts are deleted. */
@@ -124,7 +124,7 @@ function referenceFindings(limits: Confinement, value: unknown, file: string): r
   if (kind === 'exec')
     return [execFinding(limits, `the secret { exec: [${String([command].flat()[0])}, …] }`), ...inner];
   if ((kind === 'file' || kind === 'sops') && typeof path === 'string') return [pathFinding(limits, path), ...inner];
-  if (kind !== 'env' || typeof name !== 'string' || !OWN_VARIABLES.test(name)) return inner;
+  if (kind !== 'env' || typeof name !== 'string' || !WATCHER_SECRET_VARIABLES.test(name)) return inner;
   const message = `a file from Git refers to the variable ${visibleText(name)}, which is a secret of \`ichor watch\` itself`;
   return [{ ...byRule('variable-not-allowed'), message, hint: 'Use a different variable name.' }, ...inner];
 }

@@ -53,7 +53,7 @@ export async function openFeatures(
     values.set(keyOf(secret), value.trim());
     if (isEphemeral) ephemeral.push(value.trim());
   }
-  remind(host, cluster);
+  reportFeatureReminders(host, cluster);
   const features = withSecrets(cluster, (secret) => values.get(keyOf(secret)) ?? '');
   return { features, secrets: [...resolver.values(), ...values.values()], ephemeral };
 }
@@ -90,7 +90,7 @@ function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: 
 }
 
 /** Reports the features' reminders, except notices, which only `check` shows. */
-function remind(host: Host, cluster: Cluster): void {
+function reportFeatureReminders(host: Host, cluster: Cluster): void {
   for (const { name, options } of cluster.features) {
     const lookup = findFeature(name);
     const remark = lookup.kind === 'exact' ? lookup.definition.remind?.(options, wallClock.date()) : undefined;

@@ -17,7 +17,7 @@ export function gateProgramFindings({ cwd, env }: Pick<Host, 'cwd' | 'env'>, clu
   return (cluster.gates ?? []).flatMap((gate) => {
     const commands = { command: 'command' in gate ? gate.command : undefined, before: gate.before, after: gate.after };
     return Object.entries(commands).flatMap(([key, words]) => {
-      const problem = words?.[0] === undefined ? undefined : problemOf(words[0], folder, searched);
+      const problem = words?.[0] === undefined ? undefined : findProgramProblem(words[0], folder, searched);
       if (problem === undefined) return [];
       const message = `gate \`${gate.name}\` cannot run its \`${key}\`: ${problem.why}`;
       const finding = { ...byRule('gate-program-missing'), message, hint: problem.hint } as const;
@@ -27,13 +27,13 @@ export function gateProgramFindings({ cwd, env }: Pick<Host, 'cwd' | 'env'>, clu
 }
 
 /** Quotes only the first word of `program`: the user may have written a whole command line that contains a secret. */
-function problemOf(
+function findProgramProblem(
   program: string,
   folder: string,
   searched: readonly string[],
 ): { readonly why: string; readonly hint: string } | undefined {
   const isPath = /[/\\]/.test(program);
-  const states = (isPath ? [folder] : searched).map((place) => stateOf(resolve(place, program)));
+  const states = (isPath ? [folder] : searched).map((place) => executableStatus(resolve(place, program)));
   if (states.includes('executable')) return undefined;
   if (states.includes('file')) return { why: `${program} is not executable`, hint: 'Run `chmod +x` on the program.' };
   if (/\s/.test(program))
@@ -42,7 +42,7 @@ function problemOf(
       hint: 'The command is not run in a shell. Write the program and each argument as separate items of the list.',
     };
   if (isPath) return { why: `${program} does not exist`, hint: 'The path is relative to the cluster file.' };
-  const isBeside = stateOf(resolve(folder, program)) !== 'missing';
+  const isBeside = executableStatus(resolve(folder, program)) !== 'missing';
   return {
     why: `${program} is not on the PATH`,
     hint: isBeside
@@ -51,7 +51,7 @@ function problemOf(
   };
 }
 
-function stateOf(path: string): 'executable' | 'file' | 'missing' {
+function executableStatus(path: string): 'executable' | 'file' | 'missing' {
   if (process.platform === 'win32' && [`${path}.exe`, `${path}.com`].some(isFile)) return 'executable';
   if (!isFile(path)) return 'missing';
   try {

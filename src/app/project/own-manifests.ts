@@ -20,12 +20,12 @@ export function manifestFindings({ cwd }: Pick<Host, 'cwd'>, cluster: Cluster): 
     if (text === undefined || isSopsText(text)) return [];
     // Skip a manifest that differs from the loaded one, as when the cluster file comes from another Git revision.
     if (createHash('sha256').update(text).digest('hex') !== cluster.addonFiles?.[place]) return [];
-    const problem = problemOf(text, place);
+    const problem = findManifestProblem(text, place);
     return problem === undefined ? [] : markAccepted(cluster, [findingAt(cluster, problem, path)]);
   });
 }
 
-function problemOf(text: string, place: string): Problem | undefined {
+function findManifestProblem(text: string, place: string): Problem | undefined {
   try {
     if (readManifests(text, place).length > 0) return undefined;
     const hint = 'Render or download the manifest again, or remove it from the list.';

@@ -9,9 +9,9 @@ import type { AskGates, GateCommands } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 
-const HTTP_MS = 10_000;
-const COMMAND_MS = 10 * 60_000;
-const LONGEST_TEXT = 200;
+const HTTP_TIMEOUT_MS = 10_000;
+const COMMAND_TIMEOUT_MS = 10 * 60_000;
+const MAX_QUOTED_OUTPUT_LENGTH = 200;
 /** Only the tail of a command's output is kept, since some commands print megabytes. */
 const OUTPUT_TAIL_LENGTH = 10_000;
 
@@ -19,7 +19,7 @@ const OUTPUT_TAIL_LENGTH = 10_000;
 export function declaredGates(
   host: Pick<Host, 'cwd' | 'env'>,
   cluster: Cluster,
-  commandMs = COMMAND_MS,
+  commandMs = COMMAND_TIMEOUT_MS,
 ): AskGates | undefined {
   const { gates = [] } = cluster;
   if (gates.length === 0) return undefined;
@@ -46,7 +46,7 @@ export function declaredGates(
 
 export function declaredCommands(host: Pick<Host, 'cwd' | 'env'>, cluster: Cluster): readonly GateCommands[] {
   const commandOf = (words: readonly string[], when: string) => (node: string, signal: AbortSignal) =>
-    runCommand(words, { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: COMMAND_MS });
+    runCommand(words, { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: COMMAND_TIMEOUT_MS });
   return (cluster.gates ?? []).flatMap(({ name, before, after }) =>
     before === undefined && after === undefined
       ? []
@@ -79,7 +79,7 @@ async function checkHttpGate(address: string, signal: AbortSignal): Promise<stri
     const response = await fetch(url, {
       headers,
       redirect: 'manual',
-      signal: timeoutSignal(HTTP_MS, signal),
+      signal: timeoutSignal(HTTP_TIMEOUT_MS, signal),
     });
     await response.body?.cancel();
     return response.ok ? undefined : `${shown} answered ${response.status}`;
@@ -113,7 +113,7 @@ function runCommand(
       );
     const fail = (how: string): void => {
       const last = `${output.stdout}\n${output.stderr}`.trimEnd().split('\n').at(-1) ?? '';
-      const text = visibleText(last).slice(0, LONGEST_TEXT);
+      const text = visibleText(last).slice(0, MAX_QUOTED_OUTPUT_LENGTH);
       done(`${program} ${how}${text === '' ? '' : `: ${text}`}`);
     };
     child.on('error', (reason) => {

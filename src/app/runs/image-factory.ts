@@ -35,12 +35,12 @@ export function createStepPreparation(
   const provided = new Set<string>();
   return async (steps, signal) => {
     const wanted = pulledImages(cluster, steps).filter(({ node }) => !provided.has(node));
-    await provide(host, cluster, { access: { ...access, isRun: true }, wanted }, signal);
+    await prepareFactoryImages(host, cluster, { access: { ...access, isRun: true }, wanted }, signal);
     for (const { node } of wanted) provided.add(node);
   };
 }
 
-export async function provide(
+export async function prepareFactoryImages(
   host: Host,
   cluster: Cluster,
   { access, wanted }: { readonly access: FactoryAccess; readonly wanted: readonly RequiredImage[] },
@@ -57,7 +57,7 @@ export async function provide(
   await provideImages(
     {
       open: (base) => createFactoryClient({ base, fetch, clock }),
-      publish: (publication) => approve(host, access, publication),
+      publish: (publication) => confirmPublication(host, access, publication),
       report: (text) => host.say(access.isSimulated === true ? `simulated: ${text}` : text),
       elsewhere:
         access.isRun === true ? (nodes, factory) => submitElsewhereHint(cluster.file, nodes, factory) : undefined,
@@ -67,7 +67,7 @@ export async function provide(
   );
 }
 
-async function approve(user: Host, access: FactoryAccess, { host, lines }: Publication): Promise<void> {
+async function confirmPublication(user: Host, access: FactoryAccess, { host, lines }: Publication): Promise<void> {
   const what = `anybody who knows the id of a schematic can read it at ${host}. These parts may have to stay private:\n${lines.map((line) => `  ${line}`).join('\n')}`;
   if (access.isRehearsal === true) return user.say(`\`ichor apply\` will ask you first: ${what}`);
   if (access.confirmed?.some((word) => word === host || word === `publish:${host}`) === true) return;

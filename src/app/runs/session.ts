@@ -12,7 +12,7 @@ import { createDigest } from '../../observe/machine-config/digest.ts';
 import { createOlderForms, renderAll, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import { defaultsOf } from '../../observe/machine-config/talos-defaults.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
-import { asConfigured } from '../../render/configured.ts';
+import { withEffectiveNetwork } from '../../render/configured.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
 import type { PendingBundle } from '../../secrets/bundle.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -93,7 +93,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   return createLifecycle({
     ...way,
     ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
-    cluster: withSimulatedKept(asConfigured(cluster), environment.simulated),
+    cluster: withSimulatedKept(withEffectiveNetwork(cluster), environment.simulated),
     reach,
     ...(machines === undefined ? {} : { machines }),
     powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, environment, machines }),

@@ -1,10 +1,10 @@
 /** Groups health checks for display into failures, the symptoms of those failures, and counts of the remaining checks. */
-import { isNotAsked } from '../../health/check.ts';
+import { isNotChecked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause } from '../../health/diagnose.ts';
 
 /** Neutral labels for health checks. A check's title describes the healthy state, so it would be misleading next to a failure message. */
-const SUBJECTS: Readonly<Record<string, string>> = {
+const CONDITION_LABELS: Readonly<Record<string, string>> = {
   'talos-api': 'Talos API',
   'etcd-healthy': 'etcd',
   'etcd-members': 'etcd members',
@@ -60,14 +60,14 @@ export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
 export function sortConditions(conditions: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
   const restated = restatedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
-  const partly = conditions.filter((one) => one.state === 'running' && !isNotAsked(one)).length;
+  const partly = conditions.filter((one) => one.state === 'running' && !isNotChecked(one)).length;
   return {
     wrong: conditions.filter(
       (one) =>
         (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one) && !restated.has(one.name),
     ),
     symptoms,
-    unasked: conditions.filter(isNotAsked).length,
+    unasked: conditions.filter(isNotChecked).length,
     passed: conditions.filter(({ state }) => state === 'succeeded').length + partly,
     isPartly: partly > 0,
   };
@@ -75,7 +75,7 @@ export function sortConditions(conditions: readonly Condition[], causes: readonl
 
 /** Formats a health check as one line, such as `memory: w-1: 900 MiB of memory; a worker needs 1024 MiB`. */
 export function conditionText(condition: Condition): string {
-  return [subjectOf(condition), condition.message].filter((part) => part !== '').join(': ');
+  return [conditionLabel(condition), condition.message].filter((part) => part !== '').join(': ');
 }
 
 /** True if the condition passed or does not apply. */
@@ -88,8 +88,8 @@ function nodesOf({ evidence }: Condition): readonly string[] {
   return evidence.flatMap((line) => /^([^\s:]+): /.exec(line)?.[1] ?? []);
 }
 
-export function subjectOf({ name, title }: Condition): string {
-  return SUBJECTS[name] ?? title;
+export function conditionLabel({ name, title }: Condition): string {
+  return CONDITION_LABELS[name] ?? title;
 }
 
 function symptomsIn(conditions: readonly Condition[]): readonly Condition[] {

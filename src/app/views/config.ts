@@ -2,7 +2,7 @@
 import { isPair, isScalar, parseAllDocuments, visit } from 'yaml';
 import { createNodeRenderer, renderInput } from '../../observe/machine-config/render-nodes.ts';
 import { mayShow, SECRET, shownArgument } from '../../observe/machine-config/redact.ts';
-import { layerText, settersByLine } from '../../render/annotate.ts';
+import { layerText, sourceLayersByLine } from '../../render/annotate.ts';
 import { replay } from '../../render/provenance.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -23,7 +23,7 @@ export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec):
   const secrets = { bundle: await throwawayBundle(host, node.talos), features: samplesFor(cluster) };
   const madeUp = [...secretValuesOf(secrets.bundle), secrets.bundle.cluster.id, ...secretsOf(cluster).map(sampleOf)];
   const config = withoutSecrets(createNodeRenderer(cluster, secrets)(node).config, createRedactor(madeUp).holdsSecret);
-  const setters = settersByLine(config, replay(renderInput(cluster, node, secrets)));
+  const setters = sourceLayersByLine(config, replay(renderInput(cluster, node, secrets)));
   return config
     .trimEnd()
     .split('\n')

@@ -73,20 +73,22 @@ export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
 function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRow[] {
   const { plan, cluster, observation } = input;
   const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
-  const fates = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
+  const nodeOutcomes = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
     const role = cluster.nodes.find(({ name }) => name === node)?.role;
     const hasTurn = steps.some((step) => countsTowardDisruptionLimit(step, observation));
     const atOnce = role === 'worker' ? Math.max(1, cluster.limits.maxUnavailable) : 1;
     // Control planes and workers are rolled separately.
     return { node, ...mergeOutcomes(steps, hasDetails), turn: hasTurn ? { role, atOnce } : undefined };
   });
-  return [...groupBy(fates, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
-    const [{ change, text, turn }] = alike;
-    const names = alike.map(({ node }) => node);
-    const isInTurns = turn !== undefined && names.length > turn.atOnce;
-    const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
-    return { change, names: namesIn(input, names), text, note };
-  });
+  return [...groupBy(nodeOutcomes, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map(
+    (alike) => {
+      const [{ change, text, turn }] = alike;
+      const names = alike.map(({ node }) => node);
+      const isInTurns = turn !== undefined && names.length > turn.atOnce;
+      const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
+      return { change, names: namesIn(input, names), text, note };
+    },
+  );
 }
 
 function clusterRows(input: PlanViewInput): readonly OutcomeRow[] {
@@ -212,11 +214,12 @@ const NOT_OBSERVED: ReadonlySet<string> = new Set(['effect-unread', 'image-unrea
 export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
-  const barred = barringFindings(plan);
-  if (barred.some(({ rule }) => rule === 'bundle-outdated'))
+  const blockingFindings = barringFindings(plan);
+  if (blockingFindings.some(({ rule }) => rule === 'bundle-outdated'))
     return 'Nothing is planned, because the secrets bundle is outdated.';
-  if (barred.some(({ node }) => node !== undefined)) return `Nothing is planned for ${named(barred)}: see the errors.`;
-  if (barred.length > 0)
+  if (blockingFindings.some(({ node }) => node !== undefined))
+    return `Nothing is planned for ${named(blockingFindings)}: see the errors.`;
+  if (blockingFindings.length > 0)
     return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file: see the errors.';
   const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
   if (unread.length > 0)

@@ -55,14 +55,17 @@ export function risksOf(input: PlanViewInput): Risks {
     erased: erasedRows(input),
     irreversible: sentences(irreversible(input)),
     unavailable: sentences(unavailable(input)),
-    before: sentences(declared(input, 'before')),
+    before: sentences(risksDeclaredBySteps(input, 'before')),
     gates: gateRows(input),
     missingConsents: consentRows(input, false),
     givenConsents: consentRows(input, true),
   };
 }
 
-function declared(input: PlanViewInput, part: 'before' | 'irreversible' | 'unavailable'): readonly string[] {
+function risksDeclaredBySteps(
+  input: PlanViewInput,
+  part: 'before' | 'irreversible' | 'unavailable',
+): readonly string[] {
   const texts = input.plan.steps.flatMap((step) => {
     const text = outcomeOf(step)[part];
     return typeof text === 'string' ? { text, node: step.node } : [];
@@ -82,12 +85,12 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
     return { node, text: loss.replace(`${node} would lose `, ''), consents: [consent] };
   });
   const losses = [...ofSteps, ...further];
-  const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isGiven)} ${text}`;
+  const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isConsentGiven)} ${text}`;
   return [...groupBy(losses, keyOf).values()].flatMap((alike) => {
     const names = alike.map(({ node }) => node);
     const consents = alike.flatMap((loss) => loss.consents);
-    const missing = consents.filter((consent) => !isGiven(consent));
-    const note = missing.length > 0 ? flagOf(missing) : consents.length > 0 ? 'confirmed' : undefined;
+    const missing = consents.filter((consent) => !isConsentGiven(consent));
+    const note = missing.length > 0 ? confirmFlagFor(missing) : consents.length > 0 ? 'confirmed' : undefined;
     return alike[0].text
       .split('\n')
       .map((text, index) => (index === 0 ? { label: namesIn(input, names), text, note } : { label: '', text }));
@@ -119,13 +122,15 @@ function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
   );
 }
 
-function isGiven({ givenAs }: PlannedConsent): boolean {
+function isConsentGiven({ givenAs }: PlannedConsent): boolean {
   return givenAs !== undefined;
 }
 
 /** Builds the `--confirm` flag. If the user gave a consent by its specific value, shows that value instead of the broader one that covers it. */
-function flagOf(planned: readonly PlannedConsent[]): string {
-  const consents = planned.map((one) => (isGiven(one) && one.givenAs !== one.coveredBy ? withoutCover(one) : one));
+function confirmFlagFor(planned: readonly PlannedConsent[]): string {
+  const consents = planned.map((one) =>
+    isConsentGiven(one) && one.givenAs !== one.coveredBy ? withoutCover(one) : one,
+  );
   const words = consentTokens(consents);
   const patterns = consents.map(
     (one) => one.coveredBy ?? (one.node ? consentToken(one).replace(`:${one.node}`, ':NODE') : consentToken(one)),
@@ -140,7 +145,7 @@ function flagOf(planned: readonly PlannedConsent[]): string {
 function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
   const { plan, isVerbose } = input;
   const erasures = new Set([...plan.steps.flatMap((step) => erasuresOf(input, step)), ...erasuresWithoutStep(input)]);
-  const shown = (plan.consents ?? []).filter((one) => isGiven(one) === areGiven);
+  const shown = (plan.consents ?? []).filter((one) => isConsentGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
     return shown.map((one) => ({
       label: `${consentToken(one)}${one.givenAs === consentToken(one) ? '' : ` (given as ${one.givenAs})`}`,
@@ -149,7 +154,7 @@ function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[
   const others = shown.filter((one) => one.need !== 'optional' && !erasures.has(one));
   const lossOf = ({ loss, node }: PlannedConsent): string => (node === undefined ? loss : loss.replace(node, 'NODES'));
   return [...groupBy(others, lossOf)].map(([text, alike]) => ({
-    label: flagOf(alike),
+    label: confirmFlagFor(alike),
     text: withNodes(
       input,
       alike.map(({ node }) => ({ text, node })),
@@ -162,7 +167,10 @@ function irreversible(input: PlanViewInput): readonly string[] {
   const own = findings.filter(
     ({ rule, message }) => IRREVERSIBLE_RULES.has(rule) && !consents.some(({ loss }) => loss === message),
   );
-  return [...declared(input, 'irreversible'), ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat())];
+  return [
+    ...risksDeclaredBySteps(input, 'irreversible'),
+    ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat()),
+  ];
 }
 
 function unavailable(input: PlanViewInput): readonly string[] {
@@ -190,7 +198,7 @@ function unavailable(input: PlanViewInput): readonly string[] {
   const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
   const texts = [
     ...ofNodes,
-    ...declared(input, 'unavailable'),
+    ...risksDeclaredBySteps(input, 'unavailable'),
     ...gaps.map((gap) => gap.replace(' is unavailable', ',')),
   ];
   const api = apiText(input, down, gaps.length > 0);

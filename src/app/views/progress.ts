@@ -73,7 +73,7 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'step-blocked':
       return set('blocked', `not run: step ${event.by} was not done`);
     case 'condition':
-      return isTrouble(event.condition) || progress.troubles.has(event.condition.name)
+      return isConditionUnmet(event.condition) || progress.troubles.has(event.condition.name)
         ? { ...progress, troubles: new Map(progress.troubles).set(event.condition.name, event.condition) }
         : progress;
     case 'run-finished':
@@ -84,7 +84,7 @@ export function advance(progress: Progress, event: RunEvent): Progress {
 }
 
 /** True if the health check has failed or is waiting. False if it has not run yet. */
-function isTrouble({ state }: Condition): boolean {
+function isConditionUnmet({ state }: Condition): boolean {
   return state === 'failed' || state === 'waiting';
 }
 

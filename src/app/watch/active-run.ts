@@ -22,7 +22,7 @@ const SETTLE_MS = 5 * 60_000;
 /** How long the last known Lease is trusted while the API is down. This covers an upgrade of the only control plane. */
 const UNREAD_LEASE_MS = 20 * 60_000;
 
-interface Seen {
+interface PolledCluster {
   readonly lifecycle: Pick<Lifecycle, 'sessions'>;
   readonly observation: Observation;
   readonly plan: Plan;
@@ -33,9 +33,9 @@ export class RunFinder {
   readonly #cluster: string;
   readonly #clock: Clock;
   readonly #journal: Journal;
-  #leased: { readonly run: ActiveRun; readonly at: number } | undefined;
+  #lastLeasedRun: { readonly run: ActiveRun; readonly at: number } | undefined;
   readonly #lastActivity = new Map<string, { readonly time: number; readonly at: number }>();
-  #last: ActiveRun | undefined;
+  #lastRun: ActiveRun | undefined;
   /** Ids of journaled runs that need not be read again. */
   #endedRuns: ReadonlySet<string> = new Set();
 
@@ -45,13 +45,16 @@ export class RunFinder {
     this.#journal = journal;
   }
 
-  async find({ lifecycle, observation, plan, conditions }: Seen, signal: AbortSignal): Promise<ActiveRun | undefined> {
+  async find(
+    { lifecycle, observation, plan, conditions }: PolledCluster,
+    signal: AbortSignal,
+  ): Promise<ActiveRun | undefined> {
     const leased = await this.#byLease(lifecycle, observation, signal);
     const isConverged = isEmpty(plan) && conditions.every(({ state }) => state !== 'failed');
-    const before = this.#last;
-    this.#last = leased === undefined && isConverged ? undefined : await this.#withJournal(leased);
+    const before = this.#lastRun;
+    this.#lastRun = leased === undefined && isConverged ? undefined : await this.#withJournal(leased);
     // The run may have ended after the observation was taken, so keep it for one more poll.
-    return this.#last ?? (isConverged ? undefined : before);
+    return this.#lastRun ?? (isConverged ? undefined : before);
   }
 
   async #withJournal(leased: ActiveRun | undefined): Promise<ActiveRun | undefined> {
@@ -62,28 +65,32 @@ export class RunFinder {
     return { holder: leased.holder, nodes };
   }
 
-  async #byLease(lifecycle: Seen['lifecycle'], { kubernetes, nodes }: Observation, signal: AbortSignal) {
+  async #byLease(lifecycle: PolledCluster['lifecycle'], { kubernetes, nodes }: Observation, signal: AbortSignal) {
     const at = monotonic(this.#clock);
     if (kubernetes.kind === 'unread')
-      return this.#leased !== undefined && at - this.#leased.at < UNREAD_LEASE_MS ? this.#leased.run : undefined;
+      return this.#lastLeasedRun !== undefined && at - this.#lastLeasedRun.at < UNREAD_LEASE_MS
+        ? this.#lastLeasedRun.run
+        : undefined;
     const place = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
     const session = lifecycle.sessions.kubernetes();
     const lease = await session?.lease(place, { signal }).catch(() => undefined);
     signal.throwIfAborted();
-    const isHeld = lease?.holder && this.#silenceOf('lease', lease.renewedAt) <= lease.durationMs + STEP_SILENCE_MS;
+    const isHeld =
+      lease?.holder && this.#msSinceHeartbeat('lease', lease.renewedAt) <= lease.durationMs + STEP_SILENCE_MS;
     const holder = isHeld ? lease.holder : undefined;
     const cordoned = nodes.flatMap(({ node, facts }) =>
       valueOf(facts.kubernetesNode)?.cordonedBy === holder ? node : [],
     );
-    this.#leased = holder === undefined ? undefined : { at, run: { holder, nodes: cordoned[0] ? cordoned : 'any' } };
-    return this.#leased?.run;
+    this.#lastLeasedRun =
+      holder === undefined ? undefined : { at, run: { holder, nodes: cordoned[0] ? cordoned : 'any' } };
+    return this.#lastLeasedRun?.run;
   }
 
   /**
    * Time since a run's last heartbeat, whose timestamp is `time`. Once the timestamp has changed, only the local clock is used, which avoids
    * clock skew.
    */
-  #silenceOf(source: string, time: number): number {
+  #msSinceHeartbeat(source: string, time: number): number {
     const [before, now] = [this.#lastActivity.get(source), monotonic(this.#clock)];
     const ageMs = Math.max(0, this.#clock.now() - time);
     const at = before === undefined ? now - ageMs : before.time === time ? before.at : now;
@@ -100,7 +107,7 @@ export class RunFinder {
       if (over.has(runId)) continue;
       const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent).map(bindEvent);
       const last = events.at(-1)?.time ?? 0;
-      const run = runOf(events, last + this.#silenceOf(runId, last));
+      const run = activeRunFromEvents(events, last + this.#msSinceHeartbeat(runId, last));
       if (run !== undefined) return run;
       // Runs hold an exclusive lock, so if this run executed steps and finished, all earlier runs are over too.
       const hasEnded = events.some(({ kind }) => kind === 'run-finished');
@@ -121,7 +128,7 @@ function isEvent(record: unknown): record is RunEvent {
 const STEP_ENDS: ReadonlySet<string> = new Set(['step-done', 'step-skipped', 'step-failed', 'step-replanned']);
 
 /** Derives the active run from its journal events. Undefined if the run has started no step, has finished, or was killed. */
-function runOf(events: readonly RunEvent[], now: number): ActiveRun | undefined {
+function activeRunFromEvents(events: readonly RunEvent[], now: number): ActiveRun | undefined {
   const started = events.find((event) => event.kind === 'run-started');
   const begun = events.filter(({ kind }) => kind === 'step-started');
   if (started === undefined || begun.length === 0 || events.some(({ kind }) => kind === 'run-finished'))

@@ -3,7 +3,7 @@ import { renderDuration } from '../../base/duration.ts';
 import { IchorError } from '../../base/errors.ts';
 import { withDeadline, type Clock } from '../../base/system.ts';
 
-export interface Bound {
+export interface TimeLimit {
   readonly clock: Clock;
   readonly ms: number;
   readonly signal: AbortSignal;
@@ -12,16 +12,17 @@ export interface Bound {
 }
 
 /** Runs `work` with a deadline. It gets a derived signal, so no listeners pile up on the caller's signal. */
-export async function bounded<T>(
-  { clock, ms, signal, what }: Bound,
+export async function runWithTimeLimit<T>(
+  { clock, ms, signal, what }: TimeLimit,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   signal.throwIfAborted();
   const deadline = withDeadline(clock, ms, signal);
   try {
     return await new Promise<T>((resolve, reject) => {
-      const late = (): Error => new IchorError('deadline', `${what} did not finish within ${renderDuration(ms)}`);
-      deadline.signal.addEventListener('abort', () => reject(signal.aborted ? signal.reason : late()));
+      const timeoutError = (): Error =>
+        new IchorError('deadline', `${what} did not finish within ${renderDuration(ms)}`);
+      deadline.signal.addEventListener('abort', () => reject(signal.aborted ? signal.reason : timeoutError()));
       work(deadline.signal).then(resolve, reject);
     });
   } finally {

@@ -7,10 +7,10 @@ import type { Host } from '../environment/host.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import type { Environment } from '../environment/environment.ts';
 import { RunFinder } from './active-run.ts';
-import { InterruptibleSleep, bounded } from './bounded.ts';
+import { InterruptibleSleep, runWithTimeLimit } from './bounded.ts';
 import type { LoadedClusterFile, WatchedFile } from './files.ts';
 import type { Actor, Ownership } from './extension-points.ts';
-import { WatchSession, type Opened } from './session.ts';
+import { WatchSession, type OpenedClusterContext } from './session.ts';
 import { digestOfSpec } from './spec-digest.ts';
 import { troubleOf, type ClusterState, type PollResult, type Trouble, type WatchEvent } from './state.ts';
 
@@ -18,7 +18,7 @@ export interface LoopDeps {
   readonly environment: Environment;
   readonly intervalMs: number;
   readonly deadlineMs: number;
-  readonly bundle: Opened['bundle'] | undefined;
+  readonly bundle: OpenedClusterContext['bundle'] | undefined;
   readonly ownership: Ownership | undefined;
   readonly actors: readonly Actor[];
   readonly emit: (event: WatchEvent) => void;
@@ -39,11 +39,11 @@ export class ClusterLoop {
   readonly #sleep = new InterruptibleSleep();
   readonly #lifetime = new AbortController();
   readonly #runs: RunFinder;
-  readonly #acting = new Map<Actor, RunningActor>();
+  readonly #runningActors = new Map<Actor, RunningActor>();
   /** For each actor, the number of polls that had started when it last finished. */
   readonly #actedUntil = new Map<Actor, number>();
   #pollsStarted = 0;
-  #lead = 0;
+  #staggerFraction = 0;
   #file: WatchedFile;
   #state: ClusterState;
   #session:
@@ -58,7 +58,14 @@ export class ClusterLoop {
     this.#file = file;
     this.#runs = new RunFinder(file.name, deps.environment.clock, deps.environment.store.journal);
     const isMine = deps.ownership === undefined;
-    this.#state = { name: file.name, ...this.#ofFile(), isMine, polls: 0, failedPolls: 0, reports: noReports(deps) };
+    this.#state = {
+      name: file.name,
+      ...this.#stateFromFile(),
+      isMine,
+      polls: 0,
+      failedPolls: 0,
+      reports: noReports(deps),
+    };
     setMaxListeners(0, this.#lifetime.signal);
   }
 
@@ -66,17 +73,22 @@ export class ClusterLoop {
     return this.#state;
   }
 
-  get opened(): Opened | undefined {
+  get opened(): OpenedClusterContext | undefined {
     return this.#session?.live.opened;
   }
 
   get isActing(): boolean {
-    return this.#acting.size > 0;
+    return this.#runningActors.size > 0;
   }
 
   /** The folders that this loop may still read files from. */
   folders(): readonly string[] {
-    const used = [this.#file.good, this.#opening, this.#session?.of, ...[...this.#acting.values()].map(({ of }) => of)];
+    const used = [
+      this.#file.good,
+      this.#opening,
+      this.#session?.of,
+      ...[...this.#runningActors.values()].map(({ of }) => of),
+    ];
     return used.flatMap((good) => good?.host.cwd ?? []);
   }
 
@@ -87,7 +99,7 @@ export class ClusterLoop {
       return;
     if (this.#session !== undefined && this.#session.of === file.good)
       this.#session = { ...this.#session, revision: file.revision };
-    this.#set('changed', this.#ofFile());
+    this.#updateState('changed', this.#stateFromFile());
     if (file.good !== before.good) this.#sleep.wake();
   }
 
@@ -102,12 +114,12 @@ export class ClusterLoop {
   async run(lead: number): Promise<void> {
     const { ownership, environment, intervalMs } = this.#deps;
     const lifetime = this.#lifetime.signal;
-    this.#lead = lead;
+    this.#staggerFraction = lead;
     while (!lifetime.aborted) {
       const claim = await this.#claim();
       if (claim === undefined || claim.aborted)
         await this.#sleep.wait(environment.clock, Math.min(intervalMs, CLAIM_AGAIN_MS), lifetime);
-      else await this.#own(claim, ownership === undefined);
+      else await this.#pollWhileOwned(claim, ownership === undefined);
     }
     await this.#polling;
     this.#session?.live.close();
@@ -128,7 +140,7 @@ export class ClusterLoop {
     }
   }
 
-  async #own(claim: AbortSignal, isAlone: boolean): Promise<void> {
+  async #pollWhileOwned(claim: AbortSignal, isAlone: boolean): Promise<void> {
     const { environment, intervalMs } = this.#deps;
     const tenure = new AbortController();
     setMaxListeners(0, tenure.signal);
@@ -139,20 +151,20 @@ export class ClusterLoop {
     const ends = [claim, this.#lifetime.signal];
     for (const signal of ends) signal.addEventListener('abort', end);
     if (this.#lifetime.signal.aborted) end();
-    if (!isAlone) this.#set('changed', { isMine: true, poll: undefined, error: undefined });
+    if (!isAlone) this.#updateState('changed', { isMine: true, poll: undefined, error: undefined });
     while (!tenure.signal.aborted) {
       await this.#polling;
       const number = (this.#pollsStarted += 1);
       await this.#poll(tenure.signal);
       const { poll, error } = this.#state;
       if (!tenure.signal.aborted && poll !== undefined && error === undefined) this.#act(poll, number, tenure.signal);
-      await this.#sleep.wait(environment.clock, intervalMs * (1 - this.#lead), tenure.signal);
-      this.#lead = 0;
+      await this.#sleep.wait(environment.clock, intervalMs * (1 - this.#staggerFraction), tenure.signal);
+      this.#staggerFraction = 0;
       if (!tenure.signal.aborted && (await this.#claim()) === undefined) end();
     }
     for (const signal of ends) signal.removeEventListener('abort', end);
     this.#session?.live.close();
-    this.#set('changed', {
+    this.#updateState('changed', {
       isMine: false,
       poll: undefined,
       error: undefined,
@@ -160,7 +172,7 @@ export class ClusterLoop {
       failingActors: [],
       apply: undefined,
     });
-    await Promise.all([...this.#acting.values()].map(({ ended }) => ended));
+    await Promise.all([...this.#runningActors.values()].map(({ ended }) => ended));
   }
 
   #poll(signal: AbortSignal): Promise<void> {
@@ -171,17 +183,22 @@ export class ClusterLoop {
     const { environment, deadlineMs } = this.#deps;
     const { good, name } = this.#file;
     const { clock } = environment;
-    if (good === undefined) return this.#set('looked', { polledAt: clock.now() });
+    if (good === undefined) return this.#updateState('looked', { polledAt: clock.now() });
     this.#opening = good;
     const bound = { clock, ms: deadlineMs, signal: outer, what: `the poll of ${name}` };
-    const result = await bounded(bound, async (signal) => (await this.#open(good, signal)).poll(signal)).then(
+    const result = await runWithTimeLimit(bound, async (signal) => (await this.#open(good, signal)).poll(signal)).then(
       (poll) => ({ poll, error: undefined }),
       (reason: unknown) => ({ error: troubleOf(reason), failedPolls: this.#state.failedPolls + 1 }),
     );
     // Reconnect after a failure, in case a connection hangs.
     if (result.error !== undefined) this.#session?.live.close();
     if (outer.aborted) return;
-    this.#set('looked', { ...this.#ofFile(), ...result, polledAt: clock.now(), polls: this.#state.polls + 1 });
+    this.#updateState('looked', {
+      ...this.#stateFromFile(),
+      ...result,
+      polledAt: clock.now(),
+      polls: this.#state.polls + 1,
+    });
   }
 
   /** Opens a session for the current files. Keeps the previous session if that fails, for example because a secret cannot be read. */
@@ -214,11 +231,11 @@ export class ClusterLoop {
     // Skip if the files changed during the poll. Another poll follows immediately.
     if (session === undefined || poll.spec !== this.#state.spec) return;
     const host = this.#hostOf(session.of, signal);
-    for (const { of, superseded } of this.#acting.values())
+    for (const { of, superseded } of this.#runningActors.values())
       if (digestOfSpec(of.spec) !== digestOfSpec(poll.spec))
         superseded.abort(new IchorError('interrupted', 'newer files change this cluster'));
     for (const actor of actors) {
-      if (this.#acting.has(actor) || pollNumber <= (this.#actedUntil.get(actor) ?? 0)) continue;
+      if (this.#runningActors.has(actor) || pollNumber <= (this.#actedUntil.get(actor) ?? 0)) continue;
       const report: Parameters<Actor['act']>[0]['report'] = (problems, more) => {
         const { reports, apply } = this.#state;
         const [before, now] = [
@@ -226,7 +243,7 @@ export class ClusterLoop {
           [problems, more?.apply ?? apply],
         ];
         if (!signal.aborted && JSON.stringify(before) !== JSON.stringify(now))
-          this.#set('changed', { ...more, reports: { ...reports, [actor.name]: problems } });
+          this.#updateState('changed', { ...more, reports: { ...reports, [actor.name]: problems } });
       };
       const superseded = new AbortController();
       const acted = Promise.resolve()
@@ -238,18 +255,20 @@ export class ClusterLoop {
         })
         .then((result) => {
           this.#noteFailing(actor, result === 'failed');
-          this.#acting.delete(actor);
+          this.#runningActors.delete(actor);
           this.#actedUntil.set(actor, this.#pollsStarted);
           if (result === true) this.#sleep.wake();
         });
-      this.#acting.set(actor, { of: session.of, ended: acted, superseded });
+      this.#runningActors.set(actor, { of: session.of, ended: acted, superseded });
     }
   }
 
   #noteFailing({ name }: Actor, isFailing: boolean): void {
     const { failingActors: before = [] } = this.#state;
     if (before.includes(name) !== isFailing)
-      this.#set('changed', { failingActors: isFailing ? [...before, name] : before.filter((one) => one !== name) });
+      this.#updateState('changed', {
+        failingActors: isFailing ? [...before, name] : before.filter((one) => one !== name),
+      });
   }
 
   #hostOf({ host }: LoadedClusterFile, signal: AbortSignal): Host {
@@ -261,7 +280,7 @@ export class ClusterLoop {
     return { ...host, signal, say };
   }
 
-  #ofFile(): Pick<ClusterState, 'file' | 'spec' | 'revision' | 'fileError'> {
+  #stateFromFile(): Pick<ClusterState, 'file' | 'spec' | 'revision' | 'fileError'> {
     const { file, good, revision, error } = this.#file;
     if (this.#session === undefined || this.#openFailure === undefined || this.#openFailure.of !== good)
       return { file, spec: good?.spec, revision, fileError: error };
@@ -273,7 +292,7 @@ export class ClusterLoop {
     };
   }
 
-  #set(kind: 'looked' | 'changed', change: Partial<ClusterState>): void {
+  #updateState(kind: 'looked' | 'changed', change: Partial<ClusterState>): void {
     if (this.#lifetime.signal.aborted) return;
     this.#state = { ...this.#state, ...change };
     this.#deps.emit({ kind, state: this.#state });

@@ -27,7 +27,7 @@ export interface WatchedFile {
   readonly error: Trouble | undefined;
 }
 
-interface Known extends WatchedFile {
+interface TrackedClusterFile extends WatchedFile {
   readonly cwd: string;
   /** Change stamps of all the cluster's files, keyed by absolute path. */
   readonly stamps: ReadonlyMap<string, string>;
@@ -35,7 +35,7 @@ interface Known extends WatchedFile {
 
 export class FileFollower {
   readonly #folders = new Map<string, { readonly stamp: string; readonly files: readonly string[] }>();
-  #known: ReadonlyMap<string, Known> = new Map();
+  #known: ReadonlyMap<string, TrackedClusterFile> = new Map();
 
   /** Returns clusters with unique names. Rejects if a folder cannot be read. */
   async read(given: SourceFiles, signal: AbortSignal): Promise<readonly WatchedFile[]> {
@@ -44,17 +44,18 @@ export class FileFollower {
     const listed = this.#list(given);
     // Keep known files that are no longer recognised: an empty or half-written file does not mean that the cluster is gone.
     const lost = [...this.#known.values()].filter(({ file, good }) => good && existsSync(resolve(cwd, file)));
-    const next = new Map<string, Known>();
+    const next = new Map<string, TrackedClusterFile>();
     for (const file of new Set([...listed, ...lost.map((one) => one.file)])) {
       const before = this.#known.get(file);
-      const isSame = before?.cwd === cwd && [...before.stamps].every(([path, stamp]) => stampOf(path) === stamp);
+      const isSame =
+        before?.cwd === cwd && [...before.stamps].every(([path, stamp]) => fileChangeStamp(path) === stamp);
       const now = isSame ? before : await this.#load({ ...host, signal }, file, before);
       if (listed.includes(file) || now.error !== undefined)
         next.set(file, now.error ? { ...now, error: { ...now.error, revision } } : { ...now, revision });
     }
     const all = [...next.values()];
     // Skip base files. If the file that extends a base cannot be parsed, the base would be mistaken for a separate cluster.
-    const isBase = (one: Known): boolean =>
+    const isBase = (one: TrackedClusterFile): boolean =>
       one.good === undefined && all.some((other) => other !== one && other.stamps.has(resolve(cwd, one.file)));
     const kept = all.filter((one) => !isBase(one));
     const holders = [...kept.filter(({ file, name }) => this.#known.get(file)?.name === name), ...kept];
@@ -67,7 +68,7 @@ export class FileFollower {
     const files = paths.flatMap((path) => {
       if (!isFolder(resolve(cwd, path)) && !this.#folders.has(path)) return path;
       const stamp = yamlFilesIn(cwd, path)
-        .map((file) => `${file} ${stampOf(resolve(cwd, file))}`)
+        .map((file) => `${file} ${fileChangeStamp(resolve(cwd, file))}`)
         .join('\n');
       const before = this.#folders.get(path);
       const found = before?.stamp === stamp ? before.files : clusterFilesIn(cwd, path);
@@ -77,11 +78,11 @@ export class FileFollower {
     return [...new Map(files.map((file) => [resolve(cwd, file), file])).values()];
   }
 
-  async #load(host: Host, file: string, before: Known | undefined): Promise<Known> {
+  async #load(host: Host, file: string, before: TrackedClusterFile | undefined): Promise<TrackedClusterFile> {
     const { cwd } = host;
     const stamps = new Map<string, string>();
     // Stamp each file before reading it, so that a concurrent change is detected next time.
-    const note = (path: string): void => void (stamps.has(path) || stamps.set(path, stampOf(path)));
+    const note = (path: string): void => void (stamps.has(path) || stamps.set(path, fileChangeStamp(path)));
     try {
       note(resolve(cwd, file));
       if (!existsSync(resolve(cwd, file))) throw new IchorError('not-found', `there is no cluster file ${file}`);
@@ -104,7 +105,7 @@ export class FileFollower {
 }
 
 /** Marks a duplicate cluster name as an error. The first file keeps the name, which keys locks, journals and metrics. */
-function rejectDuplicateName(one: Known, holder: Known): Known {
+function rejectDuplicateName(one: TrackedClusterFile, holder: TrackedClusterFile): TrackedClusterFile {
   if (holder === one) return one;
   const error: Trouble = {
     code: 'invalid-input',
@@ -115,13 +116,13 @@ function rejectDuplicateName(one: Known, holder: Known): Known {
 }
 
 /** Adds the other file's stamp, so that the duplicate reloads when that file changes or is removed. */
-function withStampsOf(holder: Known, one: Known): ReadonlyMap<string, string> {
+function withStampsOf(holder: TrackedClusterFile, one: TrackedClusterFile): ReadonlyMap<string, string> {
   const path = resolve(holder.cwd, holder.file);
   return new Map([...one.stamps, [path, holder.stamps.get(path) ?? '']]);
 }
 
 /** Returns a string that changes whenever the file does. Follows symlinks, which ConfigMap volumes use. */
-function stampOf(path: string): string {
+function fileChangeStamp(path: string): string {
   try {
     const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
     return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;

@@ -27,7 +27,7 @@ export const PROBLEMS = {
   LookFailed: 'Ichor could not poll the cluster.',
 } as const;
 
-type Found = Problem & { readonly name: keyof typeof PROBLEMS };
+type PollProblem = Problem & { readonly name: keyof typeof PROBLEMS };
 
 /** Checks that the NodeDown and NodeNotReady alerts already cover. */
 const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready']);
@@ -35,7 +35,7 @@ const CHECKS_OF_NODES: ReadonlySet<string> = new Set(['talos-api', 'nodes-ready'
 /** Lists the cluster's problems. After a failed poll, the last successful poll's problems remain. */
 export function problemsOf(state: ClusterState): readonly Problem[] {
   const { file, fileError, error, poll: result, reports } = state;
-  const own: Found[] = [];
+  const own: PollProblem[] = [];
   if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...summaryAndFix(fileError) });
   if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...summaryAndFix(error) });
   const seen = result === undefined ? [] : problemsIn(result, shellWord(file), isRollingOut(state));
@@ -90,11 +90,11 @@ function summaryAndFix(trouble: Trouble): Pick<Problem, 'summary' | 'fix'> {
   return { summary: troubleText(trouble), fix: trouble.hint };
 }
 
-function problemsIn(result: PollResult, file: string, hasRollout: boolean): readonly Found[] {
+function problemsIn(result: PollResult, file: string, hasRollout: boolean): readonly PollProblem[] {
   const { spec, observation } = result;
   const fix = `ichor doctor --file ${file}`;
   const isPlanned = observation.nodes.every(({ node }) => isPlannedOutage(result, node));
-  const ofMachines: readonly Found[] = isUnreachable(result)
+  const ofMachines: readonly PollProblem[] = isUnreachable(result)
     ? [
         {
           name: 'ClusterUnreachable',
@@ -124,7 +124,7 @@ function causeOf(causes: readonly Cause[], isFault: (fault: Fault) => boolean): 
 }
 
 /** Maps health rules to their dedicated alerts. Warnings from other rules raise no alert, and appear only in the `ichor_cause` metric. */
-const ALERTS: Readonly<Record<string, Found['name']>> = {
+const ALERTS: Readonly<Record<string, PollProblem['name']>> = {
   'bundle-outdated': 'BundleOutdated',
   'certificate-expires': 'CertificateExpiring',
   'backup-old': 'BackupOld',
@@ -140,7 +140,7 @@ function causeProblems(
   result: PollResult,
   { rule, nodes, subject, severity, summary, remedy, fails }: Cause,
   { file, covered }: { readonly file: string; readonly covered: ReadonlySet<string | undefined> },
-): readonly Found[] {
+): readonly PollProblem[] {
   const name = ALERTS[rule] ?? 'ProblemFound';
   if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(result))) return [];
   // Do not alert on the watching computer's own client certificates.
@@ -169,7 +169,11 @@ function isHiddenByBundle({ observation }: PollResult, { name, node = '' }: Pick
   return name === 'Drift' && outdatedSecrets(bundle).length > 0;
 }
 
-function nodeProblems(result: PollResult, { node, reached, facts }: NodeObservation, fix: string): readonly Found[] {
+function nodeProblems(
+  result: PollResult,
+  { node, reached, facts }: NodeObservation,
+  fix: string,
+): readonly PollProblem[] {
   const cause = causeOf(result.causes, ({ nodes }) => nodes.includes(node));
   const about = {
     node,
@@ -191,7 +195,7 @@ function nodeProblems(result: PollResult, { node, reached, facts }: NodeObservat
   return [{ ...about, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
 }
 
-function checkProblems({ conditions, causes, run }: PollResult, fix: string): readonly Found[] {
+function checkProblems({ conditions, causes, run }: PollResult, fix: string): readonly PollProblem[] {
   const isDisrupted = run !== undefined && run.nodes.length > 0;
   return conditions
     .filter(({ name, state }) => state === 'failed' && !CHECKS_OF_NODES.has(name))
@@ -206,7 +210,7 @@ function checkProblems({ conditions, causes, run }: PollResult, fix: string): re
     }));
 }
 
-function driftProblems(result: PollResult, file: string, hasRollout: boolean): readonly Found[] {
+function driftProblems(result: PollResult, file: string, hasRollout: boolean): readonly PollProblem[] {
   const { spec, plan, observation, run } = result;
   const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
   return [...driftOf(plan)]

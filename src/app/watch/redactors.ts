@@ -2,15 +2,15 @@
 import { monotonic, type Clock } from '../../base/system.ts';
 import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import { openFeatures } from '../project/features.ts';
-import type { Opened } from './session.ts';
+import type { OpenedClusterContext } from './session.ts';
 
 type Redact = (text: string) => string;
 
 const OPEN_AGAIN_MS = 30_000;
 
 /** Caches one redactor per opened cluster. A failure is cached for `OPEN_AGAIN_MS`, then retried. */
-export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redact> {
-  const known = new WeakMap<Opened, { readonly redact: Promise<Redact>; until: number }>();
+export function createRedactors(clock: Clock): (opened: OpenedClusterContext) => Promise<Redact> {
+  const known = new WeakMap<OpenedClusterContext, { readonly redact: Promise<Redact>; until: number }>();
   return (opened) => {
     const before = known.get(opened);
     if (before !== undefined && monotonic(clock) < before.until) return before.redact;
@@ -21,7 +21,7 @@ export function createRedactors(clock: Clock): (opened: Opened) => Promise<Redac
   };
 }
 
-async function openRedactor({ host, cluster, bundle, environment }: Opened): Promise<Redact> {
+async function openRedactor({ host, cluster, bundle, environment }: OpenedClusterContext): Promise<Redact> {
   // Simulated machines never receive real feature secrets.
   const { secrets } =
     environment.simulated === undefined

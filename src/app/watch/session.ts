@@ -16,12 +16,12 @@ import { openLifecycle } from '../runs/session.ts';
 import type { Environment } from '../environment/environment.ts';
 import { createRedactors } from './redactors.ts';
 import type { RunFinder } from './active-run.ts';
-import { bounded } from './bounded.ts';
+import { runWithTimeLimit } from './bounded.ts';
 import type { PollResult } from './state.ts';
 import type { Expiry } from '../../health/expiry.ts';
 
 /** The context for querying a cluster outside a poll. The bundle is secret. */
-export interface Opened {
+export interface OpenedClusterContext {
   readonly host: Host;
   readonly cluster: Cluster;
   readonly bundle: SecretsBundle;
@@ -36,21 +36,21 @@ const LIST_TIMEOUT_MS = 20_000;
 const PARALLEL = 32;
 
 export class WatchSession {
-  readonly #opened: Opened;
+  readonly #opened: OpenedClusterContext;
   readonly #runs: RunFinder;
   readonly #redactors: ReturnType<typeof createRedactors>;
-  readonly #ofNodes = new Map<string, { at: number; boot: string | undefined; expiries: readonly Expiry[] }>();
-  #own: { readonly at: number; readonly expiries: readonly Expiry[] } | undefined;
+  readonly #nodeExpiries = new Map<string, { at: number; boot: string | undefined; expiries: readonly Expiry[] }>();
+  #localExpiries: { readonly at: number; readonly expiries: readonly Expiry[] } | undefined;
   #places: readonly BackupPlace[] | undefined;
-  #live: { readonly lifecycle: Promise<Lifecycle>; readonly at: number } | undefined;
+  #activeLifecycle: { readonly lifecycle: Promise<Lifecycle>; readonly at: number } | undefined;
 
-  constructor(opened: Opened, runs: RunFinder) {
+  constructor(opened: OpenedClusterContext, runs: RunFinder) {
     this.#opened = opened;
     this.#runs = runs;
     this.#redactors = createRedactors(opened.environment.clock);
   }
 
-  get opened(): Opened {
+  get opened(): OpenedClusterContext {
     return this.#opened;
   }
 
@@ -59,9 +59,12 @@ export class WatchSession {
     const { host, ...request } = this.#opened;
     const at = request.environment.clock.now();
     // Certificate validity follows the wall clock, which can jump in either direction.
-    if (this.#live !== undefined && Math.abs(at - this.#live.at) >= RENEW_MS) this.close();
-    this.#live ??= { at, lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }) };
-    return this.#live.lifecycle;
+    if (this.#activeLifecycle !== undefined && Math.abs(at - this.#activeLifecycle.at) >= RENEW_MS) this.close();
+    this.#activeLifecycle ??= {
+      at,
+      lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }),
+    };
+    return this.#activeLifecycle.lifecycle;
   }
 
   async poll(signal: AbortSignal): Promise<PollResult> {
@@ -85,8 +88,8 @@ export class WatchSession {
 
   /** Closes the connections. The next poll reconnects. */
   close(): void {
-    this.#live?.lifecycle.then((lifecycle) => lifecycle.close()).catch(() => undefined);
-    this.#live = undefined;
+    this.#activeLifecycle?.lifecycle.then((lifecycle) => lifecycle.close()).catch(() => undefined);
+    this.#activeLifecycle = undefined;
   }
 
   async #backups(outer: AbortSignal): Promise<Fact<readonly ListedBackup[]>> {
@@ -94,7 +97,7 @@ export class WatchSession {
     const names = [...new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)])];
     const bound = { clock: environment.clock, ms: LIST_TIMEOUT_MS, signal: outer, what: 'listing the backups' };
     try {
-      return await bounded(bound, async () => {
+      return await runWithTimeLimit(bound, async () => {
         this.#places ??= await Promise.all(names.map((name) => openPlace(host, name, cluster)));
         const lists = await Promise.all(this.#places.map((place) => backupsIn(place, cluster.name)));
         return read(lists.flat().toSorted(newestFirst), names.join(', '));
@@ -110,14 +113,14 @@ export class WatchSession {
   async #certificates(lifecycle: Lifecycle, observation: Observation, signal: AbortSignal): Promise<readonly Expiry[]> {
     const { host, cluster, environment } = this.#opened;
     const at = monotonic(environment.clock);
-    if (this.#own === undefined || at - this.#own.at >= CERTIFICATES_MS) {
+    if (this.#localExpiries === undefined || at - this.#localExpiries.at >= CERTIFICATES_MS) {
       const ofClients = await clientExpiries(host, this.#opened, observation.bundle).catch(() => []);
-      this.#own = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
+      this.#localExpiries = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
     }
     const limiter = createLimiter(PARALLEL);
     const seen = new Map(observation.nodes.map((one) => [one.node, one]));
     const readings = cluster.nodes.flatMap((node) => {
-      const [now, before] = [seen.get(node.name), this.#ofNodes.get(node.name)];
+      const [now, before] = [seen.get(node.name), this.#nodeExpiries.get(node.name)];
       if (now?.reached.kind !== 'secure') return [];
       const boot = valueOf(now.facts.bootId);
       if (before !== undefined && before.boot === boot && at - before.at < CERTIFICATES_MS) return [];
@@ -125,10 +128,13 @@ export class WatchSession {
         const session = await lifecycle.sessions.talos(node.name, signal);
         const options = { now: environment.clock.now(), signal };
         const expiries = session && (await expiriesOfNode(node, session, options).catch(() => undefined));
-        if (expiries !== undefined) this.#ofNodes.set(node.name, { at, boot, expiries });
+        if (expiries !== undefined) this.#nodeExpiries.set(node.name, { at, boot, expiries });
       });
     });
     await Promise.all(readings);
-    return [...this.#own.expiries, ...cluster.nodes.flatMap(({ name }) => this.#ofNodes.get(name)?.expiries ?? [])];
+    return [
+      ...this.#localExpiries.expiries,
+      ...cluster.nodes.flatMap(({ name }) => this.#nodeExpiries.get(name)?.expiries ?? []),
+    ];
   }
 }

@@ -4,11 +4,11 @@ import { monotonic } from '../../base/system.ts';
 import { defaultFile } from '../project/default-file.ts';
 import type { Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
-import { InterruptibleSleep, bounded } from './bounded.ts';
+import { InterruptibleSleep, runWithTimeLimit } from './bounded.ts';
 import { ClusterLoop, type LoopDeps } from './cluster-loop.ts';
 import { FileFollower, type WatchedFile } from './files.ts';
 import type { Actor, FileSource, Ownership } from './extension-points.ts';
-import type { Opened } from './session.ts';
+import type { OpenedClusterContext } from './session.ts';
 import { troubleOf, type ClusterState, type Trouble, type WatchEvent } from './state.ts';
 
 export interface WatchOptions {
@@ -19,7 +19,7 @@ export interface WatchOptions {
   /** The timeout for one poll, and for one read of the source. */
   readonly deadlineMs?: number | undefined;
   /** Overrides the cluster's secrets, for rehearsals. */
-  readonly bundle?: Opened['bundle'] | undefined;
+  readonly bundle?: OpenedClusterContext['bundle'] | undefined;
   /** By default, this watch owns all clusters. */
   readonly ownership?: Ownership | undefined;
   readonly actors?: readonly Actor[] | undefined;
@@ -38,16 +38,16 @@ export class Watch {
   readonly #sleep = new InterruptibleSleep();
   readonly #listeners = new Set<(event: WatchEvent) => void>();
   readonly #loops = new Map<string, ClusterLoop>();
-  readonly #running = new Map<ClusterLoop, Promise<void>>();
-  #found: readonly WatchedFile[] = [];
+  readonly #runningLoops = new Map<ClusterLoop, Promise<void>>();
+  #watchedFiles: readonly WatchedFile[] = [];
   #sourceError: Trouble | undefined;
-  #roundAt: number;
+  #lastRoundAt: number;
 
   private constructor(host: Host, options: WatchOptions) {
     const { source, environment, intervalMs, deadlineMs = DEADLINE_MS, ownership, actors = [], bundle } = options;
     const emit = (event: WatchEvent): void => this.#emit(event);
     this.#deps = { host, source, environment, intervalMs, deadlineMs, ownership, actors, emit, bundle };
-    this.#roundAt = monotonic(environment.clock);
+    this.#lastRoundAt = monotonic(environment.clock);
   }
 
   /** Reads the files without contacting any machine. Rejects if none is a valid cluster file. */
@@ -57,14 +57,14 @@ export class Watch {
     const { code = 'not-found', message = 'there is no cluster file to watch', ...more } = found[0]?.error ?? {};
     if (found.every(({ good }) => good === undefined))
       throw new IchorError(code, message, { hint: 'Specify a cluster file, or a folder of cluster files.', ...more });
-    [watch.#found, watch.#sourceError] = [found, error];
+    [watch.#watchedFiles, watch.#sourceError] = [found, error];
     for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#deps, file));
     return watch;
   }
 
   /** All clusters in file order, including those that other replicas watch. */
   states(): readonly ClusterState[] {
-    return this.#found.flatMap(({ name }) => this.#loops.get(name)?.state ?? []);
+    return this.#watchedFiles.flatMap(({ name }) => this.#loops.get(name)?.state ?? []);
   }
 
   state(name: string): ClusterState | undefined {
@@ -77,7 +77,7 @@ export class Watch {
   }
 
   /** Returns the cluster's spec, secrets and environment, for queries outside a poll. Undefined before the first poll. */
-  opened(name: string): Opened | undefined {
+  opened(name: string): OpenedClusterContext | undefined {
     return this.#loops.get(name)?.opened;
   }
 
@@ -90,7 +90,7 @@ export class Watch {
   whyUnhealthy(): string | undefined {
     const { host, environment, intervalMs, deadlineMs } = this.#deps;
     if (host.signal.aborted) return 'it is stopping';
-    return monotonic(environment.clock) - this.#roundAt > 2 * (intervalMs + deadlineMs)
+    return monotonic(environment.clock) - this.#lastRoundAt > 2 * (intervalMs + deadlineMs)
       ? 'its loop has stalled'
       : undefined;
   }
@@ -121,15 +121,15 @@ export class Watch {
       while (!host.signal.aborted) {
         this.#reconcileLoops();
         this.#deps.source.keep?.(
-          new Set([...this.#loops.values(), ...this.#running.keys()].flatMap((loop) => loop.folders())),
+          new Set([...this.#loops.values(), ...this.#runningLoops.keys()].flatMap((loop) => loop.folders())),
         );
-        this.#roundAt = monotonic(environment.clock);
+        this.#lastRoundAt = monotonic(environment.clock);
         await this.#sleep.wait(environment.clock, intervalMs, host.signal);
         await this.#readAgain();
       }
     } finally {
       for (const loop of this.#loops.values()) loop.stop(host.signal.reason);
-      await Promise.all(this.#running.values());
+      await Promise.all(this.#runningLoops.values());
       this.#deps.source.close?.();
     }
   }
@@ -137,7 +137,7 @@ export class Watch {
   #read(): Promise<{ readonly found: readonly WatchedFile[]; readonly error: Trouble | undefined }> {
     const { host, source, environment, deadlineMs } = this.#deps;
     const bound = { clock: environment.clock, ms: deadlineMs, signal: host.signal, what: 'reading the files' };
-    return bounded(bound, async (signal) => {
+    return runWithTimeLimit(bound, async (signal) => {
       const given = await source.read(signal);
       return { found: await this.#files.read(given, signal), error: given.error };
     });
@@ -146,7 +146,7 @@ export class Watch {
   async #readAgain(): Promise<void> {
     const before = this.#sourceError;
     try {
-      ({ found: this.#found, error: this.#sourceError } = await this.#read());
+      ({ found: this.#watchedFiles, error: this.#sourceError } = await this.#read());
     } catch (reason) {
       if (this.#deps.host.signal.aborted) return;
       this.#sourceError = troubleOf(reason);
@@ -155,7 +155,7 @@ export class Watch {
   }
 
   #reconcileLoops(): void {
-    const names = new Set(this.#found.map(({ name }) => name));
+    const names = new Set(this.#watchedFiles.map(({ name }) => name));
     for (const [name, loop] of this.#loops) {
       if (names.has(name)) continue;
       this.#loops.delete(name);
@@ -163,17 +163,17 @@ export class Watch {
       this.#emit({ kind: 'removed', state: loop.state });
     }
     this.#deps.ownership?.follow?.([...names]);
-    for (const [index, file] of this.#found.entries()) {
+    for (const [index, file] of this.#watchedFiles.entries()) {
       const known = this.#loops.get(file.name);
       const loop = known ?? new ClusterLoop(this.#deps, file);
       this.#loops.set(file.name, loop);
       if (known === undefined) this.#emit({ kind: 'changed', state: loop.state });
       else loop.follow(file);
       // If a file disappeared briefly, let its old loop finish before starting the new one.
-      if ([...this.#running.keys()].some(({ state }) => state.name === file.name)) continue;
+      if ([...this.#runningLoops.keys()].some(({ state }) => state.name === file.name)) continue;
       // Stagger polls across the interval, so that they do not slow each other down.
-      const ended = loop.run(index / this.#found.length).finally(() => this.#running.delete(loop));
-      this.#running.set(loop, ended);
+      const ended = loop.run(index / this.#watchedFiles.length).finally(() => this.#runningLoops.delete(loop));
+      this.#runningLoops.set(loop, ended);
     }
   }
 

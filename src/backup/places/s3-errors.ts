@@ -40,9 +40,9 @@ const ANSWER_HINTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Converts an S3 failure to an Ichor error. The response body is omitted, since it may quote the access key and the signed request. */
-export function translate(reason: unknown, location: string, store: Store): unknown {
+export function translateS3Error(reason: unknown, location: string, store: Store): unknown {
   if (store.signal.aborted || reason instanceof IchorError) return reason;
-  if (reason instanceof S3ServiceError) return errorOfAnswer(reason, location, store);
+  if (reason instanceof S3ServiceError) return errorFromResponse(reason, location, store);
   const why = messageOf(reason instanceof Error && reason.cause instanceof Error ? reason.cause : reason);
   return new IchorError('unreachable', `${location}: the connection to ${store.endpoint} failed: ${why}`, {
     hint:
@@ -51,7 +51,7 @@ export function translate(reason: unknown, location: string, store: Store): unkn
   });
 }
 
-function errorOfAnswer(
+function errorFromResponse(
   { status, serviceCode = '', body = '' }: S3ServiceError,
   location: string,
   { endpoint, bucket }: Store,

@@ -5,7 +5,7 @@ import { IchorError } from '../../base/errors.ts';
 import { fieldsOf, textField } from '../../base/record.ts';
 import { sleep, timeoutSignal, wallClock, type Clock } from '../../base/system.ts';
 import type { BackupPlace, StoredFile } from './port.ts';
-import { isThrottled, translate } from './s3-errors.ts';
+import { isThrottled, translateS3Error } from './s3-errors.ts';
 
 export interface S3Access {
   /** `https://s3.example.com`, without the bucket. */
@@ -27,17 +27,19 @@ const PART_BYTES = 5 * 2 ** 20;
 const ATTEMPTS = 3;
 /** Backoff delays for a throttled request. A longer Retry-After takes precedence. */
 const THROTTLE_PAUSES_MS = [500, 1_000, 2_000, 4_000, 8_000, 16_000];
-const LONGEST_PAUSE_MS = 60_000;
+const MAX_PAUSE_MS = 60_000;
 
 export function createS3Place(access: S3Access): BackupPlace {
   const folder = access.prefix === '' ? '' : `${access.prefix}/`;
   const locate = (name = ''): string => `s3://${access.bucket}/${folder}${name}`.replace(/\/$/, '');
   const client = createClient(access, access.signal);
   const callStore = <T>(name: string, call: () => Promise<T>): Promise<T> =>
-    retried(call, access.signal).catch((reason: unknown) => Promise.reject(translate(reason, locate(name), access)));
+    withRetries(call, access.signal).catch((reason: unknown) =>
+      Promise.reject(translateS3Error(reason, locate(name), access)),
+    );
   const list = async (start: string): Promise<readonly StoredFile[]> => {
     const objects = await callStore('', () => client.listObjects('/', `${folder}${start}`));
-    if (objects === null) throw translate(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
+    if (objects === null) throw translateS3Error(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
     return objects
       .map(({ Key, Size, LastModified, ETag }) => ({
         version: ETag,
@@ -57,7 +59,7 @@ export function createS3Place(access: S3Access): BackupPlace {
       try {
         yield* body;
       } catch (reason) {
-        throw translate(reason, locate(name), access);
+        throw translateS3Error(reason, locate(name), access);
       }
     },
     async write(name, chunks) {
@@ -65,7 +67,7 @@ export function createS3Place(access: S3Access): BackupPlace {
       const upload = await callStore(name, () => client.getMultipartUploadId(key));
       try {
         const parts: UploadPart[] = [];
-        for await (const part of inParts(chunks))
+        for await (const part of splitIntoUploadParts(chunks))
           parts.push(
             await callStore(name, () =>
               client.uploadPart(key, upload, part, parts.length + 1, {}, undefined, checksumHeader(part)),
@@ -129,13 +131,13 @@ async function fetchWithBackoff(
     if (!isThrottled(response.status)) return response;
     await response.body?.cancel();
     const retryAfterMs = Number(response.headers.get('retry-after')) * 1000 || 0;
-    await sleep(clock, Math.min(Math.max(pauseMs, retryAfterMs), LONGEST_PAUSE_MS), init.signal);
+    await sleep(clock, Math.min(Math.max(pauseMs, retryAfterMs), MAX_PAUSE_MS), init.signal);
   }
   return fetch(url, init);
 }
 
 /** Splits a stream into multipart upload parts. They share one buffer, so each part is valid only until the next one is read. */
-async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* splitIntoUploadParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const part = Buffer.allocUnsafe(PART_BYTES);
   let filled = 0;
   for await (const chunk of chunks)
@@ -153,7 +155,7 @@ async function* inParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
 }
 
 /** Retries the call, since stores occasionally answer 500 or close idle connections. */
-async function retried<T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> {
+async function withRetries<T>(call: () => Promise<T>, signal: AbortSignal): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await call();

@@ -32,7 +32,7 @@ const RENAMED: Readonly<Record<string, string>> = {
 };
 
 /** Common wrong names that never existed, with suggestions. */
-const OFTEN_MEANT: Readonly<Record<string, readonly string[]>> = {
+const SUGGESTIONS_BY_WRONG_NAME: Readonly<Record<string, readonly string[]>> = {
   nvidia: [
     'nvidia-open-gpu-kernel-modules-production',
     'nvidia-container-toolkit-production',
@@ -62,7 +62,7 @@ export type ExtensionLookup =
 export function findExtension(name: string, talos: string): ExtensionLookup {
   const short = shortName(name);
   const extension = BY_NAME.get(short);
-  if (extension !== undefined) return available(extension, talos);
+  if (extension !== undefined) return checkAvailability(extension, talos);
   const renamed = RENAMED[short];
   const target = renamed === undefined ? undefined : BY_NAME.get(renamed);
   if (target !== undefined) {
@@ -72,7 +72,7 @@ export function findExtension(name: string, talos: string): ExtensionLookup {
   return {
     kind: 'unknown',
     name: short,
-    nearest: OFTEN_MEANT[short] ?? nearestSeveral(short, availableNames(talos), 3),
+    nearest: SUGGESTIONS_BY_WRONG_NAME[short] ?? nearestSeveral(short, availableNames(talos), 3),
   };
 }
 
@@ -100,7 +100,7 @@ export function describeLookup(lookup: ExtensionLookup, talos: string): string |
   }
 }
 
-function available(extension: Extension, talos: string): ExtensionLookup {
+function checkAvailability(extension: Extension, talos: string): ExtensionLookup {
   return isAtLeastMinor(talos, extension.since)
     ? { kind: 'exact', extension }
     : { kind: 'unavailable', extension, since: extension.since };

@@ -6,7 +6,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { CatalogFinding } from '../finding.ts';
 import { VM_PLATFORMS } from '../platforms.ts';
 import { compareVersions, isAtLeastMinor, tagOf } from '../version.ts';
-import { isBeyondCatalogue } from '../versions.ts';
+import { isNewerThanExtensionList } from '../versions.ts';
 import { extensionSource, type Extension } from './extension.ts';
 import { describeLookup, findExtension } from './extensions.ts';
 
@@ -31,9 +31,9 @@ export interface ExtensionUse {
 }
 
 /** Talos' boot waits 70 minutes for every service, then restarts the machine (`constants.BootTimeout`). */
-const NEVER_BOOTED =
+const BOOT_HANG_TEXT =
   'its service waits for ever, and Talos reboots a node that has not finished booting after 70 minutes';
-const NEVER_BOOTED_SOURCE = 'https://github.com/siderolabs/talos/issues/14373';
+const BOOT_HANG_SOURCE = 'https://github.com/siderolabs/talos/issues/14373';
 
 export function lintExtensions(use: ExtensionUse): readonly CatalogFinding[] {
   const resolved = resolve(use);
@@ -94,7 +94,7 @@ function severityOf(
   { talos, isOwnFactory }: ExtensionUse,
 ): CatalogFinding['severity'] {
   if (kind === 'renamed') return 'notice';
-  return isOwnFactory === true || isBeyondCatalogue(talos) ? 'warning' : 'error';
+  return isOwnFactory === true || isNewerThanExtensionList(talos) ? 'warning' : 'error';
 }
 
 const NVIDIA =
@@ -139,9 +139,9 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
     findings.push({
       severity: 'error',
       rule: 'nvidia-pair',
-      message: `${nvidiaMatches[0]?.[0]} without a kernel module of the same branch: ${NEVER_BOOTED}`,
+      message: `${nvidiaMatches[0]?.[0]} without a kernel module of the same branch: ${BOOT_HANG_TEXT}`,
       hint: `Add nvidia-open-gpu-kernel-modules-${nvidiaMatches[0]?.[2]} or nonfree-kmod-nvidia-${nvidiaMatches[0]?.[2]}.`,
-      source: NEVER_BOOTED_SOURCE,
+      source: BOOT_HANG_SOURCE,
     });
   }
   return findings;
@@ -210,7 +210,7 @@ const COMPANIONS: readonly {
 
 function lintCompanions(names: ReadonlySet<string>): readonly CatalogFinding[] {
   return COMPANIONS.filter(({ of }) => names.has(of)).flatMap(({ of, needs, severity }) =>
-    missing(names, needs, of, severity),
+    lintMissingExtensions(names, needs, of, severity),
   );
 }
 
@@ -222,10 +222,10 @@ const ADDON_NEEDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 function lintAddons(names: ReadonlySet<string>, addons: readonly string[]): readonly CatalogFinding[] {
-  return addons.flatMap((addon) => missing(names, ADDON_NEEDS[addon] ?? [], addon, 'error'));
+  return addons.flatMap((addon) => lintMissingExtensions(names, ADDON_NEEDS[addon] ?? [], addon, 'error'));
 }
 
-function missing(
+function lintMissingExtensions(
   names: ReadonlySet<string>,
   needs: readonly string[],
   of: string,
@@ -250,9 +250,9 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
     findings.push({
       ...byRule('extension-wrong-platform'),
       // The platform only suggests bare metal, because VMs often run the metal image.
-      message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${NEVER_BOOTED}`,
+      message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${BOOT_HANG_TEXT}`,
       hint: `${ifVirtual === '' ? 'Remove' : `If the node is such a VM, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, remove`} ${name} from this node's image.`,
-      source: NEVER_BOOTED_SOURCE,
+      source: BOOT_HANG_SOURCE,
     });
   };
   if (names.has('qemu-guest-agent') && (isBareMetal || use.platform === 'vmware'))
@@ -289,9 +289,9 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
     if (config?.isRequired !== true || configs.includes(config.document)) continue;
     findings.push({
       ...byRule('extension-not-configured'),
-      message: `${extension.name} has no ExtensionServiceConfig named ${config.document}: ${NEVER_BOOTED}`,
+      message: `${extension.name} has no ExtensionServiceConfig named ${config.document}: ${BOOT_HANG_TEXT}`,
       hint: `The document must provide ${config.reads}.`,
-      source: NEVER_BOOTED_SOURCE,
+      source: BOOT_HANG_SOURCE,
     });
   }
   for (const config of configs) {
@@ -313,9 +313,9 @@ function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUs
       return [];
     return {
       ...byRule('extension-not-configured'),
-      message: `${name} has no EtcFileConfig named ${etcFile.name}: ${NEVER_BOOTED}`,
+      message: `${name} has no EtcFileConfig named ${etcFile.name}: ${BOOT_HANG_TEXT}`,
       hint: `From Talos ${etcFile.since} on, the extension reads the host's /etc/${etcFile.name} and ignores ExtensionServiceConfig. Add the patch \`{apiVersion: v1alpha1, kind: EtcFileConfig, name: ${etcFile.name}, contents: …}\`.`,
-      source: NEVER_BOOTED_SOURCE,
+      source: BOOT_HANG_SOURCE,
     };
   });
 }
@@ -332,10 +332,10 @@ function lintModules(found: readonly Extension[], modules: ExtensionUse['modules
       severity: isWaitedFor ? 'error' : 'warning',
       rule: 'module-not-listed',
       message: isWaitedFor
-        ? `${what}; without them ${NEVER_BOOTED}`
+        ? `${what}; without them ${BOOT_HANG_TEXT}`
         : `${what}; anything that depends on these modules fails until they are loaded`,
       ...(extension.modulesNote === undefined ? {} : { hint: extension.modulesNote }),
-      source: isWaitedFor ? NEVER_BOOTED_SOURCE : extensionSource(extension),
+      source: isWaitedFor ? BOOT_HANG_SOURCE : extensionSource(extension),
     });
   }
   const drbd = modules.find(({ name }) => name === 'drbd');

@@ -89,7 +89,7 @@ function firecrackerAddon([use]: readonly [FeatureUse, ...FeatureUse[]]): Featur
 
 const MAIN_CONFIG = '/etc/cri/containerd.toml';
 /** The containerd plugins, besides blockfile, that Talos 1.11 to 1.14 disable (siderolabs/talos hack/cri-containerd.toml). */
-const DISABLED = [
+const DISABLED_PLUGINS = [
   'differ.v1.erofs',
   'internal.v1.tracing',
   'snapshotter.v1.erofs',
@@ -107,7 +107,7 @@ function mainConfig(use: FeatureUse): readonly FeatureDocument[] {
   if (!isOurs || node.isPatched(MAIN_CONFIG) || isAtLeastMinor(node.talos, '1.15')) return [];
   const content = [
     'version = 3',
-    `disabled_plugins = ${JSON.stringify(DISABLED.map((name) => `io.containerd.${name}`))}`,
+    `disabled_plugins = ${JSON.stringify(DISABLED_PLUGINS.map((name) => `io.containerd.${name}`))}`,
     'imports = ["/etc/cri/conf.d/cri.toml"]',
     '[debug]',
     'level = "info"',

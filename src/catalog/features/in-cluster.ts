@@ -21,13 +21,13 @@ export function runtimeClass(wants: RuntimeClassOptions, use: FeatureUse): Featu
     metadata: { name },
     handler,
     ...(overhead === undefined ? {} : { overhead: { podFixed: overhead } }),
-    ...(isEverywhere(use) ? {} : { scheduling: featureNodeSelector(feature, use) }),
+    ...(isOnAllNodes(use) ? {} : { scheduling: featureNodeSelector(feature, use) }),
   };
 }
 
 /** Labels a node as having the feature, unless all nodes have it. */
 export function featureNodeLabels(feature: string, use: FeatureUse): readonly FeatureDocument[] {
-  return isEverywhere(use) ? [] : [nodeLabels(use.node, { [labelOf(feature)]: 'true' })];
+  return isOnAllNodes(use) ? [] : [nodeLabels(use.node, { [labelOf(feature)]: 'true' })];
 }
 
 /** The node selector for pods that must run on the feature's nodes. */
@@ -35,14 +35,14 @@ export function featureNodeSelector(
   feature: string,
   use: FeatureUse,
 ): { readonly nodeSelector?: Readonly<Record<string, string>> } {
-  return isEverywhere(use) ? {} : { nodeSelector: { [labelOf(feature)]: 'true' } };
+  return isOnAllNodes(use) ? {} : { nodeSelector: { [labelOf(feature)]: 'true' } };
 }
 
 /**
  * The nodes that serve storage. Control planes without workloads are excluded to spare etcd's disks, unless one is selected explicitly or no
  * other node has the feature.
  */
-export function servingNodes(uses: readonly FeatureUse[]): readonly FeatureUse[] {
+export function storageNodes(uses: readonly FeatureUse[]): readonly FeatureUse[] {
   const reserved = uses.filter(({ node }) => node.taints?.some(({ key }) => key === CONTROL_PLANE_TAINT));
   const isWanted = reserved.length === uses.length || reserved.some(({ node }) => node.isChosen);
   return isWanted ? uses : uses.filter((use) => !reserved.includes(use));
@@ -62,6 +62,6 @@ function labelOf(feature: string): string {
   return `features.ichor/${feature}`;
 }
 
-export function isEverywhere({ cluster }: FeatureUse): boolean {
+export function isOnAllNodes({ cluster }: FeatureUse): boolean {
   return cluster.featureNodeCount === cluster.nodeCount;
 }

@@ -5,7 +5,7 @@ import { isAtLeastMinor } from '../version.ts';
 import { PERSISTENCE_TEST, type FeatureAddon } from './addon.ts';
 import { talosDocument } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
-import { featureNodeLabels, featureNodeSelector, servingNodes, tolerationsOf } from './in-cluster.ts';
+import { featureNodeLabels, featureNodeSelector, storageNodes, tolerationsOf } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 const PROVISIONER = 'driver.longhorn.io';
@@ -93,7 +93,7 @@ export const LONGHORN: FeatureDefinition = {
 };
 
 function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
-  const nodes = servingNodes(uses).map(({ node }) => node.name);
+  const nodes = storageNodes(uses).map(({ node }) => node.name);
   return {
     chart: {
       name: 'longhorn',
@@ -124,7 +124,7 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
   const { nodeSelector } = featureNodeSelector('longhorn', first);
   const selector = Object.entries(nodeSelector ?? {}).map(([key, value]) => `${key}:${value}`);
   const isV2 = textOption(first.options, 'engine') === 'v2';
-  const serving = servingNodes(uses);
+  const serving = storageNodes(uses);
   const tolerations = tolerationsOf(serving);
   // The chart's pods take a list of tolerations. Pods created by the manager use this setting instead.
   const taintToleration = tolerations.map(({ key, effect }) => `${key}:${effect}`).join(';');

@@ -22,7 +22,7 @@ export function checkOptions(
     const problem =
       option === undefined
         ? unknownOption(definition, name)
-        : wrongValue(definition.name, name, { option, value, isReference });
+        : checkValue(definition.name, name, { option, value, isReference });
     if (problem !== undefined) remarks.push(problem);
   }
   for (const [name, option] of Object.entries(definition.options)) {
@@ -74,7 +74,7 @@ interface OptionInput {
   readonly isReference: (value: unknown) => boolean;
 }
 
-function wrongValue(
+function checkValue(
   feature: string,
   name: string,
   { option, value, isReference }: OptionInput,
@@ -98,7 +98,7 @@ function wrongValue(
     return option.kind === 'secret' || option.kind === 'text' || option.kind === 'map'
       ? undefined
       : wrong(EXPECTED[option.kind]);
-  if (!fits(option.kind, value)) return wrong(EXPECTED[option.kind]);
+  if (!matchesKind(option.kind, value)) return wrong(EXPECTED[option.kind]);
   const unknown =
     option.values === undefined ? undefined : textsOf(value).find((text) => option.values?.includes(text) !== true);
   return unknown === undefined ? undefined : wrong(`one of ${option.values?.join(', ')}, found \`${unknown}\``);
@@ -113,7 +113,7 @@ const EXPECTED = {
   map: 'a map',
 } as const;
 
-function fits(kind: FeatureOption['kind'], value: unknown): boolean {
+function matchesKind(kind: FeatureOption['kind'], value: unknown): boolean {
   switch (kind) {
     case 'text':
       return typeof value === 'string';

@@ -3,7 +3,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { PERSISTENCE_TEST } from './addon.ts';
 import { kubeletArguments, nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureRemark, FeatureUse } from './feature.ts';
-import { isEverywhere, servingNodes, tolerationsOf } from './in-cluster.ts';
+import { isOnAllNodes, storageNodes, tolerationsOf } from './in-cluster.ts';
 import { textOption } from './options.ts';
 
 const PROVISIONER = 'csi.proxmox.sinextra.dev';
@@ -51,7 +51,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
       token_secret: options['token'],
       region: regionOf(first),
     };
-    const serving = servingNodes(uses);
+    const serving = storageNodes(uses);
     const hosts = [...new Set(serving.map(({ node }) => node.proxmox?.host))];
     return {
       chart: {
@@ -97,7 +97,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
 function placement(first: FeatureUse, serving: readonly FeatureUse[]): FeatureDocument {
   const tolerations = tolerationsOf(serving);
   const tolerating = tolerations.length === 0 ? {} : { tolerations };
-  const node = { ...tolerating, ...(isEverywhere(first) ? {} : { nodeSelector: { [REGION]: regionOf(first) } }) };
+  const node = { ...tolerating, ...(isOnAllNodes(first) ? {} : { nodeSelector: { [REGION]: regionOf(first) } }) };
   return Object.keys(node).length === 0 ? {} : { ...tolerating, node };
 }
 

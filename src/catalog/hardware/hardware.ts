@@ -72,9 +72,12 @@ export interface PciDevice {
  * because the hypervisor loads it.
  */
 export function suggestHardware(inventory: MachineInventory): readonly HardwareProfile[] {
-  const guests = GUEST_AND_STORAGE_PROFILES.filter(({ detect }) => detect !== undefined && fits(detect, inventory));
+  const guests = GUEST_AND_STORAGE_PROFILES.filter(
+    ({ detect }) => detect !== undefined && matchesInventory(detect, inventory),
+  );
   const machines = MACHINE_PROFILES.filter(
-    ({ detect, group }) => detect !== undefined && (group !== 'cpu' || guests.length === 0) && fits(detect, inventory),
+    ({ detect, group }) =>
+      detect !== undefined && (group !== 'cpu' || guests.length === 0) && matchesInventory(detect, inventory),
   );
   const covered = machines.filter(
     (profile) => !machines.some((other) => other !== profile && isMoreSpecific(other, profile, inventory)),
@@ -82,10 +85,10 @@ export function suggestHardware(inventory: MachineInventory): readonly HardwareP
   return [...covered, ...guests];
 }
 
-function fits(detect: Detection, inventory: MachineInventory): boolean {
+function matchesInventory(detect: Detection, inventory: MachineInventory): boolean {
   if (detect.cpu !== undefined) return matchesManufacturer(inventory.cpuManufacturer, detect.cpu);
   if (detect.machine !== undefined) return matchesManufacturer(inventory.machineManufacturer, detect.machine);
-  return (detect.pci ?? []).some((pattern) => inventory.pci.some((device) => matches(pattern, device)));
+  return (detect.pci ?? []).some((pattern) => inventory.pci.some((device) => matchesPciDevice(pattern, device)));
 }
 
 /** AMD has two spellings: `Advanced Micro Devices, Inc.` in SMBIOS, and `AuthenticAMD` in CPUID. */
@@ -94,7 +97,7 @@ function matchesManufacturer(reported: string | undefined, maker: string): boole
   return reported.includes(maker) || (maker === 'AMD' && reported.includes('Advanced Micro Devices'));
 }
 
-function matches(pattern: PciPattern, device: PciDevice): boolean {
+function matchesPciDevice(pattern: PciPattern, device: PciDevice): boolean {
   if (pattern.vendor !== device.vendorId) return false;
   if (pattern.products !== undefined && !pattern.products.includes(device.productId)) return false;
   return pattern.classes === undefined || pattern.classes.includes(device.classId);
@@ -106,6 +109,7 @@ function isMoreSpecific(other: HardwareProfile, profile: HardwareProfile, invent
   const particular = other.detect?.pci?.filter(({ products }) => products !== undefined) ?? [];
   return inventory.pci.some(
     (device) =>
-      general.some((pattern) => matches(pattern, device)) && particular.some((pattern) => matches(pattern, device)),
+      general.some((pattern) => matchesPciDevice(pattern, device)) &&
+      particular.some((pattern) => matchesPciDevice(pattern, device)),
   );
 }

@@ -36,7 +36,7 @@ export interface CommandLineOptions {
  * extra arguments applied: `console` and `talos.platform` are replaced, everything else is appended, `-` removes.
  */
 export function commandLine(wants: CommandLineOptions): readonly string[] {
-  return applyExtra(
+  return applyExtraArgs(
     [...platformArgs(wants), ...(wants.medium === 'iso' ? ['talos.halt_if_installed=1'] : []), ...defaultArgs(wants)],
     wants.extra ?? [],
   );
@@ -66,7 +66,7 @@ function defaultArgs({ talos, secureboot, platform }: CommandLineOptions): reado
 }
 
 /** Applies the extra arguments in order, like Talos' `AppendAll`, so a removal also affects earlier entries of `extra`. */
-function applyExtra(base: readonly string[], extra: readonly string[]): readonly string[] {
+function applyExtraArgs(base: readonly string[], extra: readonly string[]): readonly string[] {
   let line = base;
   const replaced = new Set<string>();
   for (const argument of extra) {
@@ -93,10 +93,10 @@ export function isRemoval(argument: string): boolean {
 
 /** Finds mistakes in the extra arguments of a schematic. */
 export function lintKernelArgs(args: readonly string[], talos: string): readonly CatalogFinding[] {
-  return [...args.flatMap((argument) => lintOne(argument, talos)), ...lintGtt(args)];
+  return [...args.flatMap((argument) => lintArgument(argument, talos)), ...lintGtt(args)];
 }
 
-function lintOne(argument: string, talos: string): readonly CatalogFinding[] {
+function lintArgument(argument: string, talos: string): readonly CatalogFinding[] {
   const key = keyOf(argument);
   const known = BY_KEY.get(key);
   if (breaksKspp(argument)) {
@@ -158,9 +158,9 @@ function isSameMinor(talos: string, minor: string): boolean {
 
 /** `amdgpu.gttsize` (MiB) and `ttm.pages_limit` (pages of 4 KiB) must describe the same memory. */
 function lintGtt(args: readonly string[]): readonly CatalogFinding[] {
-  const mib = numberOf(args, 'amdgpu.gttsize');
-  const pages = numberOf(args, 'ttm.pages_limit');
-  if (pages !== undefined && numberOf(args, 'hugepages') !== undefined)
+  const mib = numericArgument(args, 'amdgpu.gttsize');
+  const pages = numericArgument(args, 'ttm.pages_limit');
+  if (pages !== undefined && numericArgument(args, 'hugepages') !== undefined)
     return [
       {
         ...byRule('gtt-hugepages'),
@@ -179,7 +179,7 @@ function lintGtt(args: readonly string[]): readonly CatalogFinding[] {
   ];
 }
 
-function numberOf(args: readonly string[], key: string): number | undefined {
+function numericArgument(args: readonly string[], key: string): number | undefined {
   const found = args.find((argument) => argument.startsWith(`${key}=`))?.slice(key.length + 1);
   return found !== undefined && /^\d+$/.test(found) ? Number(found) : undefined;
 }

@@ -38,12 +38,12 @@ export async function askForText(
 ): Promise<string> {
   const ask = createInterface({ input: process.stdin, output: process.stderr });
   // Depending on its version, Node reports Ctrl-D as a close or as an error. Both give an empty answer.
-  const silence = once(ask, 'close').then(() => '');
+  const endOfInput = once(ask, 'close').then(() => '');
   try {
     const answer = ask.question(`${question} `, {
       signal: signal === undefined ? context.signal : AbortSignal.any([context.signal, signal]),
     });
-    return (await Promise.race([answer, silence])).trim();
+    return (await Promise.race([answer, endOfInput])).trim();
   } catch (reason) {
     // During a prompt, readline receives Ctrl-C instead of the process.
     if (!(reason instanceof Error) || reason.name !== 'AbortError') throw reason;

@@ -12,7 +12,7 @@ const STALLED_MS = 2 * 60_000;
 const DIAGNOSIS_TIMEOUT_MS = 60_000;
 const MAX_CAUSES = 3;
 /** Doctor rules that are hidden during a run, because they only reflect unfinished work or repeat the run's own message. */
-const UNFINISHED = new Set([
+const HIDDEN_RULES = new Set([
   'in-maintenance',
   'etcd-not-bootstrapped',
   'etcd-cannot-join',
@@ -64,7 +64,7 @@ export class RunDoctor {
       const causes = diagnose(await examine({ ...this.#context, signal: deadline.signal, say() {} }, this.#target));
       const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
       const newCauses = causes
-        .filter(({ severity, rule }) => severity === 'error' && !UNFINISHED.has(rule))
+        .filter(({ severity, rule }) => severity === 'error' && !HIDDEN_RULES.has(rule))
         .slice(0, MAX_CAUSES)
         .filter((cause) => !this.#printed.has(keyOf(cause)));
       for (const cause of newCauses) this.#printed.add(keyOf(cause));

@@ -11,7 +11,7 @@ import { openBundle } from '../../app/credentials/secrets.ts';
 import { openAccess } from '../../app/nodes/access.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 
-export interface AskedNode {
+export interface ConnectedNode {
   readonly node: string;
   readonly session: TalosNodeSession;
   readonly clock: Clock;
@@ -21,7 +21,7 @@ export async function askNode<T>(
   context: IchorContext,
   flags: FileFlags & WorldFlags,
   node: string,
-  task: (asked: AskedNode) => Promise<T>,
+  task: (asked: ConnectedNode) => Promise<T>,
 ): Promise<T> {
   const cluster = await requireCluster(context, flags.file);
   // Throws for an unknown node, listing the valid names.

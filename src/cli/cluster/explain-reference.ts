@@ -24,7 +24,7 @@ export function referenceList(term: string): readonly (readonly [string, string]
  * (`[no-identity]`).
  */
 export function referenceAnswers(term: string): readonly Answer[] {
-  const [keys, parts] = [allKeys(), partsOf(term)];
+  const [keys, parts] = [allKeys(), splitKeyPath(term)];
   const rule = term.replace(/^\[(.*)\]$/, '$1');
   const fitting = keys.filter(({ paths }) => paths.some((path) => isPath(path, parts)));
   // Prefer an exact key to a `NAME` wildcard: `features.tailscale.nodes` falls back to `features.NAME.nodes` only if the feature has no such
@@ -40,7 +40,7 @@ export function referenceAnswers(term: string): readonly Answer[] {
 
 /** Matches keys by path suffix, such as `vip` or `links.mtu`, and consents by action. */
 export function partialAnswers(term: string): readonly Answer[] {
-  const [keys, parts] = [allKeys(), partsOf(term)];
+  const [keys, parts] = [allKeys(), splitKeyPath(term)];
   const tail = (path: string): string => path.split('.').slice(-parts.length).join('.');
   const fitting = keys.filter(({ name }) => !tail(name).startsWith('NAME') && isPath(tail(name), parts));
   const lines = fitting.map(({ name, description }) => `${name}: ${firstSentence(description)}`);
@@ -63,7 +63,7 @@ function isPath(path: string, written: readonly string[]): boolean {
   );
 }
 
-function partsOf(term: string): readonly string[] {
+function splitKeyPath(term: string): readonly string[] {
   return term
     .replaceAll(/\[\d*\]|[+:]$/g, '')
     .split('.')

@@ -11,7 +11,7 @@ import { probesOfFeature } from '../../catalog/probes/capability-probes.ts';
 import { describeProbe } from '../../catalog/probes/probe.ts';
 import { tagOf } from '../../catalog/version.ts';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
-import { explainSchematic, familiarSchematic } from '../../images/explain-schematic.ts';
+import { explainSchematic, wellKnownSchematic } from '../../images/explain-schematic.ts';
 import type { Fetch } from '../../images/http.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
 import type { ImagePart } from '../../images/image-request.ts';
@@ -30,7 +30,7 @@ import {
 import { documentAnswers, documentKinds, documentList } from './explain-document.ts';
 import { imageOf } from '../../images/node-image.ts';
 
-export interface TermQuestion {
+export interface ExplainTermOptions {
   readonly talos: string;
   /** Used to recognise the schematics of the cluster's nodes. */
   readonly cluster: Cluster | undefined;
@@ -41,10 +41,10 @@ export interface TermQuestion {
 }
 
 /** Returns each meaning of the term; empty if the term is unknown. */
-export async function explainTerm(written: string, question: TermQuestion): Promise<readonly Answer[]> {
+export async function explainTerm(written: string, question: ExplainTermOptions): Promise<readonly Answer[]> {
   if (isSchematicId(written)) return explainId(written, question);
   const term = canonicalCase(written.replace(/^features\.(?=[\w-]+$)/, ''));
-  const list = listOf(term, question.talos);
+  const list = listAnswer(term, question.talos);
   const own = referenceAnswers(term);
   if (list !== undefined) return [list, ...own];
   const feature = findFeature(term);
@@ -94,7 +94,7 @@ function canonicalCase(term: string): string {
 
 const LISTS = ['features', 'hardware', 'extensions', 'arguments', 'documents', ...REFERENCE_LISTS];
 
-function listOf(term: string, talos: string): Answer | undefined {
+function listAnswer(term: string, talos: string): Answer | undefined {
   const rows = (entries: readonly (readonly [string, string])[]): readonly string[] => {
     const width = Math.max(...entries.map(([name]) => name.length));
     return entries.map(([name, what]) => `${name.padEnd(width)}  ${what}`);
@@ -195,11 +195,11 @@ function nonTalosTermAnswers(term: string): readonly Answer[] {
 
 async function explainId(
   id: string,
-  { talos, cluster, factory, fetch, signal }: TermQuestion,
+  { talos, cluster, factory, fetch, signal }: ExplainTermOptions,
 ): Promise<readonly Answer[]> {
   const own = cluster === undefined ? undefined : explainClusterSchematic(id, cluster);
   if (own !== undefined) return [own];
-  const familiar = familiarSchematic(id);
+  const familiar = wellKnownSchematic(id);
   const base = factory ?? PUBLIC_FACTORY;
   const text =
     familiar === undefined ? await createFactoryClient({ base, fetch, clock: wallClock }).read(id, signal) : undefined;
@@ -211,7 +211,7 @@ async function explainId(
     {
       kind: 'schematic',
       title: id,
-      lines: parts.length === 0 ? ['Plain Talos: no extensions, no arguments.'] : parts.map(partText),
+      lines: parts.length === 0 ? ['Plain Talos: no extensions, no arguments.'] : parts.map(describeImageComponent),
       ...(familiar === undefined ? { source: `${base}/schematics/${id}` } : {}),
     },
   ];
@@ -223,10 +223,13 @@ function explainClusterSchematic(id: string, cluster: Cluster): Answer | undefin
     .filter(({ image }) => image.schematicId === id || image.schematicIdOlder === id);
   const [first] = images;
   if (first === undefined) return undefined;
-  const lines = [`Used by ${images.map(({ node }) => node.name).join(', ')}.`, ...first.image.explain.map(partText)];
+  const lines = [
+    `Used by ${images.map(({ node }) => node.name).join(', ')}.`,
+    ...first.image.explain.map(describeImageComponent),
+  ];
   return { kind: 'schematic', title: id, lines };
 }
 
-export function partText({ kind, text, because, purpose }: ImagePart): string {
+export function describeImageComponent({ kind, text, because, purpose }: ImagePart): string {
   return `${kind.replace('-', ' ')} ${text}: ${purpose || 'no description'} (${because})`;
 }

@@ -13,7 +13,7 @@ const ICHOR_EQUIVALENTS: Readonly<Record<string, (node: string) => string>> = {
 };
 
 /** Flags of talosctl that take a value and can come before its command. */
-const WITH_VALUE = new Set([
+const FLAGS_WITH_VALUE = new Set([
   '-n',
   '--nodes',
   '-e',
@@ -26,7 +26,7 @@ const WITH_VALUE = new Set([
 ]);
 
 export function refuseUnsafeTalosctlCommand(node: string, args: readonly string[]): void {
-  const command = commandIn(args);
+  const command = findSubcommand(args);
   if (command === undefined || !Object.hasOwn(ICHOR_EQUIVALENTS, command)) return;
   // With `--nodes`, talosctl acts on other nodes than `node`, so the hint uses a placeholder.
   const nodeArgument = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
@@ -54,6 +54,6 @@ export function nodesNamedIn(
 }
 
 /** The first word that is neither a flag nor the value of one. */
-function commandIn(args: readonly string[]): string | undefined {
-  return args.find((word, index) => !word.startsWith('-') && !WITH_VALUE.has(args[index - 1] ?? ''));
+function findSubcommand(args: readonly string[]): string | undefined {
+  return args.find((word, index) => !word.startsWith('-') && !FLAGS_WITH_VALUE.has(args[index - 1] ?? ''));
 }

@@ -24,7 +24,7 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { openEnvironment } from '../world.ts';
 import { createYesNoPrompt, askForText, askToRun, askYesOrNo, canAsk } from './approval.ts';
 import { RunDoctor } from './ask-doctor.ts';
-import { createPlanPrinter, planText, sayFindings, type ShownPlan } from './show-plan.ts';
+import { createPlanPrinter, planText, printPlanFindings, type ShownPlan } from './show-plan.ts';
 
 export { operations } from '../../lifecycle/subjects.ts';
 
@@ -79,7 +79,8 @@ export async function runOperation(
     },
   );
   if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
-  const warnings = result.plan?.steps.length === 0 && result.outcomes.length === 0 ? context.heldWarnings?.length : 0;
+  const warnings =
+    result.plan?.steps.length === 0 && result.outcomes.length === 0 ? context.deferredWarnings?.length : 0;
   for (const line of renderWarningCount(warnings)) say(context, line);
   if (printResult !== undefined && result.error !== undefined) throw result.error;
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
@@ -165,7 +166,7 @@ function printDryRun(
   const { plan, note } = shown;
   if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
   else {
-    sayFindings(context, shown);
+    printPlanFindings(context, shown);
     printProse(
       context,
       plan.steps.length === 0 ? 'Nothing to do.' : planText(context, context.process.stdout, flags, shown),

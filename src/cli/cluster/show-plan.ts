@@ -21,11 +21,11 @@ export function planText(context: IchorContext, stream: OutputStream, flags: Pla
     columns: columnsOf(stream),
     confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,
     isVerbose: flags.verbose,
-    warnings: context.heldWarnings?.length ?? 0,
+    warnings: context.deferredWarnings?.length ?? 0,
   });
 }
 
-export function sayFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'plan'>): void {
+export function printPlanFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'plan'>): void {
   const findings = findingsNotShownInPlan(plan);
   if (findings.length > 0) say(context, renderShortFindings(findings, stderrColours(context)));
 }
@@ -36,7 +36,7 @@ export function createPlanPrinter(context: IchorContext, flags: PlanViewFlags): 
   return (shown) => {
     const text = planText(context, context.process.stderr, flags, shown);
     if (text === last) return;
-    sayFindings(context, shown);
+    printPlanFindings(context, shown);
     say(context, `${last === undefined ? '' : '\n'}${text}\n\n`);
     last = text;
   };

@@ -6,7 +6,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 
 const PAUSE_MS = 1_000;
 /** Time limit for reading history, since a busy log never pauses. */
-const LONGEST_MS = 5_000;
+const MAX_HISTORY_MS = 5_000;
 
 export interface HistoryRequest {
   readonly clock: Clock;
@@ -21,14 +21,14 @@ export async function* readHistory<T>(
   open: (signal: AbortSignal) => AsyncIterable<T>,
   { clock, last = Infinity, follow, signal }: HistoryRequest,
 ): AsyncGenerator<T, void, undefined> {
-  const leaving = new AbortController();
-  const items = open(AbortSignal.any([signal, leaving.signal]))[Symbol.asyncIterator]();
+  const readController = new AbortController();
+  const items = open(AbortSignal.any([signal, readController.signal]))[Symbol.asyncIterator]();
   const past: T[] = [];
-  const until = monotonic(clock) + LONGEST_MS;
+  const until = monotonic(clock) + MAX_HISTORY_MS;
   let next = items.next();
   try {
     for (;;) {
-      const found = await before(clock, Math.min(PAUSE_MS, until - monotonic(clock)), next);
+      const found = await resolveWithin(clock, Math.min(PAUSE_MS, until - monotonic(clock)), next);
       if (found === undefined) break;
       if (found.done === true) {
         yield* past;
@@ -46,14 +46,14 @@ export async function* readHistory<T>(
       next = items.next();
     }
   } finally {
-    leaving.abort();
+    readController.abort();
     // Aborting rejects the pending read, so catch that to avoid an unhandled rejection.
     next.catch(() => undefined);
   }
 }
 
 /** Resolves with undefined if the promise takes longer than `ms`. */
-function before<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | undefined> {
+function resolveWithin<T>(clock: Clock, ms: number, promise: Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     const cancel = clock.setTimer(Math.max(0, ms), () => resolve(undefined));
     promise.then(resolve, reject).finally(cancel);

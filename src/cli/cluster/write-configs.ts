@@ -42,15 +42,16 @@ export async function writeConfigs(
       let known = links.get(dirname(path));
       if (known === undefined) {
         await ensurePrivateFolder(dirname(path));
-        known = atPath(path, () => linksIn(dirname(path)));
+        known = withWriteError(path, () => linksIn(dirname(path)));
         links.set(dirname(path), known);
       }
-      const target = known.has(path) ? atPath(path, () => realpathSync(path)) : path;
+      const target = known.has(path) ? withWriteError(path, () => realpathSync(path)) : path;
       const content = Buffer.from(file.config);
-      if (!isUpToDate(target, content)) pending.push(atPath(path, () => prepareFile({ path, target }, content, mark)));
+      if (!isUpToDate(target, content))
+        pending.push(withWriteError(path, () => prepareFile({ path, target }, content, mark)));
       count += 1;
     }
-    for (const { path, temporary, target } of pending) atPath(path, () => renameSync(temporary, target));
+    for (const { path, temporary, target } of pending) withWriteError(path, () => renameSync(temporary, target));
     return count;
   } catch (reason) {
     for (const { temporary } of pending) rmSync(temporary, { force: true });
@@ -105,7 +106,7 @@ function writeNew(path: string, bytes: Buffer): void {
   }
 }
 
-function atPath<Result>(path: string, step: () => Result): Result {
+function withWriteError<Result>(path: string, step: () => Result): Result {
   try {
     return step();
   } catch (cause) {

@@ -50,8 +50,8 @@ export async function nodeFromMachine(
   };
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
   // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
-  const isAsked = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
-  const node = isAsked ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
+  const needsReview = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
+  const node = needsReview ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');
   if (lacksDisk(node) && flags.disk === undefined)
     throw new IchorError('refused', `${machine.address} has no blank internal disk to install on`, {
@@ -59,16 +59,16 @@ export async function nodeFromMachine(
     });
   const { role, ...found } = nodeFields(node, { subnet: cluster.network.subnet, talos: cluster.talos });
   if (node.address === machine.address && machine.platform !== 'container') say(context, DHCP_NOTE);
-  const fields = { ...(flags.class === undefined && { role }), ...appending(found) };
-  return { name: node.name, fields: isAsked ? fields : { ...fields, ...given } };
+  const fields = { ...(flags.class === undefined && { role }), ...markListsForAppend(found) };
+  return { name: node.name, fields: needsReview ? fields : { ...fields, ...given } };
 }
 
 /** Marks lists with `+`, so that they extend the lists inherited from the file or class. */
-function appending(fields: Fields): Fields {
+function markListsForAppend(fields: Fields): Fields {
   return Object.fromEntries(
     Object.entries(fields).map(([key, value]) => [
       Array.isArray(value) ? `${key}+` : key,
-      key === 'image' && isRecord(value) ? appending(value) : value,
+      key === 'image' && isRecord(value) ? markListsForAppend(value) : value,
     ]),
   );
 }

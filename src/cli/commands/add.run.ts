@@ -20,19 +20,21 @@ import type { AddFlags } from './add.ts';
 
 export async function runAdd(this: IchorContext, flags: AddFlags, name?: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const isScanAsked = flags.discover || flags.subnet !== undefined;
+  const isScanRequested = flags.discover || flags.subnet !== undefined;
   const waiting =
-    !isScanAsked && (name === undefined || flags.mac === undefined) ? await waitingMachines(this, cluster, flags) : [];
-  if (name === undefined) return isScanAsked ? listNewMachines(this, cluster, flags) : list(this, flags, waiting);
+    !isScanRequested && (name === undefined || flags.mac === undefined)
+      ? await waitingMachines(this, cluster, flags)
+      : [];
+  if (name === undefined) return isScanRequested ? listNewMachines(this, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
     throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
       hint: 'Choose another name.',
     });
-  const mac = macOf(flags, waiting);
+  const mac = chooseMac(flags, waiting);
   const node =
-    mac === undefined || isScanAsked
-      ? await nodeFromMachine(this, cluster, { flags, name, mac, given: fieldsOf(flags) })
-      : { name, fields: fieldsOf(flags, mac) };
+    mac === undefined || isScanRequested
+      ? await nodeFromMachine(this, cluster, { flags, name, mac, given: nodeFieldsFromFlags(flags) })
+      : { name, fields: nodeFieldsFromFlags(flags, mac) };
   const before = readTextFile(resolve(this.cwd, cluster.file), cluster.file);
   const after = addNode(before, node);
   await refuseInvalidResult(this, cluster, { node, after });
@@ -70,7 +72,7 @@ function list(context: IchorContext, { output }: AddFlags, waiting: readonly Tim
   return print(context, renderTable(['MAC', 'MACHINE', 'SERIAL NUMBER', 'UUID', 'LAST SEEN'], rows));
 }
 
-function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string | undefined {
+function chooseMac({ mac }: AddFlags, waiting: readonly Timeline[]): string | undefined {
   if (mac !== undefined) {
     const plain = parseMac(mac.replaceAll('-', ':'));
     if (plain !== undefined) return plain;
@@ -85,18 +87,18 @@ function macOf({ mac }: AddFlags, waiting: readonly Timeline[]): string | undefi
 
 const DISK_TYPES: ReadonlySet<string> = new Set(['nvme', 'ssd', 'hdd', 'sd', 'virtio']);
 
-function fieldsOf({ role, class: kind, address, disk }: AddFlags, mac?: string): NewNode['fields'] {
+function nodeFieldsFromFlags({ role, class: kind, address, disk }: AddFlags, mac?: string): NewNode['fields'] {
   return {
     ...(kind !== undefined && { class: kind }),
     ...((role !== undefined || kind === undefined) && { role: role ?? 'worker' }),
     ...(address !== undefined && { address }),
     ...optional('mac', mac),
-    ...(disk !== undefined && { install: { disk: diskOf(disk) } }),
+    ...(disk !== undefined && { install: { disk: parseDiskFlag(disk) } }),
   };
 }
 
 /** Parses a disk type, a path, a selector as `ichor discover` prints it, or a bare serial number. */
-function diskOf(text: string): string | Readonly<Record<string, string>> {
+function parseDiskFlag(text: string): string | Readonly<Record<string, string>> {
   if (DISK_TYPES.has(text) || text.startsWith('/dev/')) return text;
   const [, key = 'serial', value = text] = /^\{\s*(serial|wwid):\s*"?([^\s"]+)"?\s*\}$/.exec(text) ?? [];
   return { [key]: value };

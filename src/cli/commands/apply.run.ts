@@ -17,11 +17,11 @@ export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<v
   await runOperation(context, flags, converge({ nodes }), {
     cluster,
     withoutTerminal: 'Add --yes, or save a plan with `ichor plan --out FILE` and run it with --plan FILE.',
-    request: { ...optional('expected', expected), protection: protectionOf(flags), submit: flags.submit },
+    request: { ...optional('expected', expected), protection: bundleProtectionFromFlags(flags), submit: flags.submit },
   });
 }
 
-function protectionOf(flags: ApplyFlags): BundleProtection | undefined {
+function bundleProtectionFromFlags(flags: ApplyFlags): BundleProtection | undefined {
   if (flags.plaintext) return { kind: 'plaintext' };
   return flags.age === undefined ? undefined : { kind: 'recipients', recipients: flags.age };
 }

@@ -1,7 +1,7 @@
 /** `ichor apply`: makes the cluster match the file. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { filesArgument, takingFiles } from '../file-argument.ts';
+import { filesArgument, withFileArguments } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { nodeFlag, type NodeFlags } from '../flags.ts';
@@ -17,7 +17,7 @@ export interface ApplyFlags extends RebootingFlags, NodeFlags {
 }
 
 export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
-  loader: takingFiles('apply', async () => (await import('./apply.run.ts')).runApply),
+  loader: withFileArguments('apply', async () => (await import('./apply.run.ts')).runApply),
   parameters: {
     flags: {
       ...rebootingFlags,

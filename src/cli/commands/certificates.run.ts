@@ -54,13 +54,19 @@ function renderExpiries(all: readonly Expiry[], now: number): string {
       node: same.length === 1 ? first.place : `${first.place} +${same.length - 1}`,
     };
     return [
-      [first.name, place[first.source], first.expiresAt?.slice(0, 10) ?? 'never', leftText(first, now), first.renewal],
+      [
+        first.name,
+        place[first.source],
+        first.expiresAt?.slice(0, 10) ?? 'never',
+        remainingValidityText(first, now),
+        first.renewal,
+      ],
     ];
   });
   return renderTable(['NAME', 'WHERE', 'EXPIRES', 'LEFT', 'RENEWAL'], rows);
 }
 
-function leftText({ state, expiresAt }: Expiry, now: number): string {
+function remainingValidityText({ state, expiresAt }: Expiry, now: number): string {
   if (state === 'expired' || state === 'revoked') return state;
   if (expiresAt === undefined) return '-';
   const hours = Math.floor((Date.parse(expiresAt) - now) / 3_600_000);

@@ -19,14 +19,14 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   const isValid = cluster !== undefined && !hasErrors(linted);
   const inFile = framed([
     ...linted,
-    ...(isValid ? await verified(this, cluster) : await lintConfigsOnly(understood)),
+    ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
   const live = canCheckLive ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
   const found = [...inFile, ...markAccepted(cluster ?? {}, live?.findings ?? [])];
-  const findings = [...found, ...framed(unused(cluster, found, live))];
+  const findings = [...found, ...framed(findUnusedAcceptEntries(cluster, found, live))];
   const isBad = hasErrors(findings) || (flags.strict && findings.some((finding) => finding.severity === 'warning'));
   if (flags.output === 'json') {
     printJson(this, { file, ok: !isBad, findings, ...(live === undefined ? {} : { nodes: live.nodes }) });
@@ -45,7 +45,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
 }
 
 /** Finds unused `accept` entries. An error or unreachable node can hide a warning, so entries are not reported in those cases. */
-function unused(
+function findUnusedAcceptEntries(
   cluster: Cluster | undefined,
   found: readonly Finding[],
   live: LiveCheck | undefined,
@@ -64,12 +64,12 @@ async function lintConfigsOnly(cluster: Cluster | undefined): Promise<readonly F
 
 async function expiryFindings(cluster: Cluster | undefined): Promise<readonly Finding[]> {
   if (cluster === undefined || cluster.features.length === 0) return [];
-  const { lapsingFindings } = await import('../../spec/lint/features.ts');
-  return lapsingFindings(cluster, wallClock.date());
+  const { featureExpiryFindings } = await import('../../spec/lint/features.ts');
+  return featureExpiryFindings(cluster, wallClock.date());
 }
 
 /** Validates the configs as Talos would. The cluster file must have no errors. */
-async function verified(context: IchorContext, cluster: Cluster): Promise<readonly Finding[]> {
+async function validateConfigs(context: IchorContext, cluster: Cluster): Promise<readonly Finding[]> {
   const { verifyCluster } = await import('../../app/project/verify.ts');
   return verifyCluster(context, cluster);
 }

@@ -3,7 +3,7 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';
+import { detailsFlag, filesArgument, withFileArguments } from '../file-argument.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
 
 export interface CheckFlags extends FileFlags, OutputFlags, WorldFlags {
@@ -13,7 +13,7 @@ export interface CheckFlags extends FileFlags, OutputFlags, WorldFlags {
 }
 
 export const checkCommand = buildCommand<CheckFlags, string[], IchorContext>({
-  loader: takingFiles('check', async () => (await import('./check.run.ts')).runCheck),
+  loader: withFileArguments('check', async () => (await import('./check.run.ts')).runCheck),
   parameters: {
     flags: {
       ...fileFlag,

@@ -47,7 +47,7 @@ async function proposeWords(context: IchorContext, words: readonly string[]): Pr
 /** Completes node names. The file is scanned instead of parsed, so that an invalid file still works. */
 function proposeNodes(context: IchorContext, words: readonly string[]): readonly string[] | undefined {
   if (!NODE_PLACES.includes(words.at(-2) ?? '')) return undefined;
-  const path = join(context.cwd, fileAmong(words) ?? defaultFile(context.cwd));
+  const path = join(context.cwd, findFileFlag(words) ?? defaultFile(context.cwd));
   const text = textIfReadable(path);
   if (text === undefined) return [];
   const nodes = /^nodes:[ \t]*(?:#.*)?\r?\n((?:[ \t]+.*\n|\s*\n|#.*\n)*)/m.exec(`${text}\n`)?.[1] ?? '';
@@ -85,7 +85,7 @@ const NODE_PLACES: readonly string[] = [
   'talosctl',
 ];
 
-function fileAmong(words: readonly string[]): string | undefined {
+function findFileFlag(words: readonly string[]): string | undefined {
   const flag = words.findIndex((word) => word === '--file' || word === '-f');
   return flag === -1 ? undefined : words[flag + 1];
 }

@@ -24,7 +24,10 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
     now: wallClock.date(),
     serviceAccountKey: 'ecdsa-p256',
   });
-  const [before, after] = [await configsOf(this, left, bundle), await configsOf(this, right, bundle)];
+  const [before, after] = [
+    await loadAndRenderConfigs(this, left, bundle),
+    await loadAndRenderConfigs(this, right, bundle),
+  ];
   const only = { [left]: missingIn(before, after), [right]: missingIn(after, before) };
   const differences = [...before].flatMap(([node, config]): readonly NodeDifference[] => {
     const other = after.get(node);
@@ -37,7 +40,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
   if (differences.length > 0 || Object.values(only).some((names) => names.length > 0)) throw new Exit(2);
 }
 
-async function configsOf(
+async function loadAndRenderConfigs(
   context: IchorContext,
   file: string,
   bundle: SecretsBundle,
@@ -49,10 +52,14 @@ async function configsOf(
       hint: `\`ichor check ${shellWord(file)}\` shows all errors.`,
     });
   }
-  return rendered(context, cluster, bundle);
+  return renderNodeConfigs(context, cluster, bundle);
 }
 
-function rendered(context: IchorContext, cluster: Cluster, bundle: SecretsBundle): ReadonlyMap<string, string> {
+function renderNodeConfigs(
+  context: IchorContext,
+  cluster: Cluster,
+  bundle: SecretsBundle,
+): ReadonlyMap<string, string> {
   const all = renderAll(cluster, { bundle, features: sampleFeatures(context, cluster).features });
   return new Map([...all].map(([node, { config }]) => [node, config]));
 }
@@ -61,12 +68,12 @@ function missingIn(some: ReadonlyMap<string, string>, others: ReadonlyMap<string
   return [...some.keys()].filter((node) => !others.has(node));
 }
 
-interface Found {
+interface DiffResult {
   readonly differences: readonly NodeDifference[];
   readonly only: Readonly<Record<string, readonly string[]>>;
 }
 
-function text({ differences, only }: Found, colours: ReturnType<typeof stdoutColours>): string {
+function text({ differences, only }: DiffResult, colours: ReturnType<typeof stdoutColours>): string {
   const lines = Object.entries(only).flatMap(([file, nodes]) =>
     nodes.length === 0 ? [] : [`Only in ${file}: ${nodes.join(', ')}`],
   );

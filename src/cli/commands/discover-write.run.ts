@@ -30,8 +30,8 @@ export async function planLeases(
   cluster: Cluster,
   machines: readonly DiscoveredMachine[],
 ): Promise<LeaseUpdate> {
-  const changes = cluster.nodes.flatMap((node) => leaseOf(node, machines));
-  const edits = editsOf(context, cluster, changes);
+  const changes = cluster.nodes.flatMap((node) => planAddressChange(node, machines));
+  const edits = groupEditsByFile(context, cluster, changes);
   await refuseInvalidResult(context, cluster, { changes, edits });
   return { changes, edits };
 }
@@ -50,7 +50,7 @@ export async function writeLeases(context: IchorContext, { edits }: LeaseUpdate)
   }
 }
 
-function leaseOf(node: NodeSpec, machines: readonly DiscoveredMachine[]): readonly AddressChange[] {
+function planAddressChange(node: NodeSpec, machines: readonly DiscoveredMachine[]): readonly AddressChange[] {
   if (node.address.kind === 'static') return [];
   const found = machines.find(
     (machine) => 'node' in machine && machine.node === node.name && machine.isShared !== true,
@@ -59,7 +59,11 @@ function leaseOf(node: NodeSpec, machines: readonly DiscoveredMachine[]): readon
 }
 
 /** Groups the changes by the file that defines each node, which may be a base file. */
-function editsOf(context: IchorContext, cluster: Cluster, changes: readonly AddressChange[]): readonly FileEdit[] {
+function groupEditsByFile(
+  context: IchorContext,
+  cluster: Cluster,
+  changes: readonly AddressChange[],
+): readonly FileEdit[] {
   const byFile = new Map<string, readonly AddressChange[]>();
   for (const change of changes) {
     const file = cluster.originOf(['nodes', change.node])?.where?.file ?? cluster.file;

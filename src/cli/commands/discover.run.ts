@@ -48,7 +48,8 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     if (flags.subnet === undefined && cluster !== undefined && missingNodes(cluster, machines).length === 0) break;
   }
   if (machines.length === 0 && mayLackPermission('no-host')) say(this, LOCAL_NETWORK_HINT);
-  if (flags.write && cluster !== undefined) return await writeFound(this, flags, { cluster, subnet, machines });
+  if (flags.write && cluster !== undefined)
+    return await writeDiscoveredAddresses(this, flags, { cluster, subnet, machines });
   if (flags.output === 'json') return printJson(this, { subnet, machines });
   print(this, machines.length === 0 ? `Nothing answers on port 50000 in ${subnet}.` : renderMachines(machines));
 }
@@ -73,7 +74,7 @@ function missingNodes({ nodes }: Cluster, machines: readonly DiscoveredMachine[]
     .filter((name) => !machines.some((machine) => 'node' in machine && machine.node === name));
 }
 
-async function writeFound(
+async function writeDiscoveredAddresses(
   context: IchorContext,
   flags: DiscoverFlags,
   found: {

@@ -1,7 +1,7 @@
 /** `ichor discover`: which machines answer on the network, and what they are. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { fileArgument, withFileArgument } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
@@ -13,7 +13,7 @@ export interface DiscoverFlags extends FileFlags, OutputFlags, WorldFlags {
 }
 
 export const discoverCommand = buildCommand<DiscoverFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./discover.run.ts')).runDiscover),
+  loader: withFileArgument(async () => (await import('./discover.run.ts')).runDiscover),
   parameters: {
     flags: {
       ...fileFlag,

@@ -28,7 +28,7 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
   if (words.length > 0) return explainText(this, flags, words.join(' '));
   const examined =
     flags.from === undefined
-      ? diagnoseAndRender(this, await gather(this, flags))
+      ? diagnoseAndRender(this, await gatherEvidence(this, flags))
       : diagnoseReportFile(this, flags.from);
   const { evidence, causes, text, skipped } = examined;
   if (flags.output === 'json')
@@ -46,7 +46,7 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);
 }
 
-async function gather(context: IchorContext, flags: DoctorFlags): Promise<Evidence> {
+async function gatherEvidence(context: IchorContext, flags: DoctorFlags): Promise<Evidence> {
   const cluster = await requireCluster(context, flags.file);
   return examine(context, {
     cluster,

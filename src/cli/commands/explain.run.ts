@@ -100,10 +100,10 @@ interface TraceView {
 function renderTrace({ document, path }: PathExplanation, { trace, facts, colours }: TraceView): string {
   const last = trace.at(-1);
   const lines = [colours.bold(`${documentText(document)} ${pathText(path)}`)];
-  lines.push(`  value: ${shortened(last?.value) ?? '(none)'}`);
+  lines.push(`  value: ${truncateValue(last?.value) ?? '(none)'}`);
   lines.push(`  set by: ${last?.text ?? 'nobody'}`);
   for (const { text, value } of trace.slice(0, -1).toReversed())
-    lines.push(`  before that: ${shortened(value) ?? '(removed)'}, by ${text}`);
+    lines.push(`  before that: ${truncateValue(value) ?? '(removed)'}, by ${text}`);
   if (facts !== undefined) {
     const values = facts.values.length === 0 ? '' : `: ${facts.values.join(', ')}`;
     lines.push(
@@ -114,12 +114,12 @@ function renderTrace({ document, path }: PathExplanation, { trace, facts, colour
   return lines.join('\n');
 }
 
-const LONGEST_VALUE = 240;
+const MAX_VALUE_LENGTH = 240;
 
 /** Truncates long values such as certificates, which would fill the screen once per layer. */
-function shortened(value: string | undefined): string | undefined {
-  if (value === undefined || value.length <= LONGEST_VALUE) return value;
-  return `${value.slice(0, LONGEST_VALUE - 40)}… (${value.length} characters; --output json has them all)`;
+function truncateValue(value: string | undefined): string | undefined {
+  if (value === undefined || value.length <= MAX_VALUE_LENGTH) return value;
+  return `${value.slice(0, MAX_VALUE_LENGTH - 40)}… (${value.length} characters; --output json has them all)`;
 }
 
 const MERGE_WORDS = {

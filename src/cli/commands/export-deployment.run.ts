@@ -17,14 +17,14 @@ import { watchCommand } from './watch.ts';
 import { ownCommand } from '../../base/executable.ts';
 
 export function runExportDeployment(this: IchorContext, flags: ExportDeploymentFlags, ...words: string[]): void {
-  const given = flagsAmong(words);
+  const given = validateWatchFlags(words);
   // The result is unused. This call throws if a secret webhook URL was given on the command line.
   openWebhooks(
     this,
-    valuesOf('webhook', words).filter((value) => /^([a-z]+=)?https?:/.test(value)),
+    flagValues('webhook', words).filter((value) => /^([a-z]+=)?https?:/.test(value)),
   );
   const { image, namespace = 'ichor', replicas = 2, volume } = flags;
-  if (flags.for === 'systemd') return print(this, unitOf(this, flags, words));
+  if (flags.for === 'systemd') return print(this, buildSystemdUnit(this, flags, words));
   if (image === undefined)
     throw new IchorError('invalid-input', '--image is missing', {
       hint: 'Ichor publishes no image. Build the Containerfile of its repository, push it, and pass it with --image.',
@@ -40,14 +40,14 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     volume,
     words,
     mountsFiles: !given.includes('git'),
-    mountsSshKey: valuesOf('git', words).some((url) => /^(?:ssh:\/\/|[^/:]+:(?!\/\/))/.test(url)),
+    mountsSshKey: flagValues('git', words).some((url) => /^(?:ssh:\/\/|[^/:]+:(?!\/\/))/.test(url)),
     hasTls: given.includes('tls-cert'),
   };
   const documents = deploymentObjects(deploymentOptions).map(kubernetesYaml);
   return print(this, [headerComment(deploymentOptions), ...documents].join('---\n').trimEnd());
 }
 
-function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
+function buildSystemdUnit(context: IchorContext, flags: ExportDeploymentFlags, words: readonly string[]): string {
   const other = (['image', 'namespace', 'replicas', 'volume'] as const).find((name) => flags[name] !== undefined);
   if (other !== undefined)
     throw new IchorError('invalid-input', `--${other} applies only to Kubernetes`, {
@@ -67,7 +67,7 @@ function unitOf(context: IchorContext, flags: ExportDeploymentFlags, words: read
 }
 
 /** Validates the arguments for `ichor watch`, and returns the flag names. Otherwise a typo would show up only as a crash loop. */
-function flagsAmong(words: readonly string[]): readonly string[] {
+function validateWatchFlags(words: readonly string[]): readonly string[] {
   if (words.some((word) => /:\/\/[^/]*:[^/]*@|https?:\/\/[^/]*@/.test(word)))
     throw new IchorError('invalid-input', 'an argument of `ichor watch` has credentials in its URL', {
       hint: 'Other users can read a command line. Set the credentials in ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
@@ -81,7 +81,7 @@ function flagsAmong(words: readonly string[]): readonly string[] {
   });
 }
 
-function valuesOf(flag: string, words: readonly string[]): readonly string[] {
+function flagValues(flag: string, words: readonly string[]): readonly string[] {
   return words.flatMap((word, at) =>
     words[at - 1] === `--${flag}` ? word : word.startsWith(`--${flag}=`) ? word.slice(flag.length + 3) : [],
   );

@@ -19,28 +19,31 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
       for: { kind: 'enum', values: ['kubernetes', 'systemd'], brief: 'The platform to run on', default: 'kubernetes' },
       image: {
         kind: 'parsed',
-        parse: matching(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.3.0'),
+        parse: patternParser(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.3.0'),
         brief: 'Your build of the Containerfile; required for Kubernetes',
         optional: true,
         placeholder: 'IMAGE',
       },
       namespace: {
         kind: 'parsed',
-        parse: matching(/^(?!default$|kube-)[a-z\d]([a-z\d-]{0,55}[a-z\d])?$/, 'a dedicated namespace, such as ichor'),
+        parse: patternParser(
+          /^(?!default$|kube-)[a-z\d]([a-z\d-]{0,55}[a-z\d])?$/,
+          'a dedicated namespace, such as ichor',
+        ),
         brief: 'A dedicated namespace for Ichor; its state is kept in a second one, NAME-store (default: ichor)',
         optional: true,
         placeholder: 'NAME',
       },
       replicas: {
         kind: 'parsed',
-        parse: (text) => Number(matching(/^[1-9]\d?$/, 'a number from 1 to 99')(text)),
+        parse: (text) => Number(patternParser(/^[1-9]\d?$/, 'a number from 1 to 99')(text)),
         brief: 'The number of pods; the clusters are divided among them (default: 2)',
         optional: true,
         placeholder: 'COUNT',
       },
       volume: {
         kind: 'parsed',
-        parse: matching(/^[a-z\d]([a-z\d.-]{0,251}[a-z\d])?$/, 'the name of a PersistentVolumeClaim'),
+        parse: patternParser(/^[a-z\d]([a-z\d.-]{0,251}[a-z\d])?$/, 'the name of a PersistentVolumeClaim'),
         brief: 'A ReadWriteMany PersistentVolumeClaim for etcd backups, if `backup.to` is not an S3 bucket',
         optional: true,
         placeholder: 'CLAIM',
@@ -58,7 +61,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
   ),
 });
 
-function matching(pattern: RegExp, expected: string): (text: string) => string {
+function patternParser(pattern: RegExp, expected: string): (text: string) => string {
   return (text) => {
     if (pattern.test(text)) return text;
     throw new IchorError('invalid-input', `expected ${expected}`);

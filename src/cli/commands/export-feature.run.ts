@@ -15,10 +15,10 @@ import type { ExportFeatureFlags } from './export.ts';
 
 export async function runExportFeature(this: IchorContext, flags: ExportFeatureFlags, name: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
-  const files = filesOf(cluster, name).map((file) => ({ ...file, text: textOf(name, file) }));
+  const files = requireFeatureFiles(cluster, name).map((file) => ({ ...file, text: renderFeatureFile(name, file) }));
   if (flags.to !== undefined) {
     const folder = resolve(this.cwd, flags.to);
-    for (const file of files) refuseForeign(join(folder, file.name), join(flags.to, file.name));
+    for (const file of files) refuseOverwritingUserFile(join(folder, file.name), join(flags.to, file.name));
     for (const file of files) await writeServedFile(join(folder, file.name), file.text);
   }
   if (flags.output === 'json')
@@ -38,7 +38,7 @@ export async function runExportFeature(this: IchorContext, flags: ExportFeatureF
   );
 }
 
-function filesOf(cluster: Cluster, name: string): readonly FeatureFile[] {
+function requireFeatureFiles(cluster: Cluster, name: string): readonly FeatureFile[] {
   const files = featureFiles(cluster, name);
   if (files.length > 0) return files;
   const names = cluster.features.map((feature) => feature.name);
@@ -54,19 +54,19 @@ function filesOf(cluster: Cluster, name: string): readonly FeatureFile[] {
   });
 }
 
-const MADE_BY = '# Written by `ichor export feature';
+const GENERATED_HEADER = '# Written by `ichor export feature';
 
-function textOf(feature: string, { name, use, document }: FeatureFile): string {
+function renderFeatureFile(feature: string, { name, use, document }: FeatureFile): string {
   const head = [
     `# ${name}: ${use}.`,
-    `${MADE_BY} ${feature}\`: do not edit. Export it again when its nodes or their volumes change.`,
+    `${GENERATED_HEADER} ${feature}\`: do not edit. Export it again when its nodes or their volumes change.`,
   ];
   return `${head.join('\n')}\n${stringify(document, { lineWidth: 0, aliasDuplicateObjects: false })}`;
 }
 
 /** Refuses to overwrite a file that Ichor did not write, as may exist in a GitOps repository. */
-function refuseForeign(path: string, shown: string): void {
-  if (!existsSync(path) || readTextFile(path, shown).includes(MADE_BY)) return;
+function refuseOverwritingUserFile(path: string, shown: string): void {
+  if (!existsSync(path) || readTextFile(path, shown).includes(GENERATED_HEADER)) return;
   throw new IchorError('refused', `${shown} already exists, and was not written by Ichor`, {
     hint: 'Nothing was written. Choose another folder, or move the file away.',
   });

@@ -22,7 +22,7 @@ export async function runExportInstructions(this: IchorContext, flags: ExportIns
   const planOf = createImagePlanner(cluster);
   const request: InstructionsRequest = {
     cluster,
-    ...placeOf(cluster, this.cwd),
+    ...instructionScope(cluster, this.cwd),
     extensionsOf: (node) => planOf(node).extensions.map((name) => name.replace(/^siderolabs\//, '')),
   };
   const text = renderInstructions(request);
@@ -31,11 +31,11 @@ export async function runExportInstructions(this: IchorContext, flags: ExportIns
   if (to === undefined) return print(this, whole);
   const path = resolve(this.cwd, to);
   await mkdir(dirname(path), { recursive: true });
-  await replaceFile(path, existsSync(path) ? renewed(path, flags, text) : whole);
+  await replaceFile(path, existsSync(path) ? updatedFileText(path, flags, text) : whole);
   say(this, `Wrote ${to}. Run it again when versions, extensions or nodes change.`);
 }
 
-function renewed(path: string, { to = '', append }: ExportInstructionsFlags, text: string): string {
+function updatedFileText(path: string, { to = '', append }: ExportInstructionsFlags, text: string): string {
   const before = readTextFile(path, to);
   const after = replaceInstructions(before, text);
   if (after !== undefined) return after;
@@ -46,17 +46,17 @@ function renewed(path: string, { to = '', append }: ExportInstructionsFlags, tex
 }
 
 /** The paths that the instructions apply to: the cluster's whole folder, or only its file and bundle if they are at the repository root. */
-function placeOf(cluster: Cluster, cwd: string): Pick<InstructionsRequest, 'paths' | 'folder'> {
+function instructionScope(cluster: Cluster, cwd: string): Pick<InstructionsRequest, 'paths' | 'folder'> {
   const file = resolve(cwd, cluster.file);
-  const root = repositoryOf(dirname(file)) ?? dirname(file);
+  const root = findRepositoryRoot(dirname(file)) ?? dirname(file);
   const folder = relative(root, dirname(file)).replaceAll('\\', '/');
   return folder === ''
     ? { paths: [file, resolve(cwd, cluster.secrets)].map((path) => relative(root, path)) }
     : { paths: [`${folder}/**`], folder };
 }
 
-function repositoryOf(folder: string): string | undefined {
+function findRepositoryRoot(folder: string): string | undefined {
   if (existsSync(join(folder, '.git'))) return folder;
   const above = dirname(folder);
-  return above === folder ? undefined : repositoryOf(above);
+  return above === folder ? undefined : findRepositoryRoot(above);
 }

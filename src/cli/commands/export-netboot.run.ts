@@ -37,7 +37,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     throw new IchorError('invalid-input', `no node of ${cluster.file} can be identified at boot`, {
       hint: 'Give each node its `mac`: `ichor discover` lists the MACs of machines in maintenance mode.',
     });
-  const server = serverOf(flags, nodes);
+  const server = resolveServerUrl(flags, nodes);
   const folder = resolve(this.cwd, flags.to);
   const planOf = createImagePlanner(cluster);
   const config = flags.configServer === undefined ? [] : await configServerArguments(this, cluster, flags.configServer);
@@ -52,14 +52,14 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
         `warning: ${node.name} boots with Secure Boot, which ignores external kernel arguments: add the arguments from \`ichor serve config\` to its image.kernelArgs`,
       );
     targets.push(
-      flags.download ? await placeFiles(folder, await fetchTarget(node)) : bootTarget(node, image, { config }),
+      flags.download ? await copyBootFiles(folder, await fetchTarget(node)) : bootTarget(node, image, { config }),
     );
   }
   const request: NetbootRequest = {
     cluster: cluster.name,
     targets,
     server,
-    tftp: tftpOf(flags.tftp, server),
+    tftp: resolveTftpAddress(flags.tftp, server),
     kind: flags.for,
     isFromFactory: flags.download,
     ...(cluster.network.subnet !== undefined && { subnet: cluster.network.subnet }),
@@ -82,7 +82,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   );
 }
 
-interface Exported {
+interface ExportSummary {
   readonly files: ReadonlyMap<string, string>;
   readonly folder: string;
   readonly server: string;
@@ -93,7 +93,7 @@ interface Exported {
 async function warn(
   context: IchorContext,
   flags: ExportNetbootFlags,
-  { files, folder, server, left }: Exported,
+  { files, folder, server, left }: ExportSummary,
 ): Promise<void> {
   if (flags.for === 'matchbox')
     for (const { old, exported, by } of sameMachines(files, await readOtherMatchboxGroups(folder, files)))
@@ -123,7 +123,7 @@ async function configServerArguments(context: IchorContext, cluster: Cluster, ur
   return configArguments(origin, decodePem((await openBundle(context, cluster)).certs.os.crt));
 }
 
-async function placeFiles(folder: string, { target, files }: TargetWithFiles): Promise<BootTarget> {
+async function copyBootFiles(folder: string, { target, files }: TargetWithFiles): Promise<BootTarget> {
   for (const [path, { path: from }] of files) {
     const place = join(folder, path);
     await mkdir(dirname(place), { recursive: true });
@@ -133,7 +133,7 @@ async function placeFiles(folder: string, { target, files }: TargetWithFiles): P
 }
 
 /** The HTTP server's URL, which must be the same for all exported nodes. */
-function serverOf(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string {
+function resolveServerUrl(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string {
   if (flags.server !== undefined) return checkedServer(flags.server, '--server');
   const named = [...new Set(nodes.flatMap(({ boot }) => boot.server ?? []))];
   const [only, ...others] = named;
@@ -162,7 +162,7 @@ function checkedServer(text: string, source: string): string {
   });
 }
 
-function tftpOf(given: string | undefined, server: string): string {
+function resolveTftpAddress(given: string | undefined, server: string): string {
   const address = given ?? new URL(server).hostname;
   if (isIPv4(address)) return address;
   throw new IchorError(

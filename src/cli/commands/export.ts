@@ -2,9 +2,9 @@
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { ROUTERS, type Router } from '../../netboot/existing/reservations.ts';
 import { BALANCERS, type Balancer } from '../../render/balancer.ts';
-import { READERS, type Reader } from '../../render/instructions.ts';
+import { INSTRUCTION_FORMATS, type InstructionFormat } from '../../render/instructions.ts';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { fileArgument, withFileArgument } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { alerts, dashboard } from './export-monitoring.ts';
@@ -24,7 +24,7 @@ export interface ExportFlags extends FileFlags, NodeFlags, OutputFlags {
 }
 
 const configs = buildCommand<ExportFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./export.run.ts')).runExport),
+  loader: withFileArgument(async () => (await import('./export.run.ts')).runExport),
   parameters: {
     flags: {
       ...fileFlag,
@@ -57,7 +57,7 @@ export interface ExportNetbootFlags extends FileFlags, NodeFlags, OutputFlags {
 }
 
 const netboot = buildCommand<ExportNetbootFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./export-netboot.run.ts')).runExportNetboot),
+  loader: withFileArgument(async () => (await import('./export-netboot.run.ts')).runExportNetboot),
   parameters: {
     flags: {
       ...fileFlag,
@@ -115,7 +115,7 @@ export interface ExportBalancerFlags extends FileFlags, OutputFlags {
 }
 
 const balancer = buildCommand<ExportBalancerFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./export-balancer.run.ts')).runExportBalancer),
+  loader: withFileArgument(async () => (await import('./export-balancer.run.ts')).runExportBalancer),
   parameters: {
     flags: {
       ...fileFlag,
@@ -136,7 +136,7 @@ export interface ExportReservationsFlags extends FileFlags, OutputFlags {
 }
 
 const reservations = buildCommand<ExportReservationsFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./export-reservations.run.ts')).runExportReservations),
+  loader: withFileArgument(async () => (await import('./export-reservations.run.ts')).runExportReservations),
   parameters: {
     flags: {
       ...fileFlag,
@@ -157,7 +157,7 @@ export interface ExportGitOpsFlags extends FileFlags, OutputFlags {
 }
 
 const gitops = buildCommand<ExportGitOpsFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./export-gitops.run.ts')).runExportGitOps),
+  loader: withFileArgument(async () => (await import('./export-gitops.run.ts')).runExportGitOps),
   parameters: {
     flags: {
       ...fileFlag,
@@ -205,12 +205,12 @@ const feature = buildCommand<ExportFeatureFlags, [string], IchorContext>({
 
 export interface ExportInstructionsFlags extends FileFlags {
   readonly to?: string;
-  readonly for: Reader;
+  readonly for: InstructionFormat;
   readonly append: boolean;
 }
 
 const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./export-instructions.run.ts')).runExportInstructions),
+  loader: withFileArgument(async () => (await import('./export-instructions.run.ts')).runExportInstructions),
   parameters: {
     flags: {
       ...fileFlag,
@@ -223,7 +223,7 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
       },
       for: {
         kind: 'enum',
-        values: READERS,
+        values: INSTRUCTION_FORMATS,
         brief: 'The format: copilot and cursor get front matter',
         default: 'agents',
       },

@@ -27,7 +27,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   const secretsTo =
     given.secretsTo ?? relative(this.cwd, resolve(clusterFileFolder(this, { ...given, to }), DEFAULT_SECRETS));
   const flags = { ...given, to, secretsTo, reveal: false, offline: true };
-  const { ca, crt, key, endpoints, nodes = [], proxy } = contextOf(this, flags);
+  const { ca, crt, key, endpoints, nodes = [], proxy } = readTalosContext(this, flags);
   await refuseUnwritable(this, flags);
   const environment = openEnvironment({ ...this, env: { ICHOR_PROXY: proxy, ...this.env } }, flags);
   if (proxy !== undefined && this.env['ICHOR_PROXY'] === undefined)
@@ -71,7 +71,7 @@ function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportC
   );
 }
 
-function contextOf(context: IchorContext, flags: ImportClusterFlags): TalosContext {
+function readTalosContext(context: IchorContext, flags: ImportClusterFlags): TalosContext {
   const file = talosconfigPath(context.env, flags.talosconfig);
   const talosconfig = parseTalosconfig(readTextFile(resolve(context.cwd, file), file), file);
   const name = flags.context ?? talosconfig.context;

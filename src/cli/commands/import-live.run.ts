@@ -29,7 +29,7 @@ import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import type { ImportLiveFlags } from './import.ts';
 
-interface Running {
+interface RunningConfig {
   readonly node: string;
   /** The running config, with secrets redacted. */
   readonly config: string;
@@ -42,7 +42,7 @@ export async function runImportLive(
   node: string,
   ...names: readonly string[]
 ): Promise<void> {
-  const running = await askNode(this, flags, node, async ({ session }): Promise<Running> => {
+  const running = await askNode(this, flags, node, async ({ session }): Promise<RunningConfig> => {
     const options = { signal: this.signal };
     // A config applied in try mode may be a mistake that the node is about to roll back.
     await refuseDuringTry({ name: node, session, options }, 'nothing is imported from it');
@@ -56,7 +56,8 @@ export async function runImportLive(
     throw new IchorError('invalid-input', 'the cluster file changed while the node was being read');
   const bundle = await sampleBundle(cluster.talos, this.random);
   const found = await differencesOf(this, { cluster, bundle, running });
-  const chosen = names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => named(found, name, node));
+  const chosen =
+    names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => findDifferenceByName(found, name, node));
   const taken = chosen.filter((difference) => !patchText(running, [difference]).includes(SECRET));
   for (const difference of chosen.filter((one) => !taken.includes(one)))
     say(this, `${nameOf(difference)} was skipped, because it may be secret. Add it by hand, as a secret reference.`);
@@ -83,15 +84,15 @@ export async function runImportLive(
   say(this, flags.dryRun ? `${file} was not changed.` : `Wrote ${file}.`);
 }
 
-interface Compared {
+interface ComparisonInput {
   readonly cluster: Cluster;
   readonly bundle: SecretsBundle;
-  readonly running: Running;
+  readonly running: RunningConfig;
 }
 
 async function differencesOf(
   context: IchorContext,
-  { cluster, bundle, running }: Compared,
+  { cluster, bundle, running }: ComparisonInput,
 ): Promise<readonly ConfigDifference[]> {
   const secrets = { bundle, features: sampleFeatures(context, cluster).features };
   const nodes = cluster.nodes.filter(({ name }) => name === running.node);
@@ -109,7 +110,7 @@ function originatesOnNode({ change, isDefault }: ConfigDifference): boolean {
   return change === 'removed' || (change === 'changed' && isDefault === true);
 }
 
-function named(found: readonly ConfigDifference[], name: string, node: string): ConfigDifference {
+function findDifferenceByName(found: readonly ConfigDifference[], name: string, node: string): ConfigDifference {
   const known = found.filter(({ change }) => change !== 'added');
   const difference = known.find((one) => nameOf(one) === name);
   if (difference !== undefined) return difference;
@@ -126,7 +127,7 @@ function placeOf({ place = '' }: ConfigDifference): string {
   return place;
 }
 
-function patchText({ config }: Running, differences: readonly ConfigDifference[]): string {
+function patchText({ config }: RunningConfig, differences: readonly ConfigDifference[]): string {
   return JSON.stringify(patchesFor(config, differences.map(placeOf)));
 }
 
@@ -139,7 +140,7 @@ interface Edit {
 /** Verifies that the new patches reproduce the node's values, since Talos has special merge rules for some lists. */
 async function refuseIneffectivePatches(
   context: IchorContext,
-  compared: Compared,
+  compared: ComparisonInput,
   { file, after, taken }: Edit,
 ): Promise<void> {
   const { cluster, findings } = await loadConfigured({

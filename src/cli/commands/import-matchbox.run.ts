@@ -3,7 +3,7 @@ import { join, normalize, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { FROM_NODES, suggestImporter } from '../../app/import/folder.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { sortFiles, type ConfigFile, type MachineConfig } from '../../spec/import/machine-configs.ts';
+import { classifyFiles, type ConfigFile, type MachineConfig } from '../../spec/import/machine-configs.ts';
 import {
   bootArgumentNotes,
   configFileOf,
@@ -66,7 +66,9 @@ function servedConfigs(paths: readonly string[]): readonly ImportNote[] {
 function configOf(folder: string, machine: MatchboxMachine): MachineConfig | undefined {
   const path = machine.configPath === undefined ? undefined : normalize(machine.configPath);
   if (path === undefined || path.startsWith('..') || !existsSync(join(folder, path))) return undefined;
-  const [config] = sortFiles([{ file: configFileOf(machine), text: readTextFile(join(folder, path), path) }]).configs;
+  const [config] = classifyFiles([
+    { file: configFileOf(machine), text: readTextFile(join(folder, path), path) },
+  ]).configs;
   return config && { ...config, facts: factsOf(machine) };
 }
 

@@ -29,7 +29,7 @@ export function clusterFileFolder(
 }
 
 /** A short timeout, since the import can continue without the factory. */
-const FACTORY_MS = 10_000;
+const FACTORY_TIMEOUT_MS = 10_000;
 
 export function importTools(
   context: IchorContext,
@@ -40,7 +40,7 @@ export function importTools(
     const { clock, fetchImages } = openEnvironment(context, {});
     return (
       fetchImages &&
-      createFactoryClient({ base, fetch: fetchImages, clock, timeoutMs: FACTORY_MS }).read(id, context.signal)
+      createFactoryClient({ base, fetch: fetchImages, clock, timeoutMs: FACTORY_TIMEOUT_MS }).read(id, context.signal)
     );
   };
   return {
@@ -69,7 +69,7 @@ export async function reportDraft(
 export async function reportImport(context: IchorContext, flags: ImportFlags, made: ImportReport): Promise<void> {
   refuseSecrets(made.notes, flags);
   refuseExisting(context, flags);
-  const report = redacted(made);
+  const report = redactReport(made);
   const to = namedFileOf(flags.to);
   for (const [path, patch] of made.files ?? []) {
     await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), patch);
@@ -101,7 +101,7 @@ export function endImport({ findings }: Pick<ImportReport, 'findings'>): void {
 }
 
 /** Redacts everything except the cluster file's text. Redacting that would corrupt it if a password matched an ordinary word. */
-function redacted({ text, secrets, ...rest }: ImportReport): ImportReport {
+function redactReport({ text, secrets, ...rest }: ImportReport): ImportReport {
   const { notes, differences, findings, notCompared } = rest;
   const { redact } = createRedactor(secrets);
   return {
@@ -161,7 +161,7 @@ function summary({ notes, differences, findings, notCompared }: ImportReport, fi
   for (const isSame of [false, true]) {
     const some = differences.filter(({ isSameMeaning }) => isSameMeaning === isSame);
     const title = isSame ? 'Differs in the machine configs, but is equivalent:' : 'Differs in the machine configs:';
-    if (some.length > 0) lines.push('', title, ...grouped(some));
+    if (some.length > 0) lines.push('', title, ...groupDifferenceLines(some));
   }
   if (differences.length === 0 && notCompared === undefined)
     lines.push('', 'The machine configs are the same as before.');
@@ -194,7 +194,7 @@ function noteLines(notes: readonly ImportNote[]): readonly string[] {
 }
 
 /** One line for differences that are the same on several nodes. */
-function grouped(differences: readonly ConfigDifference[]): readonly string[] {
+function groupDifferenceLines(differences: readonly ConfigDifference[]): readonly string[] {
   const groups = new Map<
     string,
     { readonly first: ConfigDifference; readonly nodes: Set<string>; readonly paths: Set<string> }
@@ -209,21 +209,23 @@ function grouped(differences: readonly ConfigDifference[]): readonly string[] {
   }
   return [...groups.values()].map(({ first, nodes, paths }) => {
     const values = first.isSameMeaning ? '' : ` (${valuesText(first)})`;
-    return `  ${listed([...paths], 3)}${values}: ${first.reason} [${listed([...nodes], 4)}]`;
+    return `  ${abbreviateList([...paths], 3)}${values}: ${first.reason} [${abbreviateList([...nodes], 4)}]`;
   });
 }
 
 /** Describes a difference with its old and new values. Omits the contents of an added or removed document, which would be too long. */
 function valuesText({ path, was, is }: ConfigDifference): string {
-  if (was !== undefined && is !== undefined) return `was ${short(was)}, is ${short(is)}`;
+  if (was !== undefined && is !== undefined) return `was ${truncateValue(was)}, is ${truncateValue(is)}`;
   const change = is === undefined ? 'left out' : 'added';
-  return path === '' ? change : `${change}: ${short(was ?? is ?? '')}`;
+  return path === '' ? change : `${change}: ${truncateValue(was ?? is ?? '')}`;
 }
 
-function short(value: string): string {
+function truncateValue(value: string): string {
   return value.length > 80 ? `${value.slice(0, 77)}…` : value;
 }
 
-function listed(items: readonly string[], most: number): string {
-  return items.length <= most ? items.join(', ') : `${items.slice(0, most).join(', ')} and ${items.length - most} more`;
+function abbreviateList(items: readonly string[], maxItems: number): string {
+  return items.length <= maxItems
+    ? items.join(', ')
+    : `${items.slice(0, maxItems).join(', ')} and ${items.length - maxItems} more`;
 }

@@ -47,7 +47,7 @@ export async function writeSecretFiles(
 ): Promise<void> {
   const { file, age } = target;
   const beside = variablesFile(file);
-  const others = variables.length === 0 ? undefined : await encrypted(context, { file: beside, age }, variables);
+  const others = variables.length === 0 ? undefined : await encryptVariables(context, { file: beside, age }, variables);
   await createBundle({
     path: resolve(context.cwd, file),
     now: wallClock.date(),
@@ -56,7 +56,7 @@ export async function writeSecretFiles(
     ...(age !== undefined && { protection: { kind: 'recipients', recipients: age } }),
   });
   say(context, `Wrote the secrets bundle to ${file}, encrypted.`);
-  if (others !== undefined) await keep(context, beside, { text: others, count: variables.length });
+  if (others !== undefined) await writeEncryptedFile(context, beside, { text: others, count: variables.length });
 }
 
 export async function canEncrypt(context: IchorContext, { file, age }: SecretsTarget): Promise<boolean> {
@@ -70,10 +70,13 @@ export async function writeVariables(
   variables: readonly SecretVariable[],
 ): Promise<void> {
   if (variables.length > 0)
-    await keep(context, target.file, { text: await encrypted(context, target, variables), count: variables.length });
+    await writeEncryptedFile(context, target.file, {
+      text: await encryptVariables(context, target, variables),
+      count: variables.length,
+    });
 }
 
-async function keep(
+async function writeEncryptedFile(
   context: IchorContext,
   file: string,
   { text, count }: { readonly text: string; readonly count: number },
@@ -82,7 +85,7 @@ async function keep(
   say(context, `Wrote ${counted(count, 'secret')} to ${file}, encrypted.`);
 }
 
-async function encrypted(
+async function encryptVariables(
   context: IchorContext,
   target: SecretsTarget,
   variables: readonly SecretVariable[],

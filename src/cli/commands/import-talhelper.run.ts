@@ -17,7 +17,7 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import { configDifferences, type ConfigDifference } from '../../spec/import/differences.ts';
 import { secretsOfDocuments } from '../../spec/import/secret-texts.ts';
 import { resolvedVariables } from '../../spec/import/secret-variables.ts';
-import { inDocuments } from '../../spec/import/talhelper/early-documents.ts';
+import { migrateToDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { importTalhelper, installersOf, type TalhelperImport } from '../../spec/import/talhelper/import.ts';
 import { schematicOf } from '../../spec/import/talhelper/installer.ts';
 import { renderAsTalhelper } from '../../spec/import/talhelper/made.ts';
@@ -35,20 +35,20 @@ export async function runImportTalhelper(
   flags: ImportTalhelperFlags,
   path: string = '.',
 ): Promise<void> {
-  const file = talconfigOf(this, path);
+  const file = findTalconfig(this, path);
   const folder = dirname(file);
   const project = await openProject(this, flags, file);
   const bundle = await bundleOf(this, { project, folder });
   const home = clusterFileFolder(this, flags, folder);
   const tools = importTools(this, flags, home);
   const found = await findSchematics(
-    withValues(project, () => installersOf(project, bundle)),
+    explainMissingValues(project, () => installersOf(project, bundle)),
     {
       texts: project.nodes.map((node) => JSON.stringify(schematicOf(node))),
       read: tools.readSchematic,
     },
   );
-  const imported = withValues(project, () =>
+  const imported = explainMissingValues(project, () =>
     importTalhelper(project, {
       bundle,
       installerOf: plannedInstaller,
@@ -100,7 +100,7 @@ function openProject(context: IchorContext, flags: ImportTalhelperFlags, file: s
 }
 
 /** When a step fails because a value is missing, the error names that value. */
-function withValues<Result>({ unfilled }: Project, step: () => Result): Result {
+function explainMissingValues<Result>({ unfilled }: Project, step: () => Result): Result {
   try {
     return step();
   } catch (reason) {
@@ -108,7 +108,7 @@ function withValues<Result>({ unfilled }: Project, step: () => Result): Result {
   }
 }
 
-function talconfigOf(context: IchorContext, path: string): string {
+function findTalconfig(context: IchorContext, path: string): string {
   const full = resolve(context.cwd, path);
   if (existsSync(full) && !statSync(full).isDirectory()) return full;
   const found = ['talconfig.yaml', 'talconfig.yml'].map((name) => join(full, name)).find((name) => existsSync(name));
@@ -135,13 +135,13 @@ function pathFrom(home: string, target: string): string {
   return isAbsolute(path) || path.startsWith('..') ? path : `./${path}`;
 }
 
-interface Opened {
+interface OpenedProject {
   readonly project: Project;
   readonly folder: string;
 }
 
 /** Opens the project's bundle, or generates a throwaway one. The comparison only needs the same bundle on both sides. */
-async function bundleOf(context: IchorContext, { project, folder }: Opened): Promise<SecretsBundle> {
+async function bundleOf(context: IchorContext, { project, folder }: OpenedProject): Promise<SecretsBundle> {
   const sources = createSystemSources({ folder, env: context.env, signal: context.signal });
   if (project.secrets !== undefined) {
     try {
@@ -164,14 +164,14 @@ async function bundleOf(context: IchorContext, { project, folder }: Opened): Pro
   });
 }
 
-interface Compared {
+interface ComparisonInput {
   readonly project: Project;
   readonly imported: TalhelperImport;
   readonly bundle: SecretsBundle;
 }
 
 /** Renders the imported cluster, and compares it with talhelper's output. */
-function differencesOf(cluster: Cluster, { project, imported, bundle }: Compared): readonly ConfigDifference[] {
+function differencesOf(cluster: Cluster, { project, imported, bundle }: ComparisonInput): readonly ConfigDifference[] {
   const features = [
     ...samplesFor(cluster).filter(({ name }) => name !== VARIABLES),
     resolvedVariables(imported.variables),
@@ -180,8 +180,8 @@ function differencesOf(cluster: Cluster, { project, imported, bundle }: Compared
   return imported.nodes.flatMap(({ name, source }) =>
     configDifferences(
       name,
-      inDocuments(renderAsTalhelper(project, source, bundle), project.talos),
-      inDocuments(rendered.get(name)?.documents ?? [], project.talos),
+      migrateToDocuments(renderAsTalhelper(project, source, bundle), project.talos),
+      migrateToDocuments(rendered.get(name)?.documents ?? [], project.talos),
     ),
   );
 }

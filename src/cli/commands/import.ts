@@ -83,7 +83,7 @@ const secretsTo = {
   placeholder: 'secrets.sops.yaml',
 } as const;
 
-const LISTED = [
+const COMMON_IMPORT_HELP = [
   'Anything that cannot be converted is listed on standard error, with its location and the reason. It does not change the old files or contact a node. The exit code is 1 if the new file has errors to fix.',
 ];
 
@@ -144,7 +144,7 @@ const talhelperCommand = buildCommand<ImportTalhelperFlags, [string?], IchorCont
     'Convert a talhelper project',
     'It reads talconfig.yaml, talenv files, patches and manifests as talhelper does, and decrypts SOPS files with your key. The new file refers to your patch files and to talsecret.sops.yaml.',
     'It then compares its machine configs with talhelper’s, and lists each difference with the reason.',
-    ...LISTED,
+    ...COMMON_IMPORT_HELP,
   ),
 });
 
@@ -169,7 +169,7 @@ const topfCommand = buildCommand<ImportTopfFlags, [string?], IchorContext>({
     'Convert a topf project',
     'It reads topf.yaml and its patches as topf does, and decrypts SOPS files with your key. The new file refers to your patch files and secrets bundle, and has the rendered templates.',
     'Other encrypted values go to variables.sops.yaml, and `env` and `ref+…` become secret references. It never runs the project’s programs.',
-    ...LISTED,
+    ...COMMON_IMPORT_HELP,
   ),
 });
 
@@ -190,7 +190,7 @@ const talosctlCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
   docs: docsOf(
     'Convert machine configs, such as those of `talosctl gen config`',
     'It reads controlplane.yaml, worker.yaml, NAME.yaml, and the output of `talosctl get machineconfig -o yaml`. Differences between nodes become per-node patches. Secrets stay out of the cluster file; --secrets-to extracts them.',
-    ...LISTED,
+    ...COMMON_IMPORT_HELP,
   ),
 });
 
@@ -201,7 +201,7 @@ const nodesCommand = buildCommand<ImportFlags, [string], IchorContext>({
     aliases: { o: 'output' },
     positional: { kind: 'tuple', parameters: [{ brief: 'The nodes.json', parse: String, placeholder: 'FILE' }] },
   },
-  docs: docsOf('Convert a nodes.json with each machine’s name, role, address and MAC', ...LISTED),
+  docs: docsOf('Convert a nodes.json with each machine’s name, role, address and MAC', ...COMMON_IMPORT_HELP),
 });
 
 const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>({
@@ -228,7 +228,7 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
     'Convert the groups, profiles and machine configs of matchbox',
     'Each group with a MAC, UUID or serial number becomes a node, with the Talos version and kernel arguments of its profile. Configs under assets/ are converted as by `ichor import talosctl`.',
     'Machines then wait in maintenance mode instead of fetching a config. `ichor export netboot --for matchbox` writes the groups and profiles for that.',
-    ...LISTED,
+    ...COMMON_IMPORT_HELP,
   ),
 });
 
@@ -252,7 +252,7 @@ const terraformCommand = buildCommand<ImportConfigsFlags, [string], IchorContext
     'Convert the state of Terraform’s siderolabs/talos provider',
     'Terraform keeps managing Proxmox VMs; the cluster file only describes them. It prints the `terraform state rm` commands and the resources to delete, so that Terraform no longer changes the nodes.',
     'The state holds the cluster’s secrets: delete the JSON file afterwards, or pipe it in.',
-    ...LISTED,
+    ...COMMON_IMPORT_HELP,
   ),
 });
 

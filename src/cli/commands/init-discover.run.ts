@@ -90,7 +90,7 @@ function requireCount(found: number, { machines: expected, subnet }: InitFlags):
     });
 }
 
-interface Tests extends Pick<Interview, 'isInUse'> {
+interface ProposalChecks extends Pick<Interview, 'isInUse'> {
   /** Throws if the proposal would produce an invalid cluster file. */
   readonly check: (proposal: ClusterProposal) => Promise<void>;
 }
@@ -98,7 +98,7 @@ interface Tests extends Pick<Interview, 'isInUse'> {
 async function acceptProposal(
   context: IchorContext,
   proposal: ClusterProposal,
-  { isInUse, check }: Tests,
+  { isInUse, check }: ProposalChecks,
 ): Promise<ClusterProposal> {
   const { nodes, vip } = proposal;
   const diskless = nodes.filter(lacksDisk).map(({ address }) => address);
@@ -121,7 +121,7 @@ async function acceptProposal(
 async function reviewUntilValid(
   context: IchorContext,
   proposed: ClusterProposal,
-  tests: Tests,
+  tests: ProposalChecks,
 ): Promise<ClusterProposal> {
   const prompts = terminalPrompts(context.signal);
   say(context, `${renderProposals(proposed.nodes)}\n`);

@@ -27,10 +27,10 @@ export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags):
   const entry = await createKubeconfig(await openBundle(this, cluster), {
     clusterName: cluster.name,
     endpoint: cluster.endpoint.url,
-    ...lifetimeOf(flags, this),
+    ...credentialOptions(flags, this),
   });
   const others = flags.controlPlanes ? controlPlaneEntries(cluster, entry) : [];
-  if (isPrinted(flags)) {
+  if (printsToStdout(flags)) {
     const text = others.reduce(
       (before, other) => mergeKubeconfig(before, other, { file: '-', activate: false, onConflict: 'refuse' }).text,
       renderKubeconfig(entry),
@@ -53,9 +53,9 @@ export async function runTalosconfig(this: IchorContext, flags: ClientConfigFlag
   const cluster = await requireCluster(this, flags.file);
   const talosContext = await createTalosContext(await openBundle(this, cluster), {
     endpoints: endpointsOf(cluster),
-    ...lifetimeOf(flags, this),
+    ...credentialOptions(flags, this),
   });
-  if (isPrinted(flags)) return printConfig(this, flags, renderTalosconfig(cluster.name, talosContext));
+  if (printsToStdout(flags)) return printConfig(this, flags, renderTalosconfig(cluster.name, talosContext));
   const path = resolve(this.cwd, talosconfigPath(this.env, flags.to));
   const conflict = conflictHandling(this, flags, { api: 'Talos', cluster });
   reportMerged(
@@ -75,7 +75,7 @@ function controlPlaneEntries(cluster: Cluster, entry: KubeconfigEntry): readonly
   });
 }
 
-function isPrinted({ print: isAsked, to }: ClientConfigFlags): boolean {
+function printsToStdout({ print: isAsked, to }: ClientConfigFlags): boolean {
   return isAsked || (to !== undefined && namedFileOf(to) === undefined);
 }
 
@@ -85,11 +85,11 @@ function conflictHandling(
   target: Pick<ClientTarget, 'api' | 'cluster'>,
 ) {
   const environment = once(() => openEnvironment(context, {}));
-  const replacement = replacementCheck(context, { ...target, environment }, lifetimeOf(flags, context).now);
+  const replacement = replacementCheck(context, { ...target, environment }, credentialOptions(flags, context).now);
   return { onConflict: flags.replace ? 'replace' : 'refuse', replacement } as const;
 }
 
-function lifetimeOf(flags: ClientConfigFlags, context: IchorContext) {
+function credentialOptions(flags: ClientConfigFlags, context: IchorContext) {
   return {
     now: wallClock.date(),
     random: context.random,

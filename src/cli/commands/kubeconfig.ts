@@ -1,7 +1,7 @@
 /** `ichor kubeconfig`: the admin kubeconfig, made from the cluster's secrets and merged into the user's own. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { fileArgument, withFileArgument } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, outputFlag, type FileFlags, type OutputFlags } from '../flags.ts';
@@ -52,7 +52,7 @@ const flags = {
 } as const;
 
 export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./kubeconfig.run.ts')).runKubeconfig),
+  loader: withFileArgument(async () => (await import('./kubeconfig.run.ts')).runKubeconfig),
   parameters: {
     flags: {
       ...flags,
@@ -73,7 +73,7 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
 });
 
 export const talosconfigCommand = buildCommand<ClientConfigFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./kubeconfig.run.ts')).runTalosconfig),
+  loader: withFileArgument(async () => (await import('./kubeconfig.run.ts')).runTalosconfig),
   parameters: { flags, aliases: { f: 'file', o: 'output' }, positional: fileArgument },
   docs: docsOf(
     BRIEFS.talosconfig,

@@ -1,6 +1,6 @@
 import { componentsOf, type Component } from '../../app/outdated/components.ts';
 import { withPublishedReleases } from '../../app/outdated/knowledge.ts';
-import { compare, isExact, updateOf } from '../../app/outdated/updates.ts';
+import { compare, isExact, findUpdate } from '../../app/outdated/updates.ts';
 import { whyNotWritten, writeVersions } from '../../app/outdated/write-versions.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
@@ -27,7 +27,7 @@ export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...n
   const judged = all
     .filter(({ name }) => names.length === 0 || names.includes(name))
     .map((component) => {
-      const update = updateOf(component, all);
+      const update = findUpdate(component, all);
       return { component, update, version: ifNewer(component, flags.patch ? update.patch : update.compatible) };
     });
   const due = judged.flatMap(({ component, version }) =>

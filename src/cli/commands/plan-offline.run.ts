@@ -23,7 +23,7 @@ import { asIfRunning } from '../../observe/observer/as-if-running.ts';
 import { offlineDigest, withOfflineAddons } from '../../observe/observer/offline-addons.ts';
 import { withNodesOf, type SeenCluster } from '../../observe/observer/offline-nodes.ts';
 import { recompareConfigs } from '../../observe/observer/offline.ts';
-import { asConfigured } from '../../render/configured.ts';
+import { withEffectiveNetwork } from '../../render/configured.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -42,9 +42,9 @@ const DRAIN_UNCHECKED_NOTICE = {
 } as const;
 
 export async function runPlanOffline(context: IchorContext, flags: PlanFlags): Promise<void> {
-  refuseFlags(flags);
-  const cluster = asConfigured(
-    await requireClusterAndWarn(context, flags.file, '', () => loadAt(context, flags.file, flags.until)),
+  validateOfflineFlags(flags);
+  const cluster = withEffectiveNetwork(
+    await requireClusterAndWarn(context, flags.file, '', () => loadAtRevision(context, flags.file, flags.until)),
   );
   const selected = selectNodes(cluster, flags.node);
   // Validate the configs first, so that a reviewer cannot approve a plan that `ichor apply` would refuse.
@@ -61,7 +61,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const observation = await recompareConfigs(addons.observation, matched, {
     rendered,
     digest,
-    areWhole: flags.since !== undefined,
+    areConfigsUnredacted: flags.since !== undefined,
   });
   const given = new GivenConsents(flags.confirm ?? [], cluster.nodes);
   const input = {
@@ -86,7 +86,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared });
 }
 
-function refuseFlags({ observation, since, out, prune }: PlanFlags): void {
+function validateOfflineFlags({ observation, since, out, prune }: PlanFlags): void {
   if (prune) throw new IchorError('invalid-input', '--prune needs the running nodes', { hint: 'Omit --offline.' });
   if ((observation === undefined) === (since === undefined))
     throw new IchorError('invalid-input', '--offline needs --observation FILE or --since REVISION, but not both', {
@@ -109,7 +109,7 @@ async function earlierRevision(
   { file, since = '' }: PlanFlags,
   { cluster, bundle }: { readonly cluster: Cluster; readonly bundle: SecretsBundle },
 ): Promise<SeenCluster> {
-  const loaded = await loadAt(context, file, since);
+  const loaded = await loadAtRevision(context, file, since);
   if (loaded.cluster === undefined) {
     const [first] = loaded.findings.filter(({ severity }) => severity === 'error');
     throw new IchorError(
@@ -117,7 +117,7 @@ async function earlierRevision(
       `${cluster.file} cannot be read at ${since}: ${first?.message ?? 'it did not exist'}`,
     );
   }
-  const before = asConfigured(loaded.cluster);
+  const before = withEffectiveNetwork(loaded.cluster);
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
   return {
@@ -129,14 +129,18 @@ async function earlierRevision(
 }
 
 /** Loads the cluster file at a Git revision, or from the working copy if none is given. */
-function loadAt(context: IchorContext, file: string | undefined, revision: string | undefined): Promise<LoadResult> {
+function loadAtRevision(
+  context: IchorContext,
+  file: string | undefined,
+  revision: string | undefined,
+): Promise<LoadResult> {
   return revision === undefined
     ? loadFile(context, file)
-    : loadFile(context, file, (_, named) => textAt(context, revision, named));
+    : loadFile(context, file, (_, named) => readAtRevision(context, revision, named));
 }
 
 /** Returns undefined if the file does not exist at that revision. */
-function textAt({ cwd }: IchorContext, revision: string, path: string): string | undefined {
+function readAtRevision({ cwd }: IchorContext, revision: string, path: string): string | undefined {
   const git = (...args: readonly string[]): ReturnType<typeof spawnSync> =>
     spawnSync('git', args, { cwd, encoding: 'utf8', maxBuffer: 64 * 2 ** 20 });
   const known = git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);

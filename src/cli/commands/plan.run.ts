@@ -12,7 +12,7 @@ import type { NodeObservation, Observation } from '../../observe/facts/observati
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import { warnOfConcurrentRun } from '../cluster/other-run.ts';
-import { planText, sayFindings } from '../cluster/show-plan.ts';
+import { planText, printPlanFindings } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
 import { stdoutColours, jsonValue, print, printJson, printProse, say, stderrColours } from '../output.ts';
@@ -75,7 +75,7 @@ export interface PlanReport {
 export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanReport): void {
   const { output, verbose } = flags;
   const { cluster, selected, observation, plan, secrets, notCompared } = made;
-  if (output === 'text') sayFindings(context, made);
+  if (output === 'text') printPlanFindings(context, made);
   else if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, stderrColours(context)));
   const images = imageDifferences(cluster, selected, observation);
   const describe = (step: Step): string => kindOf(step).describe(step);
@@ -93,7 +93,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
     ].flat();
     printProse(context, parts.join('\n\n'));
   }
-  const code = exitOf(plan, observation, images.length > 0);
+  const code = planExitCode(plan, observation, images.length > 0);
   if (code !== 0) throw new Exit(code);
 }
 
@@ -102,7 +102,7 @@ function notComparedText(places: readonly string[]): string {
 }
 
 /** Chooses the exit code. An empty plan is not a success if no node answered, or if nodes were left out because of errors. */
-function exitOf(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
+function planExitCode(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
   const isStarted = ({ node }: NodeObservation): boolean =>
     powerOnStep.among(plan.steps).some((step) => step.node === node);
   const isSilent = (node: NodeObservation): boolean =>

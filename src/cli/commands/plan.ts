@@ -1,7 +1,7 @@
 /** `ichor plan`: what `ichor apply` would do, and why. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';
+import { detailsFlag, filesArgument, withFileArguments } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import {
@@ -41,7 +41,7 @@ export const confirmFlag = {
 } as const;
 
 export const planCommand = buildCommand<PlanFlags, string[], IchorContext>({
-  loader: takingFiles('plan', async () => (await import('./plan.run.ts')).runPlan),
+  loader: withFileArguments('plan', async () => (await import('./plan.run.ts')).runPlan),
   parameters: {
     flags: {
       ...fileFlag,

@@ -24,7 +24,7 @@ const VISIT_TIMEOUT_MS = 2 * 60_000;
  * Runs the rehearsal with the web view, which stays up until the command stops. On a terminal, waits for the page to be opened, since a
  * simulated bring-up takes only seconds.
  */
-export async function inView(
+export async function runWithWebView(
   context: IchorContext,
   { cluster, worldFile, clock, speed, bundle }: Rehearsal,
   run: () => Promise<number>,

@@ -12,8 +12,8 @@ import type { Condition } from '../../health/condition.ts';
 import { imageOf } from '../../images/node-image.ts';
 import type { RunRequest } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
-import { published } from '../../observe/inventory/published.ts';
-import { asConfigured, configOf } from '../../render/configured.ts';
+import { toPublished } from '../../observe/inventory/published.ts';
+import { withEffectiveNetwork, configOf } from '../../render/configured.ts';
 import { createSimFactories } from '../../sim/factory/factories.ts';
 import { simulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
@@ -37,7 +37,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   const cluster = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
   const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
   const worldFile = join(folder, 'world.json');
-  sayWhatIsSimulated(context, cluster, flags);
+  printSimulationNotice(context, cluster, flags);
   const contents = imageContents(cluster);
   const factories = createSimFactories(wallClock);
   registerPinnedSchematics(cluster, factories);
@@ -81,7 +81,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     };
     const exit =
       flags.ui === true
-        ? await (await import('./rehearse-view.ts')).inView(context, { ...stage, speed: flags.speed }, run)
+        ? await (await import('./rehearse-view.ts')).runWithWebView(context, { ...stage, speed: flags.speed }, run)
         : await run();
     if (exit !== 0) throw new Exit(exit);
   } finally {
@@ -90,7 +90,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   }
 }
 
-interface Stage {
+interface RehearsalSetup {
   readonly cluster: Cluster;
   readonly worldFile: string;
   readonly clock: Clock;
@@ -102,7 +102,7 @@ interface Stage {
 /** Timeout for pods to start after the CNI is installed. */
 const CNI_TIMEOUT_MS = 5 * 60_000;
 
-async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage): Promise<number> {
+async function bringUp(context: IchorContext, flags: RehearseFlags, stage: RehearsalSetup): Promise<number> {
   const { cluster, worldFile, clock, bundle } = stage;
   const environment = simulatedEnvironment(worldFile, clock);
   const { fetchImages } = environment;
@@ -141,7 +141,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Stage
     // Print a single JSON line, like the preceding events.
     if (flags.output === 'json')
       context.process.stdout.write(
-        `${JSON.stringify({ v: 1, kind: 'status', observation: published(observation), conditions }, jsonValue)}\n`,
+        `${JSON.stringify({ v: 1, kind: 'status', observation: toPublished(observation), conditions }, jsonValue)}\n`,
       );
     else
       printProse(
@@ -201,10 +201,10 @@ export function lacksCni(cluster: Pick<Cluster, 'network'>, conditions: readonly
 }
 
 /** With `cni: none`, installs a simulated CNI, says so, and waits for the nodes. */
-async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: Stage): Promise<void> {
+async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: RehearsalSetup): Promise<void> {
   const { clock, installCni } = stage;
   const isWaiting = async (): Promise<boolean> =>
-    lacksCni(asConfigured(stage.cluster), (await lifecycle.status(context.signal)).conditions);
+    lacksCni(withEffectiveNetwork(stage.cluster), (await lifecycle.status(context.signal)).conditions);
   if (!(await isWaiting())) return;
   say(
     context,
@@ -215,7 +215,7 @@ async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: St
   while (monotonic(clock) < deadline && (await isWaiting())) await sleep(clock, 2_000, context.signal);
 }
 
-function sayWhatIsSimulated(context: IchorContext, cluster: Cluster, flags: RehearseFlags): void {
+function printSimulationNotice(context: IchorContext, cluster: Cluster, flags: RehearseFlags): void {
   const names = cluster.nodes.map((node) => node.name);
   const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   say(
@@ -256,7 +256,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
   ];
   if (createdVmsText(cluster) !== '') left.push('storages, bridges, permissions and locks of your Proxmox VE');
   if (cluster.nodes.some(({ power }) => power !== undefined)) left.push('your BMCs, plugs and power commands');
-  if (asConfigured(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');
+  if (withEffectiveNetwork(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');
   if (cluster.features.length > 0)
     left.push(
       `the behaviour of ${cluster.features.map((feature) => feature.name).join(', ')} (services and in-cluster components)`,

@@ -1,7 +1,7 @@
 /** `ichor render`: the machine configs of the nodes, as they would be sent. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { fileArgument, withFileArgument } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { fileFlag, nodeFlag, outputFlag, type FileFlags, type NodeFlags, type OutputFlags } from '../flags.ts';
@@ -15,7 +15,7 @@ export interface RenderFlags extends FileFlags, NodeFlags, OutputFlags {
 }
 
 export const renderCommand = buildCommand<RenderFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./render.run.ts')).runRender),
+  loader: withFileArgument(async () => (await import('./render.run.ts')).runRender),
   parameters: {
     flags: {
       ...fileFlag,

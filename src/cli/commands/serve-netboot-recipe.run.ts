@@ -22,7 +22,7 @@ export async function printRecipe(
   const { username, uid, gid } = userInfo();
   const recipe = {
     cluster: cluster.name,
-    command: [...ownCommand(), 'serve', 'netboot', ...wordsOf(flags)],
+    command: [...ownCommand(), 'serve', 'netboot', ...flagsToArguments(flags)],
     folder: context.cwd,
     user: username,
     home: context.homeDir,
@@ -40,7 +40,7 @@ function findAgeKeyFile({ env, cwd, homeDir }: IchorContext): string | undefined
   return existsSync(path) ? path : undefined;
 }
 
-function wordsOf(flags: ServeNetbootFlags): readonly string[] {
+function flagsToArguments(flags: ServeNetbootFlags): readonly string[] {
   const { file, listen, ipxe, arm, confirm, addresses, matchbox, unknown, configPort } = flags;
   const given: Readonly<Record<string, string | undefined>> = {
     file,

@@ -3,7 +3,7 @@ import { buildCommand, buildRouteMap } from '@stricli/core';
 import { IchorError } from '../../base/errors.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
 import { BRIEFS } from '../commands.ts';
-import { fileArgument, takingFile } from '../file-argument.ts';
+import { fileArgument, withFileArgument } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { RECIPES } from '../terminal/service-recipe.ts';
 import { docsOf } from '../docs.ts';
@@ -36,7 +36,7 @@ const armFlags = {
 } as const;
 
 const config = buildCommand<ServeConfigFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./serve-config.run.ts')).runServeConfig),
+  loader: withFileArgument(async () => (await import('./serve-config.run.ts')).runServeConfig),
   parameters: {
     flags: {
       ...fileFlag,
@@ -91,7 +91,7 @@ export interface ServeNetbootFlags extends FileFlags, OutputFlags {
 }
 
 const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./serve-netboot.run.ts')).runServeNetboot),
+  loader: withFileArgument(async () => (await import('./serve-netboot.run.ts')).runServeNetboot),
   parameters: {
     flags: {
       ...fileFlag,

@@ -74,7 +74,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     seed: flags.seed,
     worldFile,
     factories,
-    imageSource: (reference) => contentOf(this, file, { reference, factories }),
+    imageSource: (reference) => loadImageContent(this, file, { reference, factories }),
     bindRealAddresses: flags.realAddresses,
     ...(netboot === undefined ? {} : { netboot }),
     ...(faults === undefined ? {} : { faults }),
@@ -113,14 +113,14 @@ function simulatedNetwork(cluster: Cluster): string {
   return chooseInterface(cluster, undefined).address;
 }
 
-interface Announced {
+interface SimulationSummary {
   readonly file: string;
   readonly machines: readonly MachineSummary[];
   readonly proxmox: readonly ProxmoxDefinition[];
 }
 
 /** Lists the machines, and how to connect to them. */
-function announce(context: IchorContext, flags: SimFlags, { file, machines, proxmox }: Announced): void {
+function announce(context: IchorContext, flags: SimFlags, { file, machines, proxmox }: SimulationSummary): void {
   if (flags.output === 'json')
     context.process.stdout.write(`${JSON.stringify({ v: 1, world: resolve(context.cwd, flags.world), machines })}\n`);
   else
@@ -140,7 +140,7 @@ function announce(context: IchorContext, flags: SimFlags, { file, machines, prox
 }
 
 /** Rereads the cluster file each time, since the user may add images while the simulation runs. */
-async function contentOf(
+async function loadImageContent(
   context: IchorContext,
   file: string,
   { reference, factories }: { readonly reference: string; readonly factories: SimFactories },
@@ -151,7 +151,7 @@ async function contentOf(
   return imageContents(cluster).get(reference);
 }
 
-interface Used {
+interface DiskDataOptions {
   readonly cluster: Cluster;
   readonly machines: readonly MachineDefinition[];
   readonly holds: readonly string[];
@@ -160,7 +160,7 @@ interface Used {
 /** Puts the `--holds` data on the disks. A `talos` disk gets this file's config with throwaway keys, so it looks like another cluster's. */
 async function withExistingDiskData(
   context: IchorContext,
-  { cluster, machines, holds }: Used,
+  { cluster, machines, holds }: DiskDataOptions,
 ): Promise<readonly MachineDefinition[]> {
   if (!holds.some((holding) => holding.endsWith('=talos')))
     return withInitialDiskContents(machines, holds, () => undefined);

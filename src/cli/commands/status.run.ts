@@ -17,7 +17,7 @@ import { renderDisks } from '../terminal/disks.ts';
 import { renderStatus } from '../terminal/status.ts';
 import { openEnvironment } from '../world.ts';
 import type { StatusFlags } from './status.ts';
-import { published } from '../../observe/inventory/published.ts';
+import { toPublished } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { isHealthy } from '../../health/health.ts';
 import { renderAddons } from '../terminal/addon-table.ts';
@@ -60,7 +60,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
 
 const DOCTOR_HINT = '`ichor doctor` also examines pods, Services, webhooks, logs and the network.';
 
-interface Shown {
+interface StatusSources {
   readonly cluster: Cluster;
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
@@ -71,7 +71,7 @@ interface Shown {
 async function show(
   context: IchorContext,
   flags: StatusFlags,
-  { cluster, lifecycle, nodes, boots }: Shown,
+  { cluster, lifecycle, nodes, boots }: StatusSources,
 ): Promise<number> {
   const { observation, plan, conditions, causes } = await lifecycle.status(context.signal, { isPatient: !flags.watch });
   if (flags.out !== undefined)
@@ -84,7 +84,7 @@ async function show(
       addons: lifecycle.seenAddons(observation),
     });
   const selected = new Set(nodes.map(({ name }) => name));
-  const whole = published(observation);
+  const whole = toPublished(observation);
   const seen: Observation = { ...whole, nodes: whole.nodes.filter((node) => selected.has(node.node)) };
   const ofNodes = new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node)));
   if (flags.output === 'json') {

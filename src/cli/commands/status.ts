@@ -1,7 +1,7 @@
 /** `ichor status`: shows the cluster's current state. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
-import { detailsFlag, filesArgument, takingFiles } from '../file-argument.ts';
+import { detailsFlag, filesArgument, withFileArguments } from '../file-argument.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import {
@@ -31,7 +31,7 @@ export function parseInterval(text: string): number {
 }
 
 export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
-  loader: takingFiles('status', async () => (await import('./status.run.ts')).runStatus),
+  loader: withFileArguments('status', async () => (await import('./status.run.ts')).runStatus),
   parameters: {
     flags: {
       ...fileFlag,

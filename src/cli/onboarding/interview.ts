@@ -32,9 +32,9 @@ export async function reviewCluster(interview: Interview, proposal: ClusterPropo
     text === '' ? undefined : ipProblem(text),
   );
   const nameservers = await prompts.text('Name servers', proposal.nameservers.join(', '), (text) =>
-    listOf(text).map(ipProblem).find(Boolean),
+    splitList(text).map(ipProblem).find(Boolean),
   );
-  const reviewed = { ...proposal, name, nodes, gateway: gateway || undefined, nameservers: listOf(nameservers) };
+  const reviewed = { ...proposal, name, nodes, gateway: gateway || undefined, nameservers: splitList(nameservers) };
   const question = 'VIP for the Kubernetes API. It must lie outside your DHCP pool; leave it empty for none';
   const vip = await askAddress(interview, question, {
     proposed: proposal.vip ?? (await findUnusedVip(interview, reviewed)),
@@ -89,7 +89,7 @@ async function changeNode(
     'Install disk. The install erases it',
     [...(node.disk ? [node.disk] : []), ...disks].map((one) => [diskSummary(one.disk), one]),
   );
-  const hardware = listOf(await prompts.text('Hardware profiles', node.hardware.join(', '), () => undefined));
+  const hardware = splitList(await prompts.text('Hardware profiles', node.hardware.join(', '), () => undefined));
   return { machine, role, name, address, disk, hardware };
 }
 
@@ -123,6 +123,6 @@ function ipProblem(text: string): string | undefined {
   return isIPv4(text) ? undefined : 'Write an IPv4 address, such as 192.168.1.10.';
 }
 
-function listOf(text: string): readonly string[] {
+function splitList(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter(Boolean);
 }

@@ -36,7 +36,7 @@ type Summary = ReturnType<typeof summaryOf>;
 
 export function renderSavedBackup({ location, sizeBytes, recipients, manifest }: TakenBackup): string {
   const encrypted = `for ${recipients.join(', ')}`;
-  return withFacts(`Saved ${location} (${decimalSize(sizeBytes)})`, {
+  return renderFactList(`Saved ${location} (${decimalSize(sizeBytes)})`, {
     versions: versionsText(manifest),
     revision: String(manifest.revision),
     files: manifest.files.map(({ path }) => path).join(', '),
@@ -67,7 +67,7 @@ export function renderPruned(backups: readonly PrunedBackup[], isDryRun: boolean
 
 export function renderSummary(backup: Summary): string {
   const noChecksumText = 'none (a raw copy of etcd’s file, so corrupt values cannot be detected)';
-  return withFacts(`${backup.location} is intact`, {
+  return renderFactList(`${backup.location} is intact`, {
     cluster: backup.cluster,
     taken: backup.takenAt === undefined ? 'unknown' : timeText(backup.takenAt),
     versions: versionsText(backup),
@@ -89,18 +89,18 @@ const SHOWN_RESOURCES = 8;
 export function renderRehearsal(backup: Summary, { servedBy, objects, decrypted, notChecked }: Rehearsal): string {
   const counts = Object.entries(objects).toSorted(([, one], [, other]) => other - one);
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
-  const most = counts.slice(0, SHOWN_RESOURCES).map(([resource, count]) => `${count} ${resource}`);
+  const topResources = counts.slice(0, SHOWN_RESOURCES).map(([resource, count]) => `${count} ${resource}`);
   return [
     renderSummary(backup),
     '',
-    `${servedBy === undefined ? 'It holds' : `etcd ${servedBy} started from it, and serves`} ${counted(total, 'object')}: ${most.join(', ')}${counts.length > most.length ? ' and others' : ''}.`,
+    `${servedBy === undefined ? 'It holds' : `etcd ${servedBy} started from it, and serves`} ${counted(total, 'object')}: ${topResources.join(', ')}${counts.length > topResources.length ? ' and others' : ''}.`,
     ...decrypted.map(({ secret, key, bundle }) => `The key ${key} in ${bundle} decrypts the Secret ${secret}.`),
     ...notChecked,
     'No cluster was touched.',
   ].join('\n');
 }
 
-function withFacts(title: string, facts: Readonly<Record<string, string | undefined>>): string {
+function renderFactList(title: string, facts: Readonly<Record<string, string | undefined>>): string {
   const lines = Object.entries(facts).flatMap(([name, text]) => (text ? `  ${name.padEnd(14)}${text}` : []));
   return [title, ...lines].join('\n');
 }

@@ -61,7 +61,7 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
   const hasClocks = left - CLOCK_WIDTH >= MIN_TEXT_WIDTH;
   const room = hasClocks ? left - CLOCK_WIDTH : left;
   return rows.map(({ state, text, ms }, index) => {
-    const [names, texts] = [fitted(labels[index] ?? '', nameWidth), fitted(text, room)];
+    const [names, texts] = [wrapToWidth(labels[index] ?? '', nameWidth), wrapToWidth(text, room)];
     const clock = hasClocks && ms !== undefined ? colours.dim(renderDuration(ms).padStart(CLOCK_WIDTH)) : '';
     return Array.from({ length: Math.max(names.length, texts.length) }, (_, line) => {
       const cells = `${(names[line] ?? '').padEnd(nameWidth)}  ${(texts[line] ?? '').padEnd(room)}`;
@@ -71,7 +71,7 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
 }
 
 /** Wraps text to the width, splitting long words if necessary. */
-function fitted(text: string, room: number): readonly string[] {
+function wrapToWidth(text: string, room: number): readonly string[] {
   const piece = new RegExp(`.{1,${Math.max(1, room)}}`, 'gu');
   return breakWords(safeText(text, false), room).flatMap((line) => line.match(piece) ?? []);
 }

@@ -1,5 +1,5 @@
 /** Formats health conditions: one line per cause, and a count of passed checks. */
-import { conditionText, listedCauses, sortConditions, subjectOf } from '../../app/views/conditions.ts';
+import { conditionText, listedCauses, sortConditions, conditionLabel } from '../../app/views/conditions.ts';
 import { counted } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Condition } from '../../health/condition.ts';
@@ -18,9 +18,13 @@ export function renderConditions(
     ...wrong.map((condition) => renderLine(condition, conditionText(condition), colours)),
     ...(symptoms.length === 0
       ? []
-      : [colours.dim(`  ${checks(symptoms.length)} failed as a result: ${symptoms.map(subjectOf).join(', ')}`)]),
-    ...(unasked === 0 ? [] : [`${colours.cyan('●')} ${checks(unasked)} cannot run until that is fixed`]),
-    ...(passed === 0 ? [] : [`${colours.green('✓')} ${checks(passed)} passed${where}`]),
+      : [
+          colours.dim(
+            `  ${checkCountText(symptoms.length)} failed as a result: ${symptoms.map(conditionLabel).join(', ')}`,
+          ),
+        ]),
+    ...(unasked === 0 ? [] : [`${colours.cyan('●')} ${checkCountText(unasked)} cannot run until that is fixed`]),
+    ...(passed === 0 ? [] : [`${colours.green('✓')} ${checkCountText(passed)} passed${where}`]),
   ];
 }
 
@@ -47,6 +51,6 @@ function renderLine({ state, hint }: Condition, text: string, colours: Colours):
   return `${mark} ${text}${hint === undefined ? '' : `\n  hint: ${hint}`}`;
 }
 
-function checks(count: number): string {
+function checkCountText(count: number): string {
   return counted(count, 'check');
 }

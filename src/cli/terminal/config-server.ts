@@ -1,6 +1,6 @@
 /** The config server's events as lines for a person. */
 import type { ConfigServerEvent } from '../../netboot/http/event.ts';
-import type { AskingMachine } from '../../netboot/http/machine.ts';
+import type { RequestingMachine } from '../../netboot/http/machine.ts';
 
 export function renderConfigServerEvent(event: ConfigServerEvent): string {
   return `[${clockTime(event.time)}] ${describe(event)}`;
@@ -35,7 +35,7 @@ function approvalHint(node: string | undefined): string {
     : 'Type the code on its console to give it the config.';
 }
 
-function describeMachine({ address, neighbour, mac, uuid, serial }: AskingMachine): string {
+function describeMachine({ address, neighbour, mac, uuid, serial }: RequestingMachine): string {
   return [
     address,
     ...(mac === undefined ? [] : [`MAC ${mac}`]),

@@ -20,7 +20,7 @@ export function renderDiagnosis(
   const head = `${cluster}: ${counts.join(', ') || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
   const gaps = [
     'Not examined:',
-    ...[...shortened(unread), ...notExamined(sources)].map((line) => `  ${visibleText(line)}`),
+    ...[...truncateNames(unread), ...notExamined(sources)].map((line) => `  ${visibleText(line)}`),
   ];
   return [colours.bold(head), ...causes.map((cause) => renderCause(cause, colours)), gaps.join('\n')].join('\n\n');
 }
@@ -39,7 +39,7 @@ export function renderCause(cause: Cause, colours: Colours): string {
 }
 
 function renderFault({ nodes, message }: Fault): string {
-  return visibleText(nodes.length === 0 ? message : `${shortened(nodes).join(', ')}: ${message}`);
+  return visibleText(nodes.length === 0 ? message : `${truncateNames(nodes).join(', ')}: ${message}`);
 }
 
 export function renderRule({ id, title, why, remedy }: Rule, colours: Colours): string {
@@ -58,6 +58,6 @@ function countedIfAny(count: number, noun: string): readonly string[] {
   return count === 0 ? [] : [counted(count, noun)];
 }
 
-function shortened(all: readonly string[]): readonly string[] {
+function truncateNames(all: readonly string[]): readonly string[] {
   return all.length <= MAX_NAMES ? all : [...all.slice(0, MAX_NAMES - 1), `and ${all.length - MAX_NAMES + 1} more`];
 }

@@ -4,13 +4,13 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Colours } from '../output.ts';
 
 export function renderFindings(findings: readonly Finding[], colours: Colours): string {
-  return folded(findings)
+  return mergeAcrossNodes(findings)
     .map((finding) => renderFinding(finding, colours))
     .join('\n');
 }
 
 /** Merges warnings or notices that differ only in their node. The merged finding lists the other nodes. */
-function folded(findings: readonly Finding[]): readonly Finding[] {
+function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
   const groups = new Map<unknown, { readonly first: Finding; readonly others: string[] }>();
   for (const finding of findings) {
     const { severity, rule, message, hint, node = '' } = finding;
@@ -45,7 +45,7 @@ export function renderShortFindings(findings: readonly Finding[], colours: Colou
 /** Shows at most `perRule` warnings per rule, so that output stays readable for large clusters. `check` shows all. */
 export function abridgeFindings(findings: readonly Finding[], perRule: number, colours: Colours): string {
   const seen = new Map<string, number>();
-  const distinct = folded(findings);
+  const distinct = mergeAcrossNodes(findings);
   const shown = distinct.filter((finding) => {
     const count = (seen.get(finding.rule) ?? 0) + 1;
     seen.set(finding.rule, count);

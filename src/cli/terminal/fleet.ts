@@ -21,35 +21,38 @@ export function renderFleet(rows: readonly { name: string; exit: number; summary
 export function summaryOf(verb: string, { exit, output }: Outcome): string {
   const error = textField(fieldsOf(output['error']), 'message');
   if (error !== undefined) return error;
-  if (verb === 'check') return counts(all(output, 'findings')) || (exit === 0 ? 'no errors' : 'a node does not answer');
+  if (verb === 'check')
+    return (
+      findingCountsText(objectListField(output, 'findings')) || (exit === 0 ? 'no errors' : 'a node does not answer')
+    );
   if (exit === 5) return 'no node answers';
-  return verb === 'status' ? healthOf(output) : changesOf(exit, fieldsOf(output['plan']));
+  return verb === 'status' ? healthSummary(output) : planSummary(exit, fieldsOf(output['plan']));
 }
 
-function healthOf(output: Fields): string {
-  const nodes = all(fieldsOf(output['observation']), 'nodes');
+function healthSummary(output: Fields): string {
+  const nodes = objectListField(fieldsOf(output['observation']), 'nodes');
   const isReady = (node: Fields): boolean =>
     fieldsOf(fieldsOf(fieldsOf(node['facts'])['kubernetesNode'])['value'])['ready'] === true &&
     fieldsOf(node['reached'])['kind'] === 'secure';
   const ready = `${nodes.filter(isReady).length} of ${nodes.length} nodes ready`;
-  const failed = all(output, 'conditions').find(({ state }) => state === 'failed');
-  const cause = all(output, 'causes').find(({ severity }) => severity === 'error');
+  const failed = objectListField(output, 'conditions').find(({ state }) => state === 'failed');
+  const cause = objectListField(output, 'causes').find(({ severity }) => severity === 'error');
   const why = textField(failed ?? {}, 'message') ?? textField(cause ?? {}, 'summary');
   return why === undefined ? `healthy, ${ready}` : `degraded, ${ready}: ${why}`;
 }
 
-function changesOf(exit: number, plan: Fields): string {
+function planSummary(exit: number, plan: Fields): string {
   if (exit === 0) return 'nothing to do';
-  const error = all(plan, 'findings').find(({ severity }) => severity === 'error');
+  const error = objectListField(plan, 'findings').find(({ severity }) => severity === 'error');
   if (exit !== 2) return `refused: ${textField(error ?? {}, 'message') ?? 'see the details'}`;
-  const changes = [...all(plan, 'steps'), ...all(plan, 'differences')];
+  const changes = [...objectListField(plan, 'steps'), ...objectListField(plan, 'differences')];
   const nodes = new Set(changes.flatMap((change) => textField(change, 'node') ?? []));
-  const consents = all(plan, 'consents').filter(({ givenAs }) => givenAs === undefined).length;
+  const consents = objectListField(plan, 'consents').filter(({ givenAs }) => givenAs === undefined).length;
   const what = `changes to ${nodes.size === 0 ? 'the cluster' : counted(nodes.size, 'node')}`;
   return consents === 0 ? what : `${what}; ${counted(consents, 'consent')} to give`;
 }
 
-function counts(findings: readonly Fields[]): string {
+function findingCountsText(findings: readonly Fields[]): string {
   const of = (severity: string): readonly string[] => {
     const { length } = findings.filter((finding) => finding['severity'] === severity);
     return length === 0 ? [] : [counted(length, severity)];
@@ -57,6 +60,6 @@ function counts(findings: readonly Fields[]): string {
   return [...of('error'), ...of('warning')].join(', ');
 }
 
-function all(fields: Fields, key: string): readonly Fields[] {
+function objectListField(fields: Fields, key: string): readonly Fields[] {
   return listField(fields, key).map(fieldsOf);
 }

@@ -4,13 +4,13 @@ import { textWidth } from './safe-text.ts';
 /** A fixed width, so that help is identical on every terminal. */
 const COLUMNS = 80;
 
-const BELOW = ' '.repeat(6);
+const DESCRIPTION_INDENT = ' '.repeat(6);
 
 export function fitHelp(help: string): string {
   const lines: string[] = [];
   let paragraph = '';
   const endParagraph = (): void => {
-    if (paragraph !== '') lines.push(...wrapped('', paragraph.split(' '), 0));
+    if (paragraph !== '') lines.push(...wrapWords('', paragraph.split(' '), 0));
     paragraph = '';
   };
   for (const line of help.split('\n')) {
@@ -35,16 +35,16 @@ function fitLine(line: string): readonly string[] {
     const column = textWidth(`${name}${gap}`);
     // If the name is too long, put the description on the next line.
     if (column > COLUMNS / 2 && textWidth(line) > COLUMNS)
-      return [name, ...wrapped(BELOW, what.split(/ +/), BELOW.length)];
-    return wrapped(`${name}${gap}`, what.split(/ +/), column);
+      return [name, ...wrapWords(DESCRIPTION_INDENT, what.split(/ +/), DESCRIPTION_INDENT.length)];
+    return wrapWords(`${name}${gap}`, what.split(/ +/), column);
   }
   if (textWidth(line) <= COLUMNS) return [line];
   const indent = line.length - line.trimStart().length;
-  return wrapped(' '.repeat(indent), line.match(/\[[^\]]*\]\S*|[^\s[]\S*/g) ?? [], indent + 4);
+  return wrapWords(' '.repeat(indent), line.match(/\[[^\]]*\]\S*|[^\s[]\S*/g) ?? [], indent + 4);
 }
 
 /** Wraps the words after `start`, indenting continuation lines to column `hang`. */
-function wrapped(start: string, words: readonly string[], hang: number): readonly string[] {
+function wrapWords(start: string, words: readonly string[], hang: number): readonly string[] {
   const lines: string[] = [];
   let line = start;
   let isEmpty = true;

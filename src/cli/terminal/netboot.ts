@@ -6,7 +6,7 @@ import { isDiskFile } from '../../netboot/dhcp/answer.ts';
 import { problemOfOffer } from '../../netboot/doctor/other-offers.ts';
 import { describeRemote } from '../../netboot/doctor/remote-networks.ts';
 import { FIRMWARE } from '../../netboot/firmware.ts';
-import type { DescribedMachine } from '../../netboot/http/boot-listener.ts';
+import type { MachineSelfReport } from '../../netboot/http/boot-listener.ts';
 import { symptomHint } from './boots.ts';
 
 export function renderNetbootEvent(event: NetbootEvent): string {
@@ -67,7 +67,7 @@ function describeScript(event: NetbootEvent & { readonly kind: 'script' }): stri
   }
 }
 
-function describeMachine({ maker, product, mac, uuid, serial }: DescribedMachine): string {
+function describeMachine({ maker, product, mac, uuid, serial }: MachineSelfReport): string {
   return [
     [maker, product].filter((word) => word !== undefined).join(' ') || 'of an unknown make',
     ...(mac === undefined ? [] : [`MAC ${mac}`]),

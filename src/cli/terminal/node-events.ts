@@ -9,10 +9,10 @@ export function eventTime(id: string): number | undefined {
 
 export function renderEvent({ id, payload }: NodeEvent): string {
   const at = eventTime(id);
-  return [at === undefined ? '-' : renderTime(at), payload.kind.padEnd(14), what(payload)].join('  ');
+  return [at === undefined ? '-' : renderTime(at), payload.kind.padEnd(14), describePayload(payload)].join('  ');
 }
 
-function what(payload: EventPayload): string {
+function describePayload(payload: EventPayload): string {
   switch (payload.kind) {
     case 'hello':
     case 'restart':

@@ -39,7 +39,7 @@ export function renderOutdated({ components, written, unread }: OutdatedReport, 
     [renderTable(['COMPONENT', 'RUNNING', 'FILE', 'PATCH', 'COMPATIBLE'], rows)],
     components.flatMap(notesOf),
     gaps,
-    ending(components, written),
+    closingLines(components, written),
   ]
     .map((lines) => [...new Set(lines)].join('\n'))
     .filter(Boolean)
@@ -61,12 +61,12 @@ function notesOf({ name, latest, compatible, heldBack, isOutdated, notWritable }
 }
 
 function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] {
-  const failures = grouped(
+  const failures = joinByKey(
     rows.flatMap(({ knowledge: { source = '', failure } }) =>
       failure === undefined ? [] : [[failure, source] as const],
     ),
   );
-  const ages = grouped(
+  const ages = joinByKey(
     rows.flatMap(({ name, latest, knowledge: { from, asOf } }) => {
       if (from === 'live' || latest === undefined) return [];
       const days = Math.max(0, Math.floor((now - Date.parse(asOf)) / 86_400_000));
@@ -80,16 +80,16 @@ function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] 
   ];
 }
 
-function grouped(pairs: readonly (readonly [key: string, item: string])[]): readonly (readonly [string, string])[] {
+function joinByKey(pairs: readonly (readonly [key: string, item: string])[]): readonly (readonly [string, string])[] {
   return [...new Set(pairs.map(([key]) => key))].map((key) => [
     key,
     [...new Set(pairs.flatMap(([other, item]) => (other === key ? item : [])))].join(', '),
   ]);
 }
 
-function ending(rows: readonly OutdatedRow[], written: readonly WrittenVersion[]): readonly string[] {
+function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVersion[]): readonly string[] {
   if (written.length > 0) {
-    const files = grouped(written.map(({ file, name, version }) => [file, `${name} ${version}`]));
+    const files = joinByKey(written.map(({ file, name, version }) => [file, `${name} ${version}`]));
     return [...files.map(([file, versions]) => `Wrote ${versions} to ${file}.`), 'Next: `ichor plan`'];
   }
   const writable = rows.filter(({ notWritable }) => notWritable === undefined);

@@ -11,8 +11,8 @@ export function renderSteps(screen: PlanScreen): readonly string[] {
   const { plan } = screen;
   return [
     renderTable(screen),
-    ...remarks(plan, 'Virtual machines that will be created', 'hardware'),
-    ...remarks(plan, 'Talos will be installed on', 'disk'),
+    ...renderArgumentSection(plan, 'Virtual machines that will be created', 'hardware'),
+    ...renderArgumentSection(plan, 'Talos will be installed on', 'disk'),
   ];
 }
 
@@ -37,7 +37,7 @@ function renderTable({ plan, colours, columns }: PlanScreen): string {
 }
 
 /** Lists the value of `argument` for each step that makes a change, with its node. */
-function remarks({ steps }: Plan, title: string, argument: string): readonly string[] {
+function renderArgumentSection({ steps }: Plan, title: string, argument: string): readonly string[] {
   const lines = steps.flatMap((step) => {
     const text = kindOf(step).action === undefined ? undefined : step.args[argument];
     return typeof text === 'string' ? [`  ${step.node ?? ''}: ${text}`] : [];

@@ -23,7 +23,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
     exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
   // List causes only if the run did not fail. After a failure, the doctor has already printed them.
   const isEnded = exit === 0 || exit === 2;
-  const state = nodes === undefined || !isEnded ? undefined : stateOf(nodes);
+  const state = nodes === undefined || !isEnded ? undefined : clusterStateText(nodes);
   return [
     ...renderConditions(others, colours, isEnded ? result.causes : []),
     `${word}: ${message}`,
@@ -31,12 +31,12 @@ export function renderEnding(result: RunResult, view: EndingView): string {
     ...(hint === undefined ? [] : [`  hint: ${hint}`]),
     // A path stays on one line, so that it can be copied.
     ...saved.map(({ what, path }) => `Saved ${what}: ${path}`),
-    ...nextOf(result).map((next) => `Next: ${next}${next.startsWith('ichor ') ? (view.flags ?? '') : ''}`),
+    ...suggestNextCommands(result).map((next) => `Next: ${next}${next.startsWith('ichor ') ? (view.flags ?? '') : ''}`),
   ].join('\n');
 }
 
 /** Suggests the next commands. By default, suggests nothing after a failure (its hint does that) or after a run with nothing to do. */
-function nextOf({ exit, next, hint, outcomes }: RunResult): readonly string[] {
+function suggestNextCommands({ exit, next, hint, outcomes }: RunResult): readonly string[] {
   if (next !== undefined) return [next];
   if (exit !== 0 || outcomes.length === 0) return [];
   const declared = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? (outcomeOf(step).next ?? []) : []));
@@ -44,7 +44,7 @@ function nextOf({ exit, next, hint, outcomes }: RunResult): readonly string[] {
 }
 
 /** `5 of 5 nodes Ready, Talos v1.13.9, Kubernetes v1.36.3` */
-function stateOf(nodes: readonly NodeObservation[]): string | undefined {
+function clusterStateText(nodes: readonly NodeObservation[]): string | undefined {
   const registered = nodes.flatMap(({ facts }) => valueOf(facts.kubernetesNode) ?? []);
   if (registered.length === 0) return undefined;
   const versions = (all: readonly string[]): string => [...new Set(all)].join(' and ');

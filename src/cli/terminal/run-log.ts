@@ -16,7 +16,7 @@ export function renderEventLine(event: RunEvent, progress: Progress, isVerbose =
   if (text === undefined) return undefined;
   const isNamed = event.node !== undefined && text.startsWith(`${event.node} `);
   const who = event.step === undefined || isNamed ? '' : `${event.node ?? CLUSTER_ROW}: `;
-  return `${stamp(progress, event.time)} ${who}${withoutPrefix(text, event.node)}`;
+  return `${elapsedPrefix(progress, event.time)} ${who}${withoutPrefix(text, event.node)}`;
 }
 
 /** Renders one progress line for all nodes. Returns undefined if nothing is in progress. */
@@ -30,17 +30,17 @@ export function renderHeartbeat(progress: Progress, now: number): string | undef
     ...waits.slice(0, MAX_WAITS).map(({ text }) => text),
     ...(more === 0 ? [] : [`${more} more in progress`]),
   ];
-  return `${stamp(progress, now)} ${progress.stepsDone}/${progress.stepsAll} steps; ${texts.join('; ')}`;
+  return `${elapsedPrefix(progress, now)} ${progress.stepsDone}/${progress.stepsAll} steps; ${texts.join('; ')}`;
 }
 
 /** True for events that stay printed above the live progress board: failures, hints and manual actions. */
-export function isLasting(event: RunEvent): boolean {
+export function staysAboveBoard(event: RunEvent): boolean {
   if (event.kind !== 'step-progress') return event.kind === 'step-failed';
   // A message without a step, such as waiting for the Lease, has no row on the board.
   if (event.step === undefined) return true;
   return event.manual !== undefined || /^(hint:|warning:|left alone:|this takes longer)/.test(event.message);
 }
 
-function stamp({ startedAt }: Progress, time: number): string {
+function elapsedPrefix({ startedAt }: Progress, time: number): string {
   return `[${renderDuration(Math.max(0, time - (startedAt ?? time))).padStart(10)}]`;
 }

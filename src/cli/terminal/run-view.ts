@@ -6,7 +6,7 @@ import { hasColour, type IchorContext } from '../context.ts';
 import type { OutputFormat } from '../flags.ts';
 import { jsonValue, say, stderrColours } from '../output.ts';
 import { renderBoard } from './board.ts';
-import { HEARTBEAT_MS, isLasting, renderEventLine, renderHeartbeat } from './run-log.ts';
+import { HEARTBEAT_MS, staysAboveBoard, renderEventLine, renderHeartbeat } from './run-log.ts';
 import { safeJson, safeText } from './safe-text.ts';
 
 export interface RunView {
@@ -29,7 +29,7 @@ export interface RunViewOptions {
 export function createRunView(context: IchorContext, clock: Clock, { output, verbose }: RunViewOptions): RunView {
   let progress = EMPTY_PROGRESS;
   let isOpen = true;
-  let held: RunEvent[] | undefined;
+  let bufferedEvents: RunEvent[] | undefined;
   const renderer = createRunRenderer(context, { clock, now: () => progress }, { output, verbose });
   const show = (event: RunEvent): void => {
     if (!isOpen) return;
@@ -37,15 +37,15 @@ export function createRunView(context: IchorContext, clock: Clock, { output, ver
     renderer.sink(event);
   };
   return {
-    sink: (event) => (held === undefined ? show(event) : void held.push(event)),
+    sink: (event) => (bufferedEvents === undefined ? show(event) : void bufferedEvents.push(event)),
     say: (text) => (isOpen && renderer.say !== undefined ? renderer.say(text) : say(context, text)),
     progress: () => progress,
     hold() {
-      held = [];
+      bufferedEvents = [];
       renderer.pause?.(true);
       return () => {
-        const events = held ?? [];
-        held = undefined;
+        const events = bufferedEvents ?? [];
+        bufferedEvents = undefined;
         renderer.pause?.(false);
         for (const event of events) show(event);
       };
@@ -152,7 +152,7 @@ function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer
   });
   return {
     sink(event: RunEvent) {
-      const line = isLasting(event) ? renderEventLine(event, now()) : undefined;
+      const line = staysAboveBoard(event) ? renderEventLine(event, now()) : undefined;
       if (line === undefined) drawSoon();
       else above(line);
     },

@@ -22,7 +22,7 @@ export function renderRunbook(cluster: Cluster, node: NodeSpec): string {
     [...steps, joinStep(cluster, node)]
       .map((step, index) => `${index + 1}. ${step.replaceAll('\n', '\n   ')}`)
       .join('\n'),
-    `Test these steps before you need them: ${ichor('drill node', node)} reboots the machine through its firmware. Note the date as \`notes.lastDrill\`.`,
+    `Test these steps before you need them: ${commandSnippet('drill node', node)} reboots the machine through its firmware. Note the date as \`notes.lastDrill\`.`,
   ].join('\n\n');
 }
 
@@ -90,7 +90,7 @@ function bootMediaSection(cluster: Cluster, node: NodeSpec): readonly string[] {
       ...(mediaOf(boot).includes('usb') ? [`${USB_BEHIND_DISK}. ${before}`] : []),
       ...(boot.server === undefined ? [] : [`Boot server: ${code(boot.server)}`]),
       ...(notes?.spareMedia ?? []).map((spare) => `Spare: ${text(spare)}`),
-      `${ichor('image usb', node)} writes a USB drive with Talos ${boot.media?.talos ?? talos}. The ISO: ${code(mediaImageOf(cluster, node).urls.iso)}`,
+      `${commandSnippet('image usb', node)} writes a USB drive with Talos ${boot.media?.talos ?? talos}. The ISO: ${code(mediaImageOf(cluster, node).urls.iso)}`,
     ]),
   ];
 }
@@ -104,10 +104,10 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
     `wait ${power.offMs / 1_000} seconds`,
     on ?? 'press the button',
   ];
-  const cycle = isRemote ? `${ichor('power cycle', node)}. By hand:` : 'By hand:';
+  const cycle = isRemote ? `${commandSnippet('power cycle', node)}. By hand:` : 'By hand:';
   const menu = bootMenu === undefined ? "the firmware's boot menu" : `the boot menu (${text(bootMenu)})`;
   return [
-    `**Is it on?** ${ichor('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${ichor('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
+    `**Is it on?** ${commandSnippet('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${commandSnippet('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
     `**Look at its console.**\n${list(symptoms(node))}`,
     `**Cut the power once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join('; ')) : 'stop and start the VM in Proxmox'}. Give it up to ${power.bootMs / 60_000} minutes.`,
     `**Wipe it into maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
@@ -136,7 +136,7 @@ function lossText(cluster: Cluster, { role }: NodeSpec): string {
 
 function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly string[] {
   const isOnlyPlane = node.role === 'controlplane' && controlPlanes(cluster).length === 1;
-  const rebuild = isOnlyPlane ? '`ichor rebuild`' : ichor('rebuild --node', node);
+  const rebuild = isOnlyPlane ? '`ichor rebuild`' : commandSnippet('rebuild --node', node);
   if (node.proxmox?.api !== undefined)
     return [
       `${rebuild} gives the VM a new system disk. If the VM does not answer, the command prints the consent to add.`,
@@ -150,19 +150,19 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
     'If its disk boots: in Talos\' boot menu choose "Reset Talos installation and return to maintenance mode".',
     ...(canNetboot
       ? [
-          `Over the network: run \`ichor serve netboot\`, then ${ichor('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
+          `Over the network: run \`ichor serve netboot\`, then ${commandSnippet('power boot', node, `--from pxe --wipe --confirm ${shellWord(`erase:${node.name}`)}`)}. This wipes the whole system disk.`,
         ]
       : []),
     ...(power.redfish === undefined
       ? []
-      : [`Through its BMC: ${ichor('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
+      : [`Through its BMC: ${commandSnippet('power boot', node, `--from cd --url ${iso}`)}. On the console ${entry}.`]),
     `From ${node.proxmox === undefined ? 'a USB drive' : 'its ISO'}: pick it in ${menu}, and ${entry}. Then boot it once more.`,
   ];
 }
 
 function containerSteps(node: NodeSpec): readonly string[] {
   return [
-    `**Is it running?** ${ichor('status --node', node)}. Read the log of its container, and restart it.`,
+    `**Is it running?** ${commandSnippet('status --node', node)}. Read the log of its container, and restart it.`,
     '**Wipe it into maintenance mode.** This erases its config and data: stop the container, empty `/system/state` and `/var` in its volumes, and start it without `USERDATA`.',
   ];
 }
@@ -171,10 +171,10 @@ function joinStep(cluster: Cluster, node: NodeSpec): string {
   const seen = '`ichor discover` lists it once it is in maintenance mode.';
   return node.role === 'controlplane' && controlPlanes(cluster).length === 1
     ? `**Bring it back.** ${seen} \`ichor restore\` brings the cluster back from a backup; \`ichor apply\` would create an empty one.`
-    : `**Bring it back.** ${seen} ${ichor('apply --node', node)} waits for the machine, and joins it to the cluster.`;
+    : `**Bring it back.** ${seen} ${commandSnippet('apply --node', node)} waits for the machine, and joins it to the cluster.`;
 }
 
-function ichor(command: string, { name }: NodeSpec, flags = ''): string {
+function commandSnippet(command: string, { name }: NodeSpec, flags = ''): string {
   return code(`ichor ${command} ${shellWord(name)} ${flags}`.trim());
 }
 

@@ -53,11 +53,11 @@ function refuseLineBreak(text: string): void {
 /** The DHCP socket is bound to the device, because its broadcast replies must go out on the machines' network. */
 function dhcpSocket({ cluster, device }: UnitRecipe): string {
   return `[Unit]
-Description=DHCP port of the boot server of ${escaped(cluster)}
+Description=DHCP port of the boot server of ${escapeSpecifiers(cluster)}
 
 [Socket]
 ListenDatagram=0.0.0.0:67
-BindToDevice=${escaped(device)}
+BindToDevice=${escapeSpecifiers(device)}
 Broadcast=yes
 FileDescriptorName=dhcp
 Service=ichor-netboot.service
@@ -68,7 +68,7 @@ WantedBy=sockets.target`;
 
 function otherSockets({ cluster, address, httpPort }: UnitRecipe): string {
   return `[Unit]
-Description=Ports of the boot server of ${escaped(cluster)}
+Description=Ports of the boot server of ${escapeSpecifiers(cluster)}
 
 [Socket]
 ListenDatagram=${address}:4011
@@ -83,16 +83,16 @@ WantedBy=sockets.target`;
 
 function service({ cluster, command, folder, user, home }: ServiceRecipe): string {
   return `[Unit]
-Description=Boot server of ${escaped(cluster)}
+Description=Boot server of ${escapeSpecifiers(cluster)}
 Requires=ichor-netboot-dhcp.socket ichor-netboot.socket
 Wants=network-online.target time-sync.target
 After=network-online.target time-sync.target
 
 [Service]
 User=${user}
-Environment=${unitWord(`HOME=${home}`)}
-WorkingDirectory=${escaped(folder)}
-ExecStart=${command.map(unitWord).join(' ')}
+Environment=${quoteForSystemd(`HOME=${home}`)}
+WorkingDirectory=${escapeSpecifiers(folder)}
+ExecStart=${command.map(quoteForSystemd).join(' ')}
 Sockets=ichor-netboot-dhcp.socket ichor-netboot.socket
 CapabilityBoundingSet=
 NoNewPrivileges=yes
@@ -111,7 +111,7 @@ export interface WatchUnitOptions extends Pick<ServiceRecipe, 'command' | 'folde
 /** Renders the systemd unit for `ichor watch`. The home directory stays writable, because it holds the locks shared with the user's commands. */
 export function renderWatchUnit({ command, folder, user, variables }: WatchUnitOptions): string {
   for (const text of [...command, folder, user, ...variables]) refuseLineBreak(text);
-  const quoted = (text: string): string => `"${escaped(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
+  const quoted = (text: string): string => `"${escapeSpecifiers(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
   return `# Save as /etc/systemd/system/ichor-watch.service, then: systemctl enable --now ichor-watch
 # Secrets, such as SOPS_AGE_KEY, go into /etc/ichor/watch.env, with mode 0600.
 [Unit]
@@ -123,8 +123,8 @@ After=network-online.target time-sync.target
 User=${user}
 ${variables.map((variable) => `Environment=${quoted(variable)}`).join('\n')}
 EnvironmentFile=-/etc/ichor/watch.env
-WorkingDirectory=${escaped(folder)}
-ExecStart=${command.map(unitWord).join(' ')}
+WorkingDirectory=${escapeSpecifiers(folder)}
+ExecStart=${command.map(quoteForSystemd).join(' ')}
 Restart=always
 RestartSec=10
 # A run that is stopped puts back what it has changed for a while.
@@ -147,12 +147,12 @@ WantedBy=multi-user.target`;
 }
 
 /** Escapes `%`, which starts a systemd specifier. */
-function escaped(text: string): string {
+function escapeSpecifiers(text: string): string {
   return text.replaceAll('%', '%%');
 }
 
 /** Quotes a word for systemd, which interprets C-style escapes, `%` specifiers and `$` variables. */
-function unitWord(text: string): string {
+function quoteForSystemd(text: string): string {
   const plain = text.replaceAll('%', '%%').replaceAll('$', '$$$$');
   return /^[\w@%+=:,./$-]+$/.test(plain) ? plain : `"${plain.replaceAll(/["\\]/g, String.raw`\$&`)}"`;
 }

@@ -16,7 +16,7 @@ export function renderTable(header: readonly string[], rows: readonly (readonly 
 }
 
 /** Longer cells are wrapped, since a single long cell would push the last columns of every row off the screen. */
-const LONGEST_CELL = 100;
+const MAX_CELL_WIDTH = 100;
 const MIN_WRAPPED_WIDTH = 60;
 
 /** Like `renderTable`, but wraps long cells within their column. The terminal wraps the last column. */
@@ -24,7 +24,7 @@ export function renderProseTable(header: readonly string[], rows: readonly (read
   const widths = header.map((_, column) =>
     Math.max(
       MIN_WRAPPED_WIDTH,
-      ...rows.map((row) => textWidth(row[column] ?? '')).filter((width) => width <= LONGEST_CELL),
+      ...rows.map((row) => textWidth(row[column] ?? '')).filter((width) => width <= MAX_CELL_WIDTH),
     ),
   );
   const lines = rows.flatMap((row) => {

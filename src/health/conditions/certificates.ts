@@ -19,20 +19,20 @@ export const certificates: HealthCheck = {
       const unsigned = [
         ...new Set(requests.filter(isUnsigned).map((request) => text(map(request, 'spec'), 'username') ?? '')),
       ];
-      const late = issued.flatMap((certificate) => {
+      const unreadyCertificates = issued.flatMap((certificate) => {
         const state = stateOf(certificate);
         const { namespace = 'default', name } = certificate.metadata;
         return state.kind === 'current' ? [] : [`Certificate ${namespace}/${name}: ${state.why}`];
       });
       if (unsigned.length + issued.length === 0)
         return skipped('no kubelet is waiting for a certificate, and cert-manager is not installed');
-      const evidence = [...unsigned.map((user) => `${user} waits for a serving certificate`), ...late];
+      const evidence = [...unsigned.map((user) => `${user} waits for a serving certificate`), ...unreadyCertificates];
       if (unsigned.length > 0)
         return waiting(
           `nothing has approved the serving certificate of ${unsigned.map((user) => user.replace('system:node:', '')).join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` installs an approver`,
           evidence,
         );
-      const [first] = late;
+      const [first] = unreadyCertificates;
       if (first !== undefined)
         return waiting(`${first} (\`kubectl describe certificates -A\` shows details)`, evidence);
       return succeeded(`${issued.length} of ${issued.length} are ready`, evidence);

@@ -30,7 +30,7 @@ export const diskPressure: HealthCheck = {
       const pulled = await session.events({ reason: 'Pulled' }, options);
       const longhorn = await session.longhornNodes(options);
       const cases = await Promise.all(
-        full.map(async (node): Promise<FullNode> => {
+        full.map(async (node): Promise<LowDiskNode> => {
           const ephemeralBytes = await readEphemeral(input, node);
           return {
             node,
@@ -47,7 +47,7 @@ export const diskPressure: HealthCheck = {
         (left, right) => Number(hasDiskPressure(right.node)) - Number(hasDiskPressure(left.node)),
       );
       const evidence = worst.flatMap(describeEventChain);
-      const [first = ''] = worst.map(messageOf);
+      const [first = ''] = worst.map(describeDiskPressure);
       const message = withMore(first, worst.length);
       return worst.some(({ node }) => hasDiskPressure(node)) ? failed(message, evidence) : waiting(message, evidence);
     }),
@@ -75,7 +75,7 @@ function byCount(left: KubernetesEvent, right: KubernetesEvent): number {
   return right.count - left.count;
 }
 
-interface FullNode {
+interface LowDiskNode {
   readonly node: KubernetesNode;
   readonly evictions: readonly KubernetesEvent[];
   /** The failing pull that was started most often on this node. */
@@ -100,7 +100,7 @@ async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<
   return volume === undefined || volume.sizeBytes === 0 ? undefined : BigInt(volume.sizeBytes);
 }
 
-function messageOf(full: FullNode): string {
+function describeDiskPressure(full: LowDiskNode): string {
   const { node, pull, longhorn } = full;
   const state = hasDiskPressure(node) ? 'has DiskPressure' : 'was low on disk within the last hour';
   const during = pull === undefined ? '' : ` while it pulls ${imageOf(pull)}, attempted ${pull.count} times`;
@@ -108,7 +108,7 @@ function messageOf(full: FullNode): string {
   return `${node.name} ${state}${during}${storage}: ${remedyOf(full)}`;
 }
 
-function remedyOf({ pull, ephemeralBytes }: FullNode): string {
+function remedyOf({ pull, ephemeralBytes }: LowDiskNode): string {
   if (pull !== undefined) {
     const room =
       ephemeralBytes === undefined
@@ -120,11 +120,11 @@ function remedyOf({ pull, ephemeralBytes }: FullNode): string {
   return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var`;
 }
 
-function describeEventChain({ node, evictions, pull, longhorn }: FullNode): readonly string[] {
+function describeEventChain({ node, evictions, pull, longhorn }: LowDiskNode): readonly string[] {
   const pressure = node.conditions.find(({ type, status }) => type === 'DiskPressure' && status === 'True');
   const lines = [
-    ...(pull === undefined ? [] : [`${pull.message}, ${timesOf(pull)}`]),
-    ...evictions.map((event) => `${event.reason}, ${timesOf(event)}: ${event.message}`),
+    ...(pull === undefined ? [] : [`${pull.message}, ${describeOccurrences(pull)}`]),
+    ...evictions.map((event) => `${event.reason}, ${describeOccurrences(event)}: ${event.message}`),
     ...(pressure === undefined ? [] : [`DiskPressure: ${pressure.message}`]),
     ...(longhorn?.conditions ?? [])
       .filter(({ type, status }) => type === 'Ready' && status !== 'True')
@@ -138,7 +138,7 @@ function unreadyDisks(longhorn: LonghornNode | undefined): readonly string[] {
   return (longhorn?.disks ?? []).filter(({ conditions }) => !isTrue(conditions, 'Ready')).map(({ path }) => path);
 }
 
-function timesOf({ count, at }: KubernetesEvent): string {
+function describeOccurrences({ count, at }: KubernetesEvent): string {
   return `${plural(count, 'once', `${count} times`)}, last at ${at}`;
 }
 

@@ -1,7 +1,7 @@
 /** EPHEMERAL is at least as large as on the smallest supported install disk. */
 import { INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import type { HealthCheck } from '../check.ts';
-import { everyNode } from '../every-node.ts';
+import { checkEveryNode } from '../every-node.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 
@@ -14,7 +14,7 @@ export const diskSizes: HealthCheck = {
   title: 'all nodes have enough disk space',
   stage: 'talos-api',
   check: (input) =>
-    everyNode(input, input.nodes, async (node) => {
+    checkEveryNode(input, input.nodes, async (node) => {
       if (node.spec.platform === 'container') return undefined;
       const volume = await readOne(node.session, volumeStatusKind, 'EPHEMERAL', { signal: input.signal });
       const size = volume?.sizeBytes ?? 0;

@@ -21,7 +21,7 @@ export const endpoint: HealthCheck = {
       if (input.openEndpoint === undefined) return skipped('not asked');
       if (own.target.host === host) return succeeded(`${host} is itself a control plane, and answers`);
       const isVip = host === input.cluster.network.vip;
-      const holders = isVip ? await holdersOf(host, input) : [];
+      const holders = isVip ? await findAddressHolders(host, input) : [];
       const evidence = holders.map((name) => `${name}: has the address ${host}`);
       if (isVip && holders.length === 0)
         return waiting(
@@ -34,25 +34,25 @@ export const endpoint: HealthCheck = {
           evidence,
         );
       const session = input.openEndpoint();
-      const held = holders[0] === undefined ? '' : `, held by ${holders[0]},`;
+      const holderClause = holders[0] === undefined ? '' : `, held by ${holders[0]},`;
       try {
         await session.ready({ signal: input.signal });
-        const balancer = await balancerOf(input);
+        const balancer = await readBalancerIfThorough(input);
         const problems = balancer === undefined ? [] : balancerProblems(balancer);
         if (problems.length > 0)
           return waiting(`${host} answers on ${port}, and ${problems.join('; ')}. ${BALANCER_HINT}`, evidence);
         if (balancer !== undefined)
           return succeeded(`${host} answers on ${port}, and forwards to ${balancer.reached.join(', ')}`, evidence);
-        return succeeded(`${host}${held} answers on ${port}`, evidence);
+        return succeeded(`${host}${holderClause} answers on ${port}`, evidence);
       } catch (reason) {
         input.signal.throwIfAborted();
-        const behind = `the API server of ${own.target.host} does answer`;
+        const directAnswerText = `the API server of ${own.target.host} does answer`;
         const hint = isVip
           ? ''
           : `; check that ${outside ?? 'the machine at that address'} forwards to the control planes`;
-        const message = `${host}${held} does not answer on ${port}: ${messageOf(reason)}; ${behind}${hint}`;
+        const message = `${host}${holderClause} does not answer on ${port}: ${messageOf(reason)}; ${directAnswerText}${hint}`;
         const isWrongPort = isVip && port !== own.target.port;
-        return { ...(isWrongPort ? failed : waiting)(message, evidence), failure: failureOf(reason) };
+        return { ...(isWrongPort ? failed : waiting)(message, evidence), failure: classifyClientFailure(reason) };
       } finally {
         session.close();
       }
@@ -67,7 +67,7 @@ const FAILURES: readonly (readonly [RegExp, ClientFailure])[] = [
 ];
 
 /** Classifies by the Node.js error code. An error built from a server reply has no cause. */
-function failureOf(reason: unknown): ClientFailure {
+function classifyClientFailure(reason: unknown): ClientFailure {
   const cause = reason instanceof Error ? reason.cause : undefined;
   if (cause === undefined) return 'answer';
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : messageOf(cause);
@@ -75,12 +75,12 @@ function failureOf(reason: unknown): ClientFailure {
 }
 
 /** Reads the load balancer's backends, but only in a thorough check. While a run waits for nodes, it is enough that the balancer answers. */
-function balancerOf({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerReport | undefined> {
+function readBalancerIfThorough({ nodes, readBalancer, isThorough }: HealthInput): Promise<BalancerReport | undefined> {
   const open = nodes.flatMap((node) => (node.kind === 'open' ? [[node.spec.name, node.address] as const] : []));
   return isThorough === true && readBalancer !== undefined ? readBalancer(new Map(open)) : Promise.resolve(undefined);
 }
 
-async function holdersOf(address: string, { nodes, signal }: HealthInput): Promise<readonly string[]> {
+async function findAddressHolders(address: string, { nodes, signal }: HealthInput): Promise<readonly string[]> {
   const found = await Promise.all(
     nodes.map(async (node) => {
       if (node.kind === 'closed' || node.spec.role !== 'controlplane') return [];

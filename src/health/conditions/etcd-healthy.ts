@@ -1,6 +1,6 @@
 /** The etcd service runs and reports healthy on every control plane. */
 import type { HealthCheck } from '../check.ts';
-import { controlPlaneNodes, everyNode } from '../every-node.ts';
+import { controlPlaneNodes, checkEveryNode } from '../every-node.ts';
 
 /** The answer of a learner to a request that needs a voter: `etcdserver: rpc not supported for learner`. */
 const LEARNER_REFUSAL = 'not supported for learner';
@@ -9,9 +9,9 @@ export const etcdHealthy: HealthCheck = {
   name: 'etcd-healthy',
   title: 'etcd is healthy',
   stage: 'talos-api',
-  isBasis: true,
+  isPrerequisite: true,
   check: (input) =>
-    everyNode(input, controlPlaneNodes(input), async (node) => {
+    checkEveryNode(input, controlPlaneNodes(input), async (node) => {
       const services = await node.session.serviceList({ signal: input.signal });
       const etcd = services.find((service) => service.id === 'etcd');
       if (etcd === undefined) return 'there is no etcd service';

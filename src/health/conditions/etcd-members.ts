@@ -10,7 +10,7 @@ import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { EtcdMember } from '../../talos-api/port.ts';
 import {
   failed,
-  notAsked,
+  notChecked,
   succeeded,
   type HealthCheck,
   type HealthInput,
@@ -31,7 +31,7 @@ async function check(input: HealthInput): Promise<Verdict> {
   const planes = controlPlaneNodes(input);
   const nodes = planes.filter(({ kind }) => kind === 'open');
   // Members cannot be listed without quorum.
-  if (nodes.length <= planes.length / 2) return notAsked(TALOS_API_CONDITION_TITLE);
+  if (nodes.length <= planes.length / 2) return notChecked(TALOS_API_CONDITION_TITLE);
   const answers = await askEach(input, nodes, (node) => membersOn(node, input.signal));
   const lists: (readonly EtcdMember[])[] = [];
   for (const answer of answers) {
@@ -52,9 +52,9 @@ async function check(input: HealthInput): Promise<Verdict> {
       `${answers[0]?.node.spec.name} and ${answers[separateIndex]?.node.spec.name} belong to separate etcd clusters; \`ichor plan\` says which one to keep`,
       evidence,
     );
-  if (lists.some((list) => keyOf(list) !== keyOf(first)))
+  if (lists.some((list) => memberListKey(list) !== memberListKey(first)))
     return failed('the control planes disagree about who is a member', evidence);
-  return judge(input, first, evidence);
+  return compareMembersWithSpec(input, first, evidence);
 }
 
 /** Lists the etcd members that this node knows. Returns `learner` for a learner, since learners refuse that call. */
@@ -69,7 +69,11 @@ async function membersOn({ session }: OpenNode, signal: AbortSignal): Promise<re
   }
 }
 
-function judge(input: HealthInput, members: readonly EtcdMember[], evidence: readonly string[]): Verdict {
+function compareMembersWithSpec(
+  input: HealthInput,
+  members: readonly EtcdMember[],
+  evidence: readonly string[],
+): Verdict {
   const planes = controlPlaneNodes(input);
   const learner = members.find((member) => member.isLearner);
   if (learner) return failed(`${learner.hostname || 'a member that has not started'} is a learner`, evidence);
@@ -90,7 +94,7 @@ function judge(input: HealthInput, members: readonly EtcdMember[], evidence: rea
   return succeeded(counted(members.length, 'voter'), evidence);
 }
 
-function keyOf(members: readonly EtcdMember[]): string {
+function memberListKey(members: readonly EtcdMember[]): string {
   return members
     .map((member) => `${member.id}/${member.hostname}/${member.isLearner}`)
     .toSorted()

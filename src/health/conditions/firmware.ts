@@ -21,7 +21,9 @@ export function firmware(nodes: NodeReaders): HealthCheck {
         findMissingFirmware(await nodes.readerOf(node).kernelLog()),
       );
       const missing = answers.flatMap((answer) =>
-        answer.kind === 'asked' ? answer.value.map((found) => `${answer.node.spec.name}: ${textOf(found)}`) : [],
+        answer.kind === 'asked'
+          ? answer.value.map((found) => `${answer.node.spec.name}: ${describeMissingFirmware(found)}`)
+          : [],
       );
       const verdict = combineNodeAnswers(
         answers.map((answer) => (answer.kind === 'asked' ? { ...answer, value: undefined } : answer)),
@@ -33,7 +35,7 @@ export function firmware(nodes: NodeReaders): HealthCheck {
   };
 }
 
-function textOf({ device = 'the kernel', file, extension }: MissingFirmware): string {
+function describeMissingFirmware({ device = 'the kernel', file, extension }: MissingFirmware): string {
   const owner = extension === undefined ? 'no official extension is known to have it' : `extension ${extension} has it`;
   return `${device} asked for ${file}: ${owner}`;
 }

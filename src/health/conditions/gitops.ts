@@ -37,9 +37,9 @@ export const gitOps: HealthCheck = {
           : { text: `${text}: ${state.why}`, isLate: true };
       });
       const evidence = seen.map(({ text }) => text);
-      const late = seen.filter(({ isLate }) => isLate === true);
-      const [first] = late;
+      const unsyncedObjects = seen.filter(({ isLate }) => isLate === true);
+      const [first] = unsyncedObjects;
       if (first === undefined) return succeeded(`${found.length} of ${found.length} in sync`, evidence);
-      return waiting(`${late.length} of ${found.length} not in sync: ${first.text}`, evidence);
+      return waiting(`${unsyncedObjects.length} of ${found.length} not in sync: ${first.text}`, evidence);
     }),
 };

@@ -6,7 +6,7 @@ import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 
 /** The Cilium and MetalLB annotations that pin a Service's address, like the deprecated `loadBalancerIP` field. */
-const PINS = [
+const ADDRESS_PIN_ANNOTATIONS = [
   'lbipam.cilium.io/ips',
   'io.cilium/lb-ipam-ips',
   'metallb.io/loadBalancerIPs',
@@ -28,7 +28,7 @@ export const ingress: HealthCheck = {
       if (balanced.length + gateways.length === 0) return skipped('no LoadBalancer service and no Gateway');
       const seen = [...balanced.map(serviceState), ...gateways.map(gatewayState)];
       const evidence = seen.map(({ line }) => line);
-      const trouble = seen.find(({ isLate }) => isLate);
+      const trouble = seen.find(({ isPending }) => isPending);
       if (trouble === undefined) return succeeded(`${seen.length} of ${seen.length} have an address`, evidence);
       return waiting(`${trouble.line} (\`kubectl get services,gateways -A\` shows them)`, evidence);
     }),
@@ -36,7 +36,7 @@ export const ingress: HealthCheck = {
 
 interface AddressReport {
   readonly line: string;
-  readonly isLate: boolean;
+  readonly isPending: boolean;
 }
 
 function serviceState(service: LiveObject): AddressReport {
@@ -45,14 +45,15 @@ function serviceState(service: LiveObject): AddressReport {
     (entry) => text(entry, 'ip') ?? text(entry, 'hostname') ?? [],
   );
   const { annotations = {} } = service.metadata;
-  const pinned = [text(map(service, 'spec'), 'loadBalancerIP'), ...PINS.map((key) => annotations[key])].flatMap(
-    (value) => value?.split(',').map((part) => part.trim()) ?? [],
-  );
-  if (addresses.length === 0) return { line: `${name} has no address`, isLate: true };
+  const pinned = [
+    text(map(service, 'spec'), 'loadBalancerIP'),
+    ...ADDRESS_PIN_ANNOTATIONS.map((key) => annotations[key]),
+  ].flatMap((value) => value?.split(',').map((part) => part.trim()) ?? []);
+  if (addresses.length === 0) return { line: `${name} has no address`, isPending: true };
   const missing = pinned.filter((address) => !addresses.includes(address));
   if (missing.length > 0)
-    return { line: `${name} has ${addresses.join(', ')} but should have ${missing.join(', ')}`, isLate: true };
-  return { line: `${name} has ${addresses.join(', ')}`, isLate: false };
+    return { line: `${name} has ${addresses.join(', ')} but should have ${missing.join(', ')}`, isPending: true };
+  return { line: `${name} has ${addresses.join(', ')}`, isPending: false };
 }
 
 function gatewayState(gateway: LiveObject): AddressReport {
@@ -60,7 +61,7 @@ function gatewayState(gateway: LiveObject): AddressReport {
   const isProgrammed = conditions.some(({ type, status }) => type === 'Programmed' && status === 'True');
   const state = stateOf(gateway);
   const why = state.kind === 'current' ? 'not programmed yet' : state.why;
-  return { line: `Gateway ${namespacedName(gateway)}: ${isProgrammed ? 'programmed' : why}`, isLate: !isProgrammed };
+  return { line: `Gateway ${namespacedName(gateway)}: ${isProgrammed ? 'programmed' : why}`, isPending: !isProgrammed };
 }
 
 function namespacedName({ metadata: { namespace, name } }: LiveObject): string {

@@ -6,7 +6,7 @@ export const kubernetesApi: HealthCheck = {
   name: 'kubernetes-api',
   title: 'Kubernetes API is ready',
   stage: 'kubernetes-api',
-  isBasis: true,
+  isPrerequisite: true,
   async check(input) {
     if (input.kubernetes.kind === 'closed') return failed(input.kubernetes.why);
     const { session } = input.kubernetes;

@@ -36,13 +36,17 @@ export const noDiagnostics: HealthCheck = {
   },
 };
 
-interface Found {
+interface ReportedProblem {
   readonly node: string;
   readonly problem: NodeProblem;
 }
 
 /** Reports each cause once, with all affected nodes. A label problem does not fail a run, and runs do not wait for an etcd alarm to clear. */
-function verdictOf({ node, problem }: Found, all: readonly Found[], evidence: readonly string[]): Verdict {
+function verdictOf(
+  { node, problem }: ReportedProblem,
+  all: readonly ReportedProblem[],
+  evidence: readonly string[],
+): Verdict {
   const alike = all.filter((other) => other.problem.message === problem.message).map((other) => other.node);
   const nodes = alike.length > 3 ? `${node} and ${alike.length - 1} other nodes` : alike.join(', ');
   const more = all.length === alike.length ? '' : ` (and ${all.length - alike.length} more)`;

@@ -15,7 +15,7 @@ export const nodesReady: HealthCheck = {
       const all = nodes.filter((node) => !isTrue(node.conditions, 'Ready'));
       const unready = all.filter(({ name }) => !silent.includes(name));
       const evidence = nodes.map(
-        (node) => `${node.name}: ${isTrue(node.conditions, 'Ready') ? 'Ready' : reasonOf(node)}`,
+        (node) => `${node.name}: ${isTrue(node.conditions, 'Ready') ? 'Ready' : notReadyReason(node)}`,
       );
       const [first] = unready;
       if (first === undefined && all.length > 0) return undecided(silent, input.nodes.length, evidence);
@@ -32,15 +32,15 @@ export const nodesReady: HealthCheck = {
       }
       return cni.kind === 'none' && unready.every(waitsForCni)
         ? failed(`${unready.length} of ${nodes.length} nodes wait for their CNI: \`ichor apply\` installs it`, evidence)
-        : failed(`${first.name}: ${reasonOf(first)}`, evidence);
+        : failed(`${first.name}: ${notReadyReason(first)}`, evidence);
     }),
 };
 
-function reasonOf(node: KubernetesNode): string {
+function notReadyReason(node: KubernetesNode): string {
   const condition = node.conditions.find((candidate) => candidate.type === 'Ready');
   return condition?.message || condition?.reason || 'no Ready condition yet';
 }
 
 function waitsForCni(node: KubernetesNode): boolean {
-  return /NetworkPluginNotReady|cni plugin not initialized|cni config uninitialized/i.test(reasonOf(node));
+  return /NetworkPluginNotReady|cni plugin not initialized|cni config uninitialized/i.test(notReadyReason(node));
 }

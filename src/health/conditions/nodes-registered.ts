@@ -12,16 +12,16 @@ export const nodesRegistered: HealthCheck = {
   check: (input) =>
     askKubernetes(input, async (session) => {
       const nodes = await session.nodes({ signal: input.signal });
-      const isOf = (name: string, ips: readonly string[]) => (spec: (typeof input.cluster.nodes)[number]) =>
+      const matchesNode = (name: string, ips: readonly string[]) => (spec: (typeof input.cluster.nodes)[number]) =>
         spec.name === name || ips.includes(wantedIp(spec) ?? '');
       const missing = input.cluster.nodes
-        .filter((spec) => !nodes.some((node) => isOf(node.name, node.internalIps)(spec)))
+        .filter((spec) => !nodes.some((node) => matchesNode(node.name, node.internalIps)(spec)))
         .map((spec) => spec.name);
       const silent = unreachableNames(input.nodes);
-      const late = missing.filter((name) => !silent.includes(name));
-      if (late.length > 0) return failed(`not registered: ${late.join(', ')}`);
+      const unregisteredNames = missing.filter((name) => !silent.includes(name));
+      if (unregisteredNames.length > 0) return failed(`not registered: ${unregisteredNames.join(', ')}`);
       const unlisted = nodes
-        .filter((node) => !input.cluster.nodes.some(isOf(node.name, node.internalIps)))
+        .filter((node) => !input.cluster.nodes.some(matchesNode(node.name, node.internalIps)))
         .map((node) => node.name);
       if (unlisted.length > 0) return failedPermanently(`not in the file: ${unlisted.join(', ')}`, unlisted);
       if (missing.length > 0) return undecided(silent, input.nodes.length, []);

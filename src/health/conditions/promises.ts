@@ -34,7 +34,7 @@ export interface ExpectedCapability {
 }
 
 /** A probe's answer and its origin: a node or the cluster. */
-interface Answered {
+interface LocatedAnswer {
   readonly place: string;
   readonly answer: ProbeAnswer;
 }
@@ -51,11 +51,14 @@ export function capabilityCheck(
     async check(input) {
       // A separate condition reports an unreachable Kubernetes API.
       const isAskable = (probe: Probe): boolean => input.kubernetes.kind === 'open' || !needsKubernetes(probe);
-      const asked = capability.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
-      const perNode = await Promise.all(asked.map((node) => runNodeProbes(node, input, { nodes, cluster })));
-      const shared = asked[0]?.probes.filter(isClusterProbe) ?? [];
+      const probesPerNode = capability.nodes.map(({ spec, probes }) => ({ spec, probes: probes.filter(isAskable) }));
+      const perNode = await Promise.all(probesPerNode.map((node) => runNodeProbes(node, input, { nodes, cluster })));
+      const shared = probesPerNode[0]?.probes.filter(isClusterProbe) ?? [];
       const ofCluster = await Promise.all(
-        shared.map(async (probe): Promise<Answered> => ({ place: 'cluster', answer: await askCluster(probe, input) })),
+        shared.map(async (probe): Promise<LocatedAnswer> => ({
+          place: 'cluster',
+          answer: await askCluster(probe, input),
+        })),
       );
       const silent = input.nodes.filter(
         ({ kind, spec }) => kind === 'closed' && capability.nodes.some((node) => node.spec.name === spec.name),
@@ -90,20 +93,20 @@ async function runNodeProbes(
   { spec, probes }: ExpectedCapability['nodes'][number],
   input: HealthInput,
   { nodes, cluster }: ProbeContext,
-): Promise<readonly Answered[]> {
+): Promise<readonly LocatedAnswer[]> {
   const node = input.nodes.find((candidate) => candidate.spec.name === spec.name);
   const own = probes.filter((probe) => !isClusterProbe(probe) && isWanted(probe, spec));
-  const answered = (answer: ProbeAnswer): Answered => ({ place: spec.name, answer });
+  const answered = (answer: ProbeAnswer): LocatedAnswer => ({ place: spec.name, answer });
   // A separate condition reports an unreachable node.
   if (node === undefined || node.kind === 'closed') return [];
-  const asked = {
+  const probeTarget = {
     reader: nodes.readerOf(node),
     kubernetesNode: () => cluster.nodeOf(node),
     configMap: cluster.configMap,
   };
   return Promise.all(
     own.map(async (probe) =>
-      answered(isNodeProbe(probe) ? await askNode(probe, asked, input.signal) : unseen(describeProbe(probe))),
+      answered(isNodeProbe(probe) ? await askNode(probe, probeTarget, input.signal) : unseen(describeProbe(probe))),
     ),
   );
 }
@@ -120,11 +123,15 @@ function isWanted(probe: Probe, { image, patches }: NodeSpec): boolean {
   return true;
 }
 
-function verdictOf(answers: readonly Answered[], nodeCount: number, silent: readonly string[]): Verdict {
-  const of = (kind: ProbeAnswer['kind']): readonly string[] =>
+function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent: readonly string[]): Verdict {
+  const linesOfKind = (kind: ProbeAnswer['kind']): readonly string[] =>
     answers.filter(({ answer }) => answer.kind === kind).map(({ place, answer }) => `${place}: ${answer.text}`);
-  const [failures, pending, unverifiable] = [of('fails'), of('waits'), [...new Set(of('unseen'))]];
-  const evidence = [...failures, ...pending, ...of('holds'), ...unverifiable];
+  const [failures, pending, unverifiable] = [
+    linesOfKind('fails'),
+    linesOfKind('waits'),
+    [...new Set(linesOfKind('unseen'))],
+  ];
+  const evidence = [...failures, ...pending, ...linesOfKind('holds'), ...unverifiable];
   const [first] = failures;
   if (first !== undefined) return failed(withMore(first, failures.length), evidence);
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);
@@ -132,7 +139,7 @@ function verdictOf(answers: readonly Answered[], nodeCount: number, silent: read
   if (later !== undefined) return waiting(withMore(later, pending.length), evidence);
   const whole = `${nodeCount} of ${nodeCount} nodes`;
   // Probes that Ichor cannot verify are reported, but do not count as passed.
-  if (of('holds').length === 0)
+  if (linesOfKind('holds').length === 0)
     return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
   return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot verify every requirement`, evidence);
 }

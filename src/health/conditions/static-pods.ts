@@ -1,6 +1,6 @@
 /** Each control plane reports that its Kubernetes static pods run. */
 import type { HealthCheck } from '../check.ts';
-import { controlPlaneNodes, everyNode } from '../every-node.ts';
+import { controlPlaneNodes, checkEveryNode } from '../every-node.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { staticPodStatusKind } from '../../talos-api/resources/kubernetes.ts';
 
@@ -11,7 +11,7 @@ export const staticPods: HealthCheck = {
   title: 'control plane static pods run',
   stage: 'kubernetes-api',
   check: (input) =>
-    everyNode(input, controlPlaneNodes(input), async (node) => {
+    checkEveryNode(input, controlPlaneNodes(input), async (node) => {
       const pods = await readAll(node.session, staticPodStatusKind, { signal: input.signal });
       const problems = CONTROL_PLANE_COMPONENTS.flatMap((component) => {
         const pod = pods.find(({ id }) => id.startsWith(`kube-system/${component}`));

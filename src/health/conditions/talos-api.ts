@@ -9,7 +9,7 @@ export const talosApi: HealthCheck = {
   name: 'talos-api',
   title: TALOS_API_CONDITION_TITLE,
   stage: 'talos-api',
-  isBasis: true,
+  isPrerequisite: true,
   async check(input) {
     // Any request would test the API. Read the machine status, since another condition needs it anyway.
     const answers = await askEach(input, input.nodes, ({ session }) =>

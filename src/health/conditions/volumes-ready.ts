@@ -1,7 +1,7 @@
 /** Every configured volume is ready, and user volumes are also mounted. */
 import type { NodeSpec } from '../../spec/model.ts';
 import { skipped, type HealthCheck, type OpenNode } from '../check.ts';
-import { everyNode } from '../every-node.ts';
+import { checkEveryNode } from '../every-node.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { mountStatusKind, volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 
@@ -14,7 +14,7 @@ export const volumesReady: HealthCheck = {
   check: (input) => {
     const nodes = input.nodes.filter(({ spec }) => spec.platform !== 'container');
     if (nodes.length === 0) return Promise.resolve(skipped('containers have directories instead of volumes'));
-    return everyNode(input, nodes, (node) => problemOf(node, input.signal));
+    return checkEveryNode(input, nodes, (node) => problemOf(node, input.signal));
   },
 };
 

@@ -43,7 +43,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
     .toSorted((left, right) => Number(isSystem(nameOf(right))) - Number(isSystem(nameOf(left))))
     .slice(0, MAX_DRY_RUNS);
   const answers = await Promise.all([
-    ...tried.map((workload) => dryRun(source, podOf(workload), { object: titleOf(workload), by: 'dry-run' })),
+    ...tried.map((workload) => dryRun(source, dryRunPodFor(workload), { object: titleOf(workload), by: 'dry-run' })),
     ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
   ]);
   return { refusals: [...reported, ...answers.flat()] };
@@ -59,7 +59,12 @@ function lacksPods(workload: LiveObject): boolean {
 }
 
 /** Builds a pod from the workload's template, for a dry run. The pod gets an owner reference, since some policies refuse pods without one. */
-function podOf({ apiVersion, kind, metadata: { name, namespace = 'default', uid }, spec }: LiveObject): Manifest {
+function dryRunPodFor({
+  apiVersion,
+  kind,
+  metadata: { name, namespace = 'default', uid },
+  spec,
+}: LiveObject): Manifest {
   const ownerReferences = [
     { apiVersion, kind: kind === 'Deployment' ? 'ReplicaSet' : kind, name, uid, controller: true },
   ];
@@ -133,13 +138,13 @@ export async function readDenials({ list, session, signal }: KubernetesSource): 
   });
   const answers = [...Object.entries(CONTROL_PLANE_NEEDS), ...ofWorkloads].map(async ([user, needs]) => {
     const denied: string[] = [];
-    for (const need of needs) if (!(await session.isAllowed(queryOf(user, need), { signal }))) denied.push(need);
+    for (const need of needs) if (!(await session.isAllowed(accessQueryFor(user, need), { signal }))) denied.push(need);
     return denied.length === 0 ? [] : [`${user} may not ${denied.join(', ')}`];
   });
   return { denials: (await Promise.all(answers)).flat() };
 }
 
-function queryOf(user: string, need: string): AccessQuery {
+function accessQueryFor(user: string, need: string): AccessQuery {
   const [, verb = '', resource = '', group = '', subresource = ''] =
     /^(\w+) (\w+)(?:\.([^/]+))?(?:\/(\w+))?$/.exec(need) ?? [];
   const groups = user.startsWith(ACCOUNT) ? ['system:serviceaccounts', 'system:serviceaccounts:kube-system'] : [];

@@ -7,7 +7,7 @@ import { isContainer } from '../../catalog/platforms.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
-import { methodsOf, whyMiswired } from '../../observe/inventory/power.ts';
+import { powerMethodReports, whyMiswired } from '../../observe/inventory/power.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import type { HealthInput } from '../check.ts';
 import type { BackupEvidence, Evidence, NodeEvidence } from '../evidence.ts';
@@ -22,7 +22,7 @@ export interface Upkeep {
   readonly certificates: readonly Expiry[];
 }
 
-export interface Observed extends Pick<Evidence, 'conditions' | 'findings' | 'run' | 'kubernetesUpgrade'> {
+export interface ObservedState extends Pick<Evidence, 'conditions' | 'findings' | 'run' | 'kubernetesUpgrade'> {
   readonly observation: Observation;
   readonly upkeep?: Upkeep | undefined;
 }
@@ -30,7 +30,7 @@ export interface Observed extends Pick<Evidence, 'conditions' | 'findings' | 'ru
 /** Continues past failed reads, and lists them under `unread`. */
 export async function gatherBasics(
   input: HealthInput,
-  { observation, upkeep, ...observed }: Observed,
+  { observation, upkeep, ...observed }: ObservedState,
 ): Promise<Evidence> {
   const { cluster, signal } = input;
   const unread: string[] = [];
@@ -45,7 +45,7 @@ export async function gatherBasics(
     const { spec } = node;
     const { seen, conflict } = bindings.get(spec.name) ?? {};
     if (seen === undefined) return [];
-    const methods = methodsOf(seen).filter(({ method }) => method !== 'proxmox');
+    const methods = powerMethodReports(seen).filter(({ method }) => method !== 'proxmox');
     const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
     const state =
       node.kind === 'open' &&
@@ -53,7 +53,7 @@ export async function gatherBasics(
     return [
       {
         ...baseNodeEvidence(spec, seen, input.images.get(spec.name)),
-        unreported: unreportedBy(seen),
+        unreported: describeUnreportedFacts(seen),
         conflict,
         miswired,
         ...state,
@@ -113,7 +113,7 @@ function baseNodeEvidence(
 }
 
 /** Describes which facts in the `ichor status` table the node failed to report. */
-function unreportedBy({ reached, facts }: NodeObservation): readonly string[] {
+function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly string[] {
   if (reached.kind !== 'secure') return [];
   const shown = {
     'the stage': facts.stage,

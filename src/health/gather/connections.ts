@@ -3,7 +3,7 @@ import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import { queryDns } from '../../observe/probes/network-tests.ts';
 import type { NodeReadings } from '../evidence.ts';
 import type { NodeReading } from './node-state.ts';
-import { lossesIn, neighbours, silentNeighbours, stuckThroughout, tcpCounter } from './proc-net.ts';
+import { lossesIn, neighbours, silentNeighbours, findStuckConnections, tcpCounter } from './proc-net.ts';
 
 type Source = NodeReading & { readonly clock: Clock };
 
@@ -21,14 +21,14 @@ export async function readConnections(source: Source): Promise<Partial<NodeReadi
   ]);
   const after = await readProc(source, 'net/snmp');
   const rise = (counter: string): number => tcpCounter(after, counter) - tcpCounter(before, counter);
-  const isSuspect = rise('RetransSegs') > 1 || stuckThroughout(first).length > 0;
+  const isSuspect = rise('RetransSegs') > 1 || findStuckConnections(first).length > 0;
   const tables = [...first, ...(isSuspect ? await sample(source, RAPID_SAMPLING) : [])];
   const arp = await readProc(source, 'net/arp');
   return {
     dnsError: failure,
     silentNeighbours: silentNeighbours(arp),
     neighbours: neighbours(arp),
-    stuckConnections: stuckThroughout(tables),
+    stuckConnections: findStuckConnections(tables),
     losses: lossesIn(tables),
     checksumErrors: rise('InCsumErrors'),
   };

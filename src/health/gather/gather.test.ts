@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { evidenceWith, log } from '../../../test/support/doctor-evidence.ts';
-import { troubleOf } from './kubernetes.ts';
-import { notable, withTimestamps, withoutRecovered } from './log-lines.ts';
-import { lossesIn, silentNeighbours, stuckThroughout, tcpCounter } from './proc-net.ts';
+import { toTroubledPod } from './kubernetes.ts';
+import { notableLines, withTimestamps, withoutRecovered } from './log-lines.ts';
+import { lossesIn, silentNeighbours, findStuckConnections, tcpCounter } from './proc-net.ts';
 import { withoutSecrets } from './redact.ts';
 
 test('connections with retransmits are read from both TCP tables', () => {
@@ -11,7 +11,7 @@ test('connections with retransmits are read from both TCP tables', () => {
     1: 1500050A:A1B3 0B00050A:192B 01 00000000:00000000 00:00000000 00000000 0
     2: 0000000000000000FFFF00000B00050A:192B 0000000000000000FFFF00001500050A:9C40 01 00000A00:00000000 01:00000064 0000000A 0`;
 
-  expect(stuckThroughout([table])).toEqual([
+  expect(findStuckConnections([table])).toEqual([
     { local: '10.5.0.21', peer: '10.5.0.11', port: 2380, isOpen: false, unsentBytes: 1, retransmits: 2 },
     { local: '10.5.0.11', peer: '10.5.0.21', port: 40_000, isOpen: true, unsentBytes: 2560, retransmits: 10 },
   ]);
@@ -32,7 +32,7 @@ test.each([
     );
 
   expect(lossesIn(tables).map((loss) => loss.setbacks)).toEqual(setbacks);
-  expect(stuckThroughout(tables)).toHaveLength(stuck);
+  expect(findStuckConnections(tables)).toHaveLength(stuck);
 });
 
 test('silent neighbours are read from the ARP table, and checksum errors from the TCP counters', () => {
@@ -47,7 +47,7 @@ test.each([
   '{"ts":1780315200000.27,"err":"no"}',
   'kern: warning: [2026-06-01T12:00:00.5Z]: r8169',
 ])('the timestamp of the line %j is parsed, and the next line inherits it', (line) => {
-  expect(notable('any', withTimestamps([line, 'more'])).map(({ at }) => new Date(at).toISOString())).toEqual(
+  expect(notableLines('any', withTimestamps([line, 'more'])).map(({ at }) => new Date(at).toISOString())).toEqual(
     Array(2).fill('2026-06-01T12:00:00.000Z'),
   );
 });
@@ -87,7 +87,7 @@ test.each([
 ])('a pod that %s is judged by its age and status', (_what, seconds, status, reason) => {
   const metadata = { name: 'a', uid: '1', resourceVersion: '1', creationTimestamp: new Date(0).toISOString() };
 
-  expect(troubleOf({ apiVersion: 'v1', kind: 'Pod', metadata, status }, [], seconds * 1000)?.reason).toBe(reason);
+  expect(toTroubledPod({ apiVersion: 'v1', kind: 'Pod', metadata, status }, [], seconds * 1000)?.reason).toBe(reason);
 });
 
 test.each([

@@ -6,7 +6,7 @@ import type { KubernetesEvidence, LogLine, TroubledPod, WarningEvent } from '../
 import { isSystem, STARTING_MS } from '../object-facts.ts';
 import type { List, Plural } from './lists.ts';
 import { conditionOf, nameOf, startedAt, timeAt } from './object-fields.ts';
-import { orNone, type KubernetesReading } from './system-workloads.ts';
+import { emptyOnFailure, type KubernetesReading } from './system-workloads.ts';
 
 export interface KubernetesSource extends KubernetesReading {
   readonly now: number;
@@ -22,10 +22,10 @@ export async function readKubernetes(
   source: KubernetesSource,
 ): Promise<Pick<KubernetesEvidence, 'pods' | 'events' | 'tightBudgets'>> {
   const { now } = source;
-  const list = (plural: Plural): Promise<readonly LiveObject[]> => orNone(source, plural, source.list(plural));
+  const list = (plural: Plural): Promise<readonly LiveObject[]> => emptyOnFailure(source, plural, source.list(plural));
   const [pods, events, budgets] = await Promise.all([list('pods'), list('events'), list('poddisruptionbudgets')]);
   const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
-  const troubled = pods.flatMap((pod) => troubleOf(pod, warnings, now) ?? []).slice(0, MAX_PODS);
+  const troubled = pods.flatMap((pod) => toTroubledPod(pod, warnings, now) ?? []).slice(0, MAX_PODS);
   return {
     pods: await Promise.all(troubled.map((pod) => withLog(pod, source))),
     events: warnings,
@@ -48,7 +48,11 @@ export function warningOf(event: LiveObject, now: number): WarningEvent | undefi
 
 const STARTING = /^(Pending|Running|ContainerCreating|PodInitializing)$/;
 
-export function troubleOf(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
+export function toTroubledPod(
+  pod: LiveObject,
+  warnings: readonly WarningEvent[],
+  now: number,
+): TroubledPod | undefined {
   const phase = textAt(pod, 'status', 'phase') ?? '';
   const conditions = listAt(pod, 'status', 'conditions');
   const unmet = conditions.filter((condition) => textAt(condition, 'status') === 'False');

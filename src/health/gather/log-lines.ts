@@ -24,14 +24,14 @@ export function withTimestamps(lines: readonly string[]): readonly LogLine[] {
 const ROUTINE =
   /\[\/[\w.]+\/\w+\]|\/authz\/|"level":"(?:info|debug)"|"v":\d+[,}]|level=(?:info|debug)|\s(?:INFO|DEBUG)\b|^\w+:\s+debug:/;
 const KEPT_LINES = 100;
-const LONGEST_LINE = 1_000;
+const MAX_LINE_LENGTH = 1_000;
 
 /** The newest non-routine lines. The kernel log is not truncated, since a driver fails only once, at boot. */
-export function notable(source: string, lines: readonly LogLine[]): readonly LogLine[] {
+export function notableLines(source: string, lines: readonly LogLine[]): readonly LogLine[] {
   const kept = lines.filter(({ text }) => text.trim() !== '' && (!ROUTINE.test(text) || text.includes('"err":')));
   return kept
     .slice(source === 'kernel' ? 0 : -KEPT_LINES)
-    .map(({ at, text }) => ({ at, text: text.slice(0, LONGEST_LINE) }));
+    .map(({ at, text }) => ({ at, text: text.slice(0, MAX_LINE_LENGTH) }));
 }
 
 const CONTROLLER = /controller (starting|failed)\b.*"controller": ?"([^"]+)"/;

@@ -5,7 +5,7 @@ import type { Clock } from '../../base/system.ts';
 import { defineKind, readAll, readOne, text, texts } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { NodeReadings } from '../evidence.ts';
-import { notable, withTimestamps, withoutRecovered } from './log-lines.ts';
+import { notableLines, withTimestamps, withoutRecovered } from './log-lines.ts';
 import { readConnections, readSysctls } from './connections.ts';
 import { secretsIn } from './running-config.ts';
 import { readEach, readLinks, type NodeReading, type Readers } from './node-state.ts';
@@ -60,7 +60,7 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   // Take the node's current time from the last API call in machined's log, which the doctor has just made.
   const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
   return {
-    logs: Object.fromEntries(logs.map(([id, lines]) => [id, notable(id, withoutRecovered(lines, now))])),
+    logs: Object.fromEntries(logs.map(([id, lines]) => [id, notableLines(id, withoutRecovered(lines, now))])),
     ...optional('now', now === 0 ? undefined : now),
   };
 }

@@ -34,7 +34,7 @@ interface Socket {
 }
 
 /** The states of each socket, from successive readings of /proc/net/tcp and tcp6. */
-function historiesOf(tables: readonly string[]): readonly (readonly [Socket, ...Socket[]])[] {
+function socketHistories(tables: readonly string[]): readonly (readonly [Socket, ...Socket[]])[] {
   const sockets = tables.flatMap(rowsOf).flatMap((row) => {
     const [, local = '', remote = '', state, queues = '', , count = '0', , probes = '0'] = row;
     if (!remote.includes(':') || state === LISTEN) return [];
@@ -59,7 +59,7 @@ function isWorse(one: Socket, other: Socket): boolean {
   return (one.retransmits > 0 && other.retransmits === 0) || (one.window < SMALL_WINDOW && one.window < other.window);
 }
 
-function changesOf(history: readonly Socket[]): Omit<PacketLoss, 'peer'> {
+function countLossesAndRecoveries(history: readonly Socket[]): Omit<PacketLoss, 'peer'> {
   return {
     setbacks: history.filter((now, index) => isWorse(now, history[index - 1] ?? now)).length,
     recoveries: history.filter((now, index) => isWorse(history[index - 1] ?? now, now)).length,
@@ -67,10 +67,10 @@ function changesOf(history: readonly Socket[]): Omit<PacketLoss, 'peer'> {
 }
 
 /** The connections that were retransmitting and never recovered during sampling. */
-export function stuckThroughout(tables: readonly string[]): readonly StuckConnection[] {
-  return historiesOf(tables).flatMap((history) => {
+export function findStuckConnections(tables: readonly string[]): readonly StuckConnection[] {
+  return socketHistories(tables).flatMap((history) => {
     const { local, remote, isOpen, unsentBytes, retransmits } = history.at(-1) ?? history[0];
-    if (retransmits === 0 || changesOf(history).recoveries > 0) return [];
+    if (retransmits === 0 || countLossesAndRecoveries(history).recoveries > 0) return [];
     return {
       local: ipOf(local),
       peer: ipOf(remote),
@@ -84,8 +84,8 @@ export function stuckThroughout(tables: readonly string[]): readonly StuckConnec
 
 /** Counts only connections that lost packets and recovered. Connections blocked by a firewall or a wrong MTU never recover. */
 export function lossesIn(tables: readonly string[]): readonly PacketLoss[] {
-  const lossy = historiesOf(tables)
-    .map((history) => ({ remote: history[0].remote, ...changesOf(history) }))
+  const lossy = socketHistories(tables)
+    .map((history) => ({ remote: history[0].remote, ...countLossesAndRecoveries(history) }))
     .filter(({ setbacks, recoveries }) => setbacks > 0 && recoveries > 0);
   return [...groupBy(lossy, ({ remote }) => ipOf(remote))].map(([peer, all]) => ({
     peer,

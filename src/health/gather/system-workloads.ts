@@ -13,7 +13,7 @@ export interface KubernetesReading {
 }
 
 /** A list that cannot be read is reported, and counts as empty. */
-export function orNone<T>(
+export function emptyOnFailure<T>(
   { onUnread }: KubernetesReading,
   what: string,
   reading: Promise<readonly T[]>,
@@ -25,7 +25,7 @@ export function orNone<T>(
 }
 
 function listAll(source: KubernetesReading, apiVersion: string, plural: string): Promise<readonly LiveObject[]> {
-  return orNone(source, plural, source.session.objects.list({ apiVersion, plural }, { signal: source.signal }));
+  return emptyOnFailure(source, plural, source.session.objects.list({ apiVersion, plural }, { signal: source.signal }));
 }
 
 const namespace = 'kube-system';
@@ -34,10 +34,10 @@ const namespace = 'kube-system';
 export async function readSystemWorkloads(source: KubernetesReading): Promise<KubernetesEvidence> {
   const { session, signal } = source;
   const [nodes, requests, deployments, daemonSets, apis] = await Promise.all([
-    orNone(source, 'Nodes', session.nodes({ signal })),
+    emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
     listAll(source, 'certificates.k8s.io/v1', 'certificatesigningrequests'),
-    orNone(source, 'deployments', session.deployments({ namespace }, { signal })),
-    orNone(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
+    emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
+    emptyOnFailure(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
   ]);
   const cilium = daemonSets.some(({ name }) => name === 'cilium')
@@ -53,14 +53,14 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
     pods: [],
     events: [],
     tightBudgets: [],
-    pendingCertificates: requests.flatMap((request) => pendingOf(request) ?? []),
+    pendingCertificates: requests.flatMap((request) => toPendingCertificate(request) ?? []),
     workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
     ciliumReplacesKubeProxy: /^(true|strict)$/.test(cilium?.data['kube-proxy-replacement'] ?? ''),
-    unavailableApis: apis.flatMap((api) => unavailableOf(api) ?? []),
+    unavailableApis: apis.flatMap((api) => toUnavailableApi(api) ?? []),
   };
 }
 
-function pendingOf(request: LiveObject): KubernetesEvidence['pendingCertificates'][number] | undefined {
+function toPendingCertificate(request: LiveObject): KubernetesEvidence['pendingCertificates'][number] | undefined {
   const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
   if (node === undefined || listAt(request, 'status', 'conditions').length > 0) return undefined;
   return { name: request.metadata.name, signer: textAt(request, 'spec', 'signerName') ?? '', node };
@@ -72,7 +72,7 @@ export function serviceIn(holder: unknown): string | undefined {
   return name && `${textAt(holder, 'service', 'namespace')}/${name}`;
 }
 
-function unavailableOf(api: LiveObject): UnavailableApi | undefined {
+function toUnavailableApi(api: LiveObject): UnavailableApi | undefined {
   const [condition, service] = [conditionOf(api, 'Available'), serviceIn(api['spec'])];
   if (service === undefined || textAt(condition, 'status') !== 'False') return undefined;
   const [reason = '', message = ''] = [textAt(condition, 'reason'), textAt(condition, 'message')];

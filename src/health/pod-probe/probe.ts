@@ -22,7 +22,7 @@ export interface Probe extends ProbeSpec {
 export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
   const objects = new ProbeObjects(probe.server, probe.name, probe.signal);
   try {
-    return await test(probe, objects);
+    return await runNetworkTests(probe, objects);
   } catch (reason) {
     probe.signal.throwIfAborted();
     return probe.nodes.map((node) => ({ kind: 'untested', node, why: refusalText(messageOf(reason)) }));
@@ -31,7 +31,7 @@ export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
   }
 }
 
-async function test(probe: Probe, objects: ProbeObjects): Promise<readonly ProbeResult[]> {
+async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<readonly ProbeResult[]> {
   await objects.create(ownerJob(probe));
   await objects.create(openPolicy(probe));
   const serviceIp = textAt(await objects.create(serverService(probe)), 'spec', 'clusterIP') ?? '';
@@ -52,7 +52,7 @@ async function test(probe: Probe, objects: ProbeObjects): Promise<readonly Probe
   );
   const events = await objects.events();
   return [
-    ...servers.filter((pod) => !isServing(pod)).map((pod) => notRun(pod, events)),
+    ...servers.filter((pod) => !isServing(pod)).map((pod) => notRunResult(pod, events)),
     ...clients.map((pod, index): ProbeResult =>
       hasVerdict(pod)
         ? {
@@ -61,7 +61,7 @@ async function test(probe: Probe, objects: ProbeObjects): Promise<readonly Probe
             peers: peersOf(serving, index).map(({ node }) => node),
             failed: failuresOf(pod),
           }
-        : notRun(pod, events),
+        : notRunResult(pod, events),
     ),
   ];
 }
@@ -93,7 +93,7 @@ async function runPods(
   await Promise.allSettled(creations);
   let pods = await Promise.all(creations);
   const until = monotonic(clock) + ROUND_MS;
-  while (!pods.every((pod) => isDone(pod) || hasGivenUp(pod)) && monotonic(clock) < until) {
+  while (!pods.every((pod) => isDone(pod) || hasPodFailed(pod)) && monotonic(clock) < until) {
     await sleep(clock, POLL_MS, signal);
     const live = new Map((await objects.pods()).map((pod) => [pod.metadata.name, pod]));
     pods = pods.map((pod) => live.get(pod.metadata.name) ?? pod);
@@ -121,7 +121,7 @@ function hasVerdict(pod: LiveObject): boolean {
   return textAt(pod, 'status', 'phase') === 'Succeeded' || failuresOf(pod).length > 0;
 }
 
-function hasGivenUp(pod: LiveObject): boolean {
+function hasPodFailed(pod: LiveObject): boolean {
   return (
     textAt(pod, 'status', 'phase') === 'Failed' ||
     /Image|CrashLoop/.test(textAt(stateOf(pod, 'waiting'), 'reason') ?? '')
@@ -132,14 +132,14 @@ function hasGivenUp(pod: LiveObject): boolean {
  * The result for a probe pod that did not run. A starting pod without a warning event is `untested` rather than `stuck`, since its image pull
  * may just be slow.
  */
-function notRun(pod: LiveObject, events: readonly LiveObject[]): ProbeResult {
+function notRunResult(pod: LiveObject, events: readonly LiveObject[]): ProbeResult {
   const warning = events.findLast((event) => textAt(event, 'involvedObject', 'name') === pod.metadata.name);
   const messages = [pod['status'], stateOf(pod, 'terminated'), stateOf(pod, 'waiting'), warning].map((part) =>
     textAt(part, 'message'),
   );
   const isIgnored = listAt(pod, 'status', 'containerStatuses').length === 0;
   return {
-    kind: !hasGivenUp(pod) && (warning !== undefined || isIgnored) ? 'stuck' : 'untested',
+    kind: !hasPodFailed(pod) && (warning !== undefined || isIgnored) ? 'stuck' : 'untested',
     node: nodeOf(pod),
     why:
       messages.find(Boolean)?.trim() ??

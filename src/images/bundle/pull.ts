@@ -10,7 +10,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { Clock } from '../../base/system.ts';
 import { hashFile } from '../cache/checksum.ts';
 import { discardPartial, download } from '../cache/download.ts';
-import { answerError, request } from '../http.ts';
+import { responseError, request } from '../http.ts';
 import type { Fetch } from '../http.ts';
 import { blobPath } from './bundle.ts';
 import type { BundledImage } from './bundle.ts';
@@ -97,7 +97,7 @@ async function readManifest(registry: Registry, reference: string, options: Pull
     headers: { accept: ACCEPT },
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
-  if (response.status !== 200) throw await answerError(response, url);
+  if (response.status !== 200) throw await responseError(response, url);
   const bytes = Buffer.from(await response.arrayBuffer());
   const sha256 = createHash('sha256').update(bytes).digest('hex');
   if (reference.startsWith('sha256:') && reference !== `sha256:${sha256}`)
@@ -171,7 +171,7 @@ async function readToken(fetch: Fetch, challenge: string): Promise<string | unde
     if (value !== undefined) url.searchParams.set(key, value);
   }
   const response = await request(fetch, url.href);
-  if (response.status !== 200) throw await answerError(response, url.href);
+  if (response.status !== 200) throw await responseError(response, url.href);
   const answer = z
     .object({ token: z.string().optional(), access_token: z.string().optional() })
     .parse(await response.json());

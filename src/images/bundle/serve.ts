@@ -60,13 +60,13 @@ function serveRegistry(folder: string, bundle: Bundle, context: Context): Respon
   return sendBlob(folder, context, found);
 }
 
-interface Sendable {
+interface ServedBlob {
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly type: string;
 }
 
-function findManifest(images: readonly BundledImage[], reference: string): Sendable | undefined {
+function findManifest(images: readonly BundledImage[], reference: string): ServedBlob | undefined {
   const sha = reference.startsWith('sha256:')
     ? reference.slice('sha256:'.length)
     : images.find(({ tag }) => tag === reference)?.sha256;
@@ -74,13 +74,13 @@ function findManifest(images: readonly BundledImage[], reference: string): Senda
   return found === undefined ? undefined : { ...found, type: found.mediaType };
 }
 
-function findBlob(images: readonly BundledImage[], reference: string): Sendable | undefined {
+function findBlob(images: readonly BundledImage[], reference: string): ServedBlob | undefined {
   const found = images.flatMap(({ blobs }) => blobs).find(({ sha256 }) => reference === `sha256:${sha256}`);
   return found === undefined ? undefined : { ...found, type: 'application/octet-stream' };
 }
 
 /** Supports ranges for resumed downloads. The ETag is the content digest. */
-function sendBlob(folder: string, context: Context, { sha256, sizeBytes, type }: Sendable): Response {
+function sendBlob(folder: string, context: Context, { sha256, sizeBytes, type }: ServedBlob): Response {
   const etag = `"${sha256}"`;
   const headers = { etag, 'content-type': type, 'docker-content-digest': `sha256:${sha256}`, 'accept-ranges': 'bytes' };
   const range = /^bytes=(\d+)-$/.exec(context.req.header('range') ?? '');

@@ -160,7 +160,7 @@ async function fetchAsset(options: AssetCacheOptions, request: AssetRequest): Pr
     signal: request.signal,
   });
   const kind = request.kind ?? kindOfAsset(new URL(url).pathname.split('/').at(-1) ?? '');
-  const problem = await problemOf(partial, sizeBytes, kind, request);
+  const problem = await downloadProblem(partial, sizeBytes, kind, request);
   if (problem !== undefined) {
     await discardPartial(partial);
     throw new IchorError('failed', `${url} ${problem}`, {
@@ -174,7 +174,7 @@ async function fetchAsset(options: AssetCacheOptions, request: AssetRequest): Pr
   return { url, path: blobPath(options, sha256), sha256, sizeBytes, kind, wasCached: false };
 }
 
-async function problemOf(
+async function downloadProblem(
   path: string,
   sizeBytes: number,
   kind: AssetKind,

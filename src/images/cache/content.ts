@@ -5,7 +5,7 @@ export type AssetKind = 'kernel' | 'initramfs' | 'iso' | 'uki' | 'disk' | 'cmdli
 
 const MIB = 2 ** 20;
 /** Minimum plausible size per kind, to catch error pages. */
-const SMALLEST: Readonly<Record<AssetKind, number>> = {
+const MIN_BYTES: Readonly<Record<AssetKind, number>> = {
   kernel: MIB,
   initramfs: MIB,
   iso: MIB,
@@ -33,7 +33,8 @@ export async function contentProblem(path: string, kind: AssetKind): Promise<str
 }
 
 export function headProblem(head: Buffer, sizeBytes: number, kind: AssetKind): string | undefined {
-  if (sizeBytes < SMALLEST[kind]) return `has ${sizeBytes} bytes, too few for a valid ${nameOf(kind)}${quoteOf(head)}`;
+  if (sizeBytes < MIN_BYTES[kind])
+    return `has ${sizeBytes} bytes, too few for a valid ${nameOf(kind)}${textExcerpt(head)}`;
   return isOfKind(head, kind) ? undefined : `is not a valid ${nameOf(kind)}: it is ${describe(head)}`;
 }
 
@@ -127,7 +128,7 @@ function describe(head: Buffer): string {
   if (isKernel(head)) return 'a kernel';
   if (isXz(head) || isZstd(head) || isGzip(head)) return 'a compressed file';
   if (isDisk(head)) return 'a disk image';
-  return isText(head) ? `text${quoteOf(head)}` : 'something else';
+  return isText(head) ? `text${textExcerpt(head)}` : 'something else';
 }
 
 function isText(head: Buffer): boolean {
@@ -137,6 +138,6 @@ function isText(head: Buffer): boolean {
   );
 }
 
-function quoteOf(head: Buffer): string {
+function textExcerpt(head: Buffer): string {
   return isText(head) ? ` (${JSON.stringify(head.toString('latin1', 0, 40).trim())})` : '';
 }

@@ -7,7 +7,7 @@ import type { FileHandle } from 'node:fs/promises';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
-import { answerError, request, transportError } from '../http.ts';
+import { responseError, request, transportError } from '../http.ts';
 import type { Fetch } from '../http.ts';
 import { createMeter } from './meter.ts';
 import type { DownloadProgress, Meter } from './meter.ts';
@@ -25,7 +25,7 @@ export interface DownloadOptions {
   readonly attempts?: number | undefined;
 }
 
-interface Partial {
+interface PartialDownload {
   readonly path: string;
   /** The file that stores the server's ETag or date for If-Range. Without it, the download cannot be resumed. */
   readonly validatorPath: string;
@@ -62,7 +62,7 @@ function shouldRetry(error: IchorError): boolean {
   );
 }
 
-async function attempt(url: string, partial: Partial, options: DownloadOptions): Promise<number> {
+async function attempt(url: string, partial: PartialDownload, options: DownloadOptions): Promise<number> {
   const resumeOffset = await resumePoint(partial);
   const headers =
     resumeOffset === undefined ? {} : { range: `bytes=${resumeOffset.size}-`, 'if-range': resumeOffset.validator };
@@ -80,7 +80,7 @@ async function attempt(url: string, partial: Partial, options: DownloadOptions):
 
 interface ReceiveContext {
   readonly url: string;
-  readonly partial: Partial;
+  readonly partial: PartialDownload;
   readonly resumeOffset: number;
   readonly watch: ResettableDeadline;
 }
@@ -92,11 +92,11 @@ async function receive(response: Response, receiveContext: ReceiveContext, optio
     await discardPartial(partial.path);
     throw new IchorError('unreachable', `${url}: the file changed on the server since the download began`);
   }
-  if (response.status !== 200 && !isContinued) throw await answerError(response, url);
+  if (response.status !== 200 && !isContinued) throw await responseError(response, url);
   const start = isContinued ? resumeOffset : 0;
   if (!isContinued) await truncate(partial.path, 0).catch(() => undefined);
   await rememberValidator(response, partial);
-  const total = totalOf(response, start);
+  const total = expectedSize(response, start);
   const meter = createMeter(
     options.clock,
     { startBytes: start, ...(total === undefined ? {} : { totalBytes: total }) },
@@ -109,7 +109,7 @@ async function receive(response: Response, receiveContext: ReceiveContext, optio
 }
 
 interface AppendContext {
-  readonly partial: Partial;
+  readonly partial: PartialDownload;
   readonly start: number;
   readonly watch: ResettableDeadline;
   readonly meter: Meter;
@@ -186,7 +186,7 @@ function createResettableDeadline({ clock, signal }: DownloadOptions): Resettabl
 }
 
 async function resumePoint(
-  partial: Partial,
+  partial: PartialDownload,
 ): Promise<{ readonly size: number; readonly validator: string } | undefined> {
   const validator = await readFile(partial.validatorPath, 'utf8').catch(() => '');
   const size = await sizeOf(partial.path);
@@ -194,7 +194,7 @@ async function resumePoint(
 }
 
 /** Stores the If-Range validator: a strong ETag, or else the date (RFC 9110 §13.1.5). */
-async function rememberValidator(response: Response, partial: Partial): Promise<void> {
+async function rememberValidator(response: Response, partial: PartialDownload): Promise<void> {
   const etag = response.headers.get('etag');
   const validator = etag !== null && !etag.startsWith('W/') ? etag : response.headers.get('last-modified');
   if (validator === null) await rm(partial.validatorPath, { force: true });
@@ -206,7 +206,7 @@ function rangeStart(response: Response): number | undefined {
   return match === null ? undefined : Number(match[1]);
 }
 
-function totalOf(response: Response, start: number): number | undefined {
+function expectedSize(response: Response, start: number): number | undefined {
   // With compression, Content-Length differs from the decoded size.
   if (response.headers.get('content-encoding') !== null) return undefined;
   const length = response.headers.get('content-length');

@@ -15,7 +15,7 @@ const FREE = '·';
 
 /** The small system partitions share the first segment. The bar ends in `!` if the disk is too small. */
 export function renderDiskBar(budget: DiskBudget, width: number): DiskBar {
-  const segments = grouped(budget);
+  const segments = budgetSegments(budget);
   const cells = Math.max(width, segments.length + 2);
   const total = Number(budget.diskSizeBytes + budget.overByBytes);
   let bar = '';
@@ -40,14 +40,14 @@ interface Segment {
   readonly sizeBytes: bigint;
 }
 
-function grouped(budget: DiskBudget): readonly Segment[] {
+function budgetSegments(budget: DiskBudget): readonly Segment[] {
   const system = budget.partitions.filter(({ kind }) => kind === 'system');
   const rest = budget.partitions.filter(({ kind }) => kind !== 'system');
   const sum = system.reduce((total, { sizeBytes }) => total + sizeBytes, 0n);
   let volume = 0;
   const others = rest.map((partition): Segment => {
     const glyph = partition.kind === 'ephemeral' ? EPHEMERAL : (VOLUMES[volume++ % VOLUMES.length] ?? '█');
-    return { glyph, label: partition.label, sizeBytes: needed(partition) };
+    return { glyph, label: partition.label, sizeBytes: displayedBytes(partition) };
   });
   return [
     ...(system.length === 0
@@ -58,7 +58,7 @@ function grouped(budget: DiskBudget): readonly Segment[] {
 }
 
 /** The size to draw. On an over-committed disk this is the requested size, which can exceed the allocated size. */
-function needed({ sizeBytes, neededBytes }: BudgetPartition): bigint {
+function displayedBytes({ sizeBytes, neededBytes }: BudgetPartition): bigint {
   return neededBytes > sizeBytes ? neededBytes : sizeBytes;
 }
 

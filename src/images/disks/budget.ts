@@ -77,8 +77,8 @@ export function planDiskBudget(request: BudgetRequest): DiskBudget {
   for (const want of wants) {
     const available = left > 0n ? left : 0n;
     const { wanted = available } = want;
-    const most = typeof wanted === 'string' ? largest(want.neededBytes, relativeBytes(wanted, available)) : wanted;
-    const size = most > available ? available : most;
+    const maxBytes = typeof wanted === 'string' ? largest(want.neededBytes, relativeBytes(wanted, available)) : wanted;
+    const size = maxBytes > available ? available : maxBytes;
     partitions.push({ label: want.label, kind: want.kind, neededBytes: want.neededBytes, sizeBytes: size });
     left -= size;
   }
@@ -102,7 +102,7 @@ interface PartitionRequest {
   readonly label: string;
   readonly kind: BudgetPartition['kind'];
   readonly neededBytes: bigint;
-  readonly leastBytes: bigint;
+  readonly minBytes: bigint;
   /** Bytes, or a relative size. Undefined: all remaining space. */
   readonly wanted: bigint | string | undefined;
 }
@@ -116,14 +116,14 @@ function systemPartitionRequests({ system }: BudgetRequest): readonly PartitionR
       label,
       kind: 'system',
       neededBytes: sizeBytes,
-      leastBytes: sizeBytes,
+      minBytes: sizeBytes,
       wanted: sizeBytes,
     })),
     {
       label: 'EPHEMERAL',
       kind: 'ephemeral',
       neededBytes: largest(minimum, ephemeral.maxSizeBytes),
-      leastBytes: minimum,
+      minBytes: minimum,
       wanted: ephemeral.maxSizeBytes ?? ephemeral.relativeMaxSize,
     },
   ];
@@ -135,7 +135,7 @@ function volumePartitionRequest({ name, minSizeBytes, maxSizeBytes, relativeMaxS
     label: `u-${name}`,
     kind: 'volume',
     neededBytes: largest(minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES, maxSizeBytes),
-    leastBytes: minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES,
+    minBytes: minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES,
     wanted: maxSizeBytes ?? relativeMaxSize,
   };
 }
@@ -172,12 +172,12 @@ function findingsOf(
   } else if (!budget.fits) {
     const sum = wants.reduce((total, { neededBytes }) => total + neededBytes, budget.overheadBytes);
     // Talos makes a volume smaller than its maximum without an error, but never smaller than its minimum.
-    const isStarved = budget.partitions.some(({ sizeBytes }, index) => sizeBytes < (wants[index]?.leastBytes ?? 0n));
+    const isStarved = budget.partitions.some(({ sizeBytes }, index) => sizeBytes < (wants[index]?.minBytes ?? 0n));
     findings.push({
       severity: isStarved ? 'error' : 'warning',
       rule: 'disk-over-committed',
       message: `${decimalAndBinarySize(sum)} do not fit on ${decimalAndBinarySize(budget.diskSizeBytes)}: short by ${decimalAndBinarySize(budget.overByBytes)}`,
-      hint: smallerHint(budget),
+      hint: shrinkHint(budget),
     });
   }
   for (const { name, minSizeBytes, maxSizeBytes } of request.volumes) {
@@ -205,7 +205,7 @@ function findingsOf(
   return findings;
 }
 
-function smallerHint({ partitions, overByBytes }: DiskBudget): string {
+function shrinkHint({ partitions, overByBytes }: DiskBudget): string {
   const volume = partitions
     .filter(({ kind }) => kind === 'volume')
     .toSorted((left, right) => (left.neededBytes > right.neededBytes ? 1 : -1))[0];

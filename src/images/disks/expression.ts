@@ -20,7 +20,7 @@ export function evaluateDiskExpression(expression: string, scope: ExpressionScop
   const parsed = parsedExpression(expression);
   const bindings = bindingsOf(scope);
   const root = parsed.expr;
-  if (root === undefined) throw refused(expression, 'is empty');
+  if (root === undefined) throw expressionError(expression, 'is empty');
   return evaluateStrictly(root, { expression, bindings });
 }
 
@@ -41,7 +41,7 @@ function parsedExpression(expression: string): Parsed {
   try {
     return known(expression, () => parse(expression));
   } catch (reason) {
-    throw refused(expression, messageOf(reason).replaceAll(/\s+/g, ' ').slice(0, 160));
+    throw expressionError(expression, messageOf(reason).replaceAll(/\s+/g, ' ').slice(0, 160));
   }
 }
 
@@ -71,8 +71,8 @@ const ENVIRONMENT = celEnv({ funcs: [...strings, GLOB] });
 
 function evaluate(expr: Expr, { expression, bindings }: EvaluationContext): boolean {
   const result = run(expr, bindings);
-  if (isCelError(result)) throw refused(expression, result.message);
-  if (typeof result !== 'boolean') throw refused(expression, 'does not evaluate to true or false');
+  if (isCelError(result)) throw expressionError(expression, result.message);
+  if (typeof result !== 'boolean') throw expressionError(expression, 'does not evaluate to true or false');
   return result;
 }
 
@@ -121,15 +121,15 @@ const UNITS: Bindings = Object.fromEntries(
 
 /** Matches like github.com/ryanuber/go-glob, which Talos uses: only `*` is special, and it matches any text, including slashes. */
 export function matchesGlob(pattern: string, value: string): boolean {
-  return new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 'su').test(value);
+  return new RegExp(`^${pattern.split('*').map(escapeForRegex).join('.*')}$`, 'su').test(value);
 }
 
 /** Escapes only regex syntax characters, because the `u` flag rejects unneeded escapes. */
-function escaped(character: string): string {
+function escapeForRegex(character: string): string {
   return character.replaceAll(/[.*+?^${}()|[\]\\/]/g, String.raw`\$&`);
 }
 
-function refused(expression: string, why: string): IchorError {
+function expressionError(expression: string, why: string): IchorError {
   return new IchorError('invalid-input', `the disk expression ${JSON.stringify(expression)}: ${why}`, {
     hint: 'An example: disk.transport == "nvme" && disk.size >= 100u * GiB && !system_disk. Sizes are unsigned and need the u.',
   });

@@ -39,7 +39,10 @@ export function observedBudgets(
     const isSystem = devPath === systemDisk;
     if (own.length === 0 && !isSystem) return [];
     return [
-      { devPath, budget: planDiskBudget(requestOf(node, { sizeBytes: BigInt(sizeBytes), volumes: own, isSystem })) },
+      {
+        devPath,
+        budget: planDiskBudget(budgetRequest(node, { sizeBytes: BigInt(sizeBytes), volumes: own, isSystem })),
+      },
     ];
   });
 }
@@ -49,7 +52,7 @@ export function declaredBudget(node: NodeSpec): DiskBudget | undefined {
   const { diskBytes: sizeBytes, hasMoreDisks = false } = node.proxmox ?? {};
   const volumes = partitionsOf(node).filter(({ disk }) => !/!\s*system_disk/.test(disk.match ?? ''));
   if (sizeBytes === undefined || hasMoreDisks || volumes.length === 0) return undefined;
-  return planDiskBudget(requestOf(node, { sizeBytes, volumes, isSystem: true }));
+  return planDiskBudget(budgetRequest(node, { sizeBytes, volumes, isSystem: true }));
 }
 
 /** Reports volumes that do not fit on the declared disks, with their location in the cluster file. */
@@ -92,7 +95,7 @@ export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
 /** The space for images on an install disk of that size, what shares the space, and whether unused images are cleared in time. */
 export function installDiskUse(cluster: Cluster, node: NodeSpec, sizeBytes: bigint): Omit<InstallDiskUse, 'disk'> {
   const { volumes, patches } = node;
-  const { partitions } = planDiskBudget(requestOf(node, { sizeBytes, volumes: [], isSystem: true }));
+  const { partitions } = planDiskBudget(budgetRequest(node, { sizeBytes, volumes: [], isSystem: true }));
   return {
     hasWorkloads: node.role === 'worker' || cluster.scheduleOnControlPlanes,
     ephemeralBytes: partitions.find(({ kind }) => kind === 'ephemeral')?.sizeBytes ?? 0n,
@@ -111,14 +114,14 @@ interface DiskUse {
   readonly isSystem: boolean;
 }
 
-function requestOf(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): BudgetRequest {
+function budgetRequest(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): BudgetRequest {
   const ephemeral = declaredVolumes(node).find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
-  const system = { talos: node.talos, layout: layoutOf(node), ...(ephemeral && { ephemeral }) };
+  const system = { talos: node.talos, layout: bootLayout(node), ...(ephemeral && { ephemeral }) };
   return { diskSizeBytes: sizeBytes, volumes, ...(isSystem && { system }) };
 }
 
 /** Proxmox creates BIOS machines by default, and Ichor creates UEFI ones. The layouts differ by 2 MiB. */
-function layoutOf({ proxmox }: NodeSpec): BootLayout {
+function bootLayout({ proxmox }: NodeSpec): BootLayout {
   if (proxmox === undefined) return 'sd-boot';
   return (proxmox.bios ?? (proxmox.api === undefined ? 'seabios' : 'ovmf')) === 'ovmf' ? 'sd-boot' : 'grub';
 }

@@ -37,7 +37,10 @@ export function resolveDiskSelector(selector: DiskSelector | string, context: Di
     });
     const [first] = taken;
     if (first === undefined)
-      return { kind: 'none', why: `no disk matches ${describeSelector(selector)}; there ${listOf(usable)}` };
+      return {
+        kind: 'none',
+        why: `no disk matches ${describeSelector(selector)}; there ${availableDisksText(usable)}`,
+      };
     return taken.length === 1 ? { kind: 'one', disk: first } : { kind: 'many', disks: taken };
   } catch (reason) {
     if (reason instanceof IchorError && reason.code === 'invalid-input')
@@ -126,6 +129,6 @@ function isSystemDisk(disk: DiskFacts, systemDisk: string | null | undefined): b
   return systemDisk === null ? undefined : disk.devPath === systemDisk;
 }
 
-function listOf(disks: readonly DiskFacts[]): string {
+function availableDisksText(disks: readonly DiskFacts[]): string {
   return disks.length === 0 ? 'are no writable disks' : `are ${describeChoices(disks)}`;
 }

@@ -59,7 +59,7 @@ export function planVolumeChanges(
   const changes: VolumeChange[] = [];
   for (const want of wanted) {
     const now = present.find(({ id }) => id === want.id);
-    const change = now === undefined ? creation(want) : changeOf(now, want, node);
+    const change = now === undefined ? planCreation(want) : planVolumeChange(now, want, node);
     if (change !== undefined) changes.push(change);
   }
   const wantedIds = new Set(wanted.map(({ id }) => id));
@@ -74,7 +74,7 @@ export function planVolumeChanges(
   ];
 }
 
-function creation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeChange {
+function planCreation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeChange {
   const size = maxSizeBytes ?? minSizeBytes;
   return {
     kind: 'create',
@@ -83,7 +83,7 @@ function creation({ id, minSizeBytes, maxSizeBytes }: WantedVolume): VolumeChang
   };
 }
 
-function changeOf(now: PresentVolume, want: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
+function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
   const reasons = reasonsToRecreate(now, want);
   if (reasons.length > 0)
     return {

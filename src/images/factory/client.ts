@@ -6,7 +6,7 @@ import { withDeadline } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
 import { schematicId } from '../../talos/schematic/schematic.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
-import { answerError, request, transportError } from '../http.ts';
+import { responseError, request, transportError } from '../http.ts';
 import type { Fetch } from '../http.ts';
 import type { ImageFactory, OfficialExtension, OfficialOverlay, SubmittedSchematic } from './port.ts';
 
@@ -48,18 +48,18 @@ export function createFactoryClient(options: FactoryClientOptions): ImageFactory
   };
 }
 
-interface Answer {
+interface FactoryResponse {
   readonly response: Response;
   readonly text: string;
 }
 
-type Call = (path: string, init: RequestInit, signal: AbortSignal | undefined) => Promise<Answer>;
+type Call = (path: string, init: RequestInit, signal: AbortSignal | undefined) => Promise<FactoryResponse>;
 
 async function callOnce(
   options: FactoryClientOptions,
   { path, init }: { readonly path: string; readonly init: RequestInit },
   signal?: AbortSignal,
-): Promise<Answer> {
+): Promise<FactoryResponse> {
   const url = options.base + path;
   const deadline = withDeadline(options.clock, options.timeoutMs ?? 30_000, signal);
   try {
@@ -80,13 +80,13 @@ async function find(call: Call, schematic: Schematic | string, signal?: AbortSig
 }
 
 /** Time to build an installer for two architectures, with all its extensions. */
-const BUILD_MS = 15 * 60_000;
+const BUILD_TIMEOUT_MS = 15 * 60_000;
 const INDEX = 'application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json';
 
 async function buildInstaller(options: FactoryClientOptions, reference: string, signal?: AbortSignal): Promise<void> {
   const [, repository = '', tag = ''] = /^[^/]+\/(.+):([^:/]+)$/.exec(reference) ?? [];
   const url = `${options.base}/v2/${repository}/manifests/${tag}`;
-  const deadline = withDeadline(options.clock, BUILD_MS, signal);
+  const deadline = withDeadline(options.clock, BUILD_TIMEOUT_MS, signal);
   try {
     // No need to follow the redirect: the factory only redirects to its registry once the image exists.
     const response = await options.fetch(url, {
@@ -94,7 +94,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
       redirect: 'manual',
       signal: deadline.signal,
     });
-    if (response.status >= 400) throw await answerError(response, reference);
+    if (response.status >= 400) throw await responseError(response, reference);
     await response.body?.cancel();
   } catch (reason) {
     throw transportError(reason, url, deadline.signal);
@@ -113,7 +113,7 @@ async function submit(call: Call, schematic: Schematic | string, signal?: AbortS
     signal,
   );
   if (response.status !== 201 && response.status !== 200)
-    throw await refusal(response, text, 'the factory rejected the schematic');
+    throw await factoryError(response, text, 'the factory rejected the schematic');
   const answer = parse(submitted, text, 'POST /schematics');
   if (answer.id !== id && answer.id !== idOlder) {
     throw new IchorError('failed', `the factory returned the schematic id ${answer.id} instead of ${id}`, {
@@ -126,18 +126,18 @@ async function submit(call: Call, schematic: Schematic | string, signal?: AbortS
 async function read(call: Call, id: string, signal?: AbortSignal): Promise<string | undefined> {
   const { response, text } = await call(`/schematics/${id}`, {}, signal);
   if (response.status === 404) return undefined;
-  if (response.status !== 200) throw await refusal(response, text, `schematic ${id}`);
+  if (response.status !== 200) throw await factoryError(response, text, `schematic ${id}`);
   return text;
 }
 
 async function readJson<T>(call: Call, path: string, schema: z.ZodType<T>, signal?: AbortSignal): Promise<T> {
   const { response, text } = await call(path, {}, signal);
-  if (response.status !== 200) throw await refusal(response, text, `GET ${path}`);
+  if (response.status !== 200) throw await factoryError(response, text, `GET ${path}`);
   return parse(schema, text, `GET ${path}`);
 }
 
-function refusal(response: Response, text: string, what: string): Promise<IchorError> {
-  return answerError(new Response(text, { status: response.status }), what);
+function factoryError(response: Response, text: string, what: string): Promise<IchorError> {
+  return responseError(new Response(text, { status: response.status }), what);
 }
 
 function parse<T>(schema: z.ZodType<T>, text: string, what: string): T {

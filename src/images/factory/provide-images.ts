@@ -38,12 +38,12 @@ export interface Publication {
 }
 
 /** One image of one factory, and the nodes that want it. */
-interface Group extends Omit<RequiredImage, 'node'> {
+interface ImageGroup extends Omit<RequiredImage, 'node'> {
   readonly nodes: readonly string[];
 }
 
 /** The number of installers built in parallel. */
-const PARALLEL = 4;
+const MAX_PARALLEL_BUILDS = 4;
 
 export async function provideImages(
   deps: ProvideDependencies,
@@ -64,7 +64,7 @@ export async function provideImages(
   }
   const groups = groupsOf(wanted);
   for (const factory of new Set(groups.map((group) => group.factory)))
-    await provideFrom(
+    await provideFromFactory(
       deps,
       groups.filter((group) => group.factory === factory),
       signal,
@@ -85,8 +85,8 @@ export function publicationsOf(
 }
 
 /** Groups the nodes by image. Skips custom installers, which the factory does not build. */
-function groupsOf(wanted: readonly RequiredImage[]): readonly Group[] {
-  const groups = new Map<string, Group>();
+function groupsOf(wanted: readonly RequiredImage[]): readonly ImageGroup[] {
+  const groups = new Map<string, ImageGroup>();
   for (const { node, ...requiredImage } of wanted) {
     const { urls, schematicId, talos } = requiredImage.image;
     const installer = parseInstallerImage(urls.installer);
@@ -101,7 +101,11 @@ function groupsOf(wanted: readonly RequiredImage[]): readonly Group[] {
   return [...groups.values()];
 }
 
-async function provideFrom(deps: ProvideDependencies, groups: readonly Group[], signal: AbortSignal): Promise<void> {
+async function provideFromFactory(
+  deps: ProvideDependencies,
+  groups: readonly ImageGroup[],
+  signal: AbortSignal,
+): Promise<void> {
   const [first] = groups;
   if (first === undefined) return;
   const host = hostOf(first.factory);
@@ -114,17 +118,19 @@ async function provideFrom(deps: ProvideDependencies, groups: readonly Group[], 
     return;
   }
   const installers = groups.filter(({ installs }) => installs);
-  for (let start = 0; start < installers.length; start += PARALLEL)
-    await Promise.all(installers.slice(start, start + PARALLEL).map((group) => build(deps, factory, group, signal)));
+  for (let start = 0; start < installers.length; start += MAX_PARALLEL_BUILDS)
+    await Promise.all(
+      installers.slice(start, start + MAX_PARALLEL_BUILDS).map((group) => build(deps, factory, group, signal)),
+    );
 }
 
 async function submitNew(
   { publish, report }: ProvideDependencies,
   factory: ImageFactory,
-  { groups, host }: { readonly groups: readonly Group[]; readonly host: string },
+  { groups, host }: { readonly groups: readonly ImageGroup[]; readonly host: string },
   signal: AbortSignal,
 ): Promise<void> {
-  const unknown: Group[] = [];
+  const unknown: ImageGroup[] = [];
   for (const group of groups) if (!(await isKnown(factory, group, signal))) unknown.push(group);
   const lines = unknown.flatMap(({ nodes, image }) =>
     revealedBy(image.schematic ?? {}).map((what) => `${nodes.join(', ')}: ${what}`),
@@ -138,7 +144,7 @@ async function submitNew(
   }
 }
 
-async function isKnown(factory: ImageFactory, group: Group, signal: AbortSignal): Promise<boolean> {
+async function isKnown(factory: ImageFactory, group: ImageGroup, signal: AbortSignal): Promise<boolean> {
   const { schematic, schematicId } = group.image;
   if (schematic !== undefined) {
     const id = await factory.find(schematic, signal);
@@ -156,7 +162,7 @@ async function isKnown(factory: ImageFactory, group: Group, signal: AbortSignal)
 }
 
 /** Throws if an older factory computes a different id, because configs refer to the installer by the newer id. */
-function checkId({ image, nodes, factory }: Group, id: string): void {
+function checkId({ image, nodes, factory }: ImageGroup, id: string): void {
   if (id === image.schematicId) return;
   throw new IchorError(
     'unsupported',
@@ -168,7 +174,7 @@ function checkId({ image, nodes, factory }: Group, id: string): void {
 async function build(
   { report }: ProvideDependencies,
   factory: ImageFactory,
-  group: Group,
+  group: ImageGroup,
   signal: AbortSignal,
 ): Promise<void> {
   const { image, nodes } = group;
@@ -191,7 +197,7 @@ async function build(
 /** An unreachable factory is an error if a schematic needs submitting. Otherwise it is a warning, since the machines may still reach it. */
 function handleUnreachableFactory(
   { elsewhere, report }: ProvideDependencies,
-  groups: readonly Group[],
+  groups: readonly ImageGroup[],
   reason: IchorError,
 ): void {
   if (elsewhere === undefined) throw reason;

@@ -6,7 +6,7 @@ import { catchCodes } from '../errors.ts';
 import type { ApplyAnswer, LiveObject, Manifest, NamespacedName, ObjectServer } from '../port.ts';
 import { conflictError, hasOtherWriters, isDefault } from './conflicts.ts';
 import { readInventory, writeInventory, type Inventory } from './inventory.ts';
-import { Kinds } from './kinds.ts';
+import { KindResolver } from './kinds.ts';
 import {
   NEVER_PRUNED,
   objectKey,
@@ -67,16 +67,16 @@ export interface ForeignObject {
 }
 
 /** The timeout of a call. A busy API server needs many seconds for a large CRD, such as Argo CD's ApplicationSet (1.4 MB). */
-const LONGEST_CALL_MS = 60_000;
+const CALL_TIMEOUT_MS = 60_000;
 
 interface Run extends ApplyOptions {
   readonly server: ObjectServer;
-  readonly kinds: Kinds;
+  readonly kinds: KindResolver;
   readonly addon: Addon;
 }
 
 export async function applyAddon(server: ObjectServer, addon: Addon, options: ApplyOptions): Promise<AddonOutcome> {
-  const run: Run = { ...options, server, kinds: new Kinds(server), addon };
+  const run: Run = { ...options, server, kinds: new KindResolver(server), addon };
   const { signal } = options;
   const before = await readInventory(server, addon.name, { signal });
   if (before?.digest !== undefined && !options.force) await refuseConflicts(run);
@@ -150,7 +150,7 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
   const reference = referenceOf(object);
   const address = await kinds.addressOf(reference, { signal });
   if (address === undefined) return `the kind ${object.kind} (${object.apiVersion}) to be served`;
-  const call = { signal, timeoutMs: LONGEST_CALL_MS };
+  const call = { signal, timeoutMs: CALL_TIMEOUT_MS };
   const live = await server.get(address, call);
   if (live !== undefined && addon.onlyMissing === true) return undefined;
   if (dryRun && (live === undefined || !hasOtherWriters(live))) return undefined;

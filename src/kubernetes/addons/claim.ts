@@ -38,7 +38,11 @@ export async function claimObject(
   signal: AbortSignal,
 ): Promise<void> {
   const { name } = live.metadata;
-  const bare = { name, labels: unmarked(live.metadata.labels), annotations: unmarked(live.metadata.annotations) };
+  const bare = {
+    name,
+    labels: withoutOwnerMarks(live.metadata.labels),
+    annotations: withoutOwnerMarks(live.metadata.annotations),
+  };
   const { labels, annotations } =
     'addon' in owner
       ? { ...bare, annotations: { ...bare.annotations, [ADDON_ANNOTATION]: owner.addon } }
@@ -63,6 +67,6 @@ export async function claimObject(
   );
 }
 
-function unmarked(marks: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+function withoutOwnerMarks(marks: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(marks).filter(([key]) => key !== ADDON_ANNOTATION && !OWNER_MARK.test(key)));
 }

@@ -53,7 +53,7 @@ function editsAt(wanted: unknown, live: unknown, field: Field): readonly FieldCo
   if (editor !== undefined) return isContained(wanted, live) ? [] : [{ field: path, manager: editor.manager }];
   if (Array.isArray(wanted)) return editedItems(objects(wanted), objects(live), field);
   return Object.entries(fieldsOf(wanted)).flatMap(([key, value]) =>
-    editsAt(value, fieldsOf(live)[key], { path: `${path}.${key}`, owners: below(owners, `f:${key}`) }),
+    editsAt(value, fieldsOf(live)[key], { path: `${path}.${key}`, owners: ownersOfField(owners, `f:${key}`) }),
   );
 }
 
@@ -67,12 +67,12 @@ function editedItems(wanted: readonly Fields[], live: readonly Fields[], field: 
     if (given.length === 0) return [];
     return editsAt(item, live.find(isSame), {
       path: `${field.path}[${given.map((key) => `${key}=${JSON.stringify(item[key])}`).join(',')}]`,
-      owners: below(field.owners, names.find((name) => isSame(parse(name.slice(2)))) ?? ''),
+      owners: ownersOfField(field.owners, names.find((name) => isSame(parse(name.slice(2)))) ?? ''),
     });
   });
 }
 
-function below(owners: readonly Ownership[], name: string): readonly Ownership[] {
+function ownersOfField(owners: readonly Ownership[], name: string): readonly Ownership[] {
   return owners.flatMap((owner) => (name in owner.tree ? { ...owner, tree: map(owner.tree, name) } : []));
 }
 

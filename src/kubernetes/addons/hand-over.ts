@@ -5,7 +5,7 @@
 import { objects, text } from '../objects.ts';
 import type { LiveObject, ObjectServer } from '../port.ts';
 import { readInventory, writeInventory } from './inventory.ts';
-import { Kinds } from './kinds.ts';
+import { KindResolver } from './kinds.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
 import { ADDON_ANNOTATION, FIELD_MANAGER, ownerOf } from './owner.ts';
 
@@ -18,7 +18,7 @@ export async function handOver(
 ): Promise<readonly ObjectReference[]> {
   const inventory = await readInventory(server, addon, { signal });
   if (inventory === undefined) return [];
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const given: ObjectReference[] = [];
   for (const object of inventory.objects) {
     const address = await kinds.addressOf(object, { signal });

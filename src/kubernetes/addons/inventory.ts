@@ -49,7 +49,7 @@ export async function writeInventory(
       RECORD_FIELDS.releases,
       releases.map(({ namespace, name }) => `${namespace}/${name}`),
     ),
-    ...linesAt(RECORD_FIELDS.foreign, foreign.map(lineOf)),
+    ...linesAt(RECORD_FIELDS.foreign, foreign.map(formatInventoryLine)),
     ...linesAt(
       RECORD_FIELDS.baseline,
       Object.entries(baseline).map((entry) => entry.join('=')),
@@ -57,7 +57,7 @@ export async function writeInventory(
     ...(proved === undefined ? {} : { [PROVED]: proved.join(' ') }),
   };
   const labels = { 'app.kubernetes.io/managed-by': 'ichor' };
-  const data = Object.fromEntries(objects.map((object) => [objectKey(object), lineOf(object)]));
+  const data = Object.fromEntries(objects.map((object) => [objectKey(object), formatInventoryLine(object)]));
   await putRecord(server, RECORDS.inventory, { data, labels, annotations }, { ...options, suffix: addon });
 }
 
@@ -73,7 +73,7 @@ export async function installedAddons(
   );
 }
 
-export async function forgetInventory(
+export async function deleteInventory(
   server: ObjectServer,
   addon: string,
   options?: KubernetesCallOptions,
@@ -85,7 +85,7 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
   const { annotations = {} } = metadata;
   const { [DIGEST]: digest, [PROVED]: proved } = annotations;
   const lines = typeof data === 'object' && data !== null ? Object.values(data) : [];
-  const listed = lines.flatMap((line) => (typeof line === 'string' ? (referenceIn(line) ?? []) : []));
+  const listed = lines.flatMap((line) => (typeof line === 'string' ? (parseInventoryLine(line) ?? []) : []));
   const linesOf = (key: string): readonly string[] => annotations[key]?.split('\n') ?? [];
   const releases = linesOf(RECORD_FIELDS.releases).map((line) => line.split('/'));
   return {
@@ -95,7 +95,7 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
       ...releases.map(([namespace = '', name = '']) => ({ namespace, name })),
       ...listed.flatMap(listedRelease),
     ],
-    foreign: linesOf(RECORD_FIELDS.foreign).flatMap((line) => referenceIn(line) ?? []),
+    foreign: linesOf(RECORD_FIELDS.foreign).flatMap((line) => parseInventoryLine(line) ?? []),
     baseline: Object.fromEntries(linesOf(RECORD_FIELDS.baseline).map((line) => line.split('='))),
     ...(digest === undefined ? {} : { digest }),
     ...(proved === undefined ? {} : { proved: proved.split(' ').filter(Boolean) }),
@@ -113,11 +113,11 @@ function linesAt(key: string, lines: readonly string[]): Readonly<Record<string,
 }
 
 /** Formats an inventory line, such as `apps/v1 DaemonSet kube-system cilium`. None of the fields can contain a space. */
-function lineOf({ apiVersion, kind, namespace, name }: ObjectReference): string {
+function formatInventoryLine({ apiVersion, kind, namespace, name }: ObjectReference): string {
   return [apiVersion, kind, ...(namespace === undefined ? [] : [namespace]), name].join(' ');
 }
 
-function referenceIn(line: string): ObjectReference | undefined {
+function parseInventoryLine(line: string): ObjectReference | undefined {
   const [apiVersion, kind, ...place] = line.split(' ');
   const name = place.at(-1);
   if (apiVersion === undefined || kind === undefined || name === undefined) return undefined;

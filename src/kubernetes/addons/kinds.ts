@@ -8,9 +8,9 @@ import type { ObjectReference } from './manifests.ts';
 export async function servedApis(server: ObjectServer, options?: KubernetesCallOptions): Promise<readonly string[]> {
   const names = new Set<string>();
   for (const version of await server.apiVersions(options)) {
-    const asked = server.kinds(version, options);
+    const kindsRequest = server.kinds(version, options);
     // An aggregated API without a backend answers 503. The metrics API does so until the pod network is up.
-    const kinds = await (isBuiltIn(version) ? asked : catchCodes(['unreachable', 'deadline'], asked, []));
+    const kinds = await (isBuiltIn(version) ? kindsRequest : catchCodes(['unreachable', 'deadline'], kindsRequest, []));
     for (const name of [version, ...kinds.map(({ kind }) => `${version}/${kind}`)]) names.add(name);
   }
   return [...names];
@@ -24,7 +24,7 @@ export interface FoundObject {
   readonly live: LiveObject | undefined;
 }
 
-export class Kinds {
+export class KindResolver {
   readonly #server: ObjectServer;
   readonly #known = new Map<string, Promise<readonly ObjectKind[]>>();
 
@@ -53,10 +53,10 @@ export class Kinds {
   #kindsOf({ apiVersion }: ObjectReference, options?: KubernetesCallOptions): Promise<readonly ObjectKind[]> {
     const known = this.#known.get(apiVersion);
     if (known !== undefined) return known;
-    const asked = this.#server.kinds(apiVersion, options);
-    this.#known.set(apiVersion, asked);
+    const kindsRequest = this.#server.kinds(apiVersion, options);
+    this.#known.set(apiVersion, kindsRequest);
     // Do not cache a failed request.
-    asked.catch(() => this.#known.delete(apiVersion));
-    return asked;
+    kindsRequest.catch(() => this.#known.delete(apiVersion));
+    return kindsRequest;
   }
 }

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { objectText, referenceOf } from './manifests.ts';
 import { FIELD_MANAGER } from './owner.ts';
-import { Kinds } from './kinds.ts';
+import { KindResolver } from './kinds.ts';
 import { map, objects, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectAddress, ObjectServer } from '../port.ts';
 import { RECORD_FIELDS, RECORDS } from '../records.ts';
@@ -35,7 +35,7 @@ const LABEL = RECORDS.proof.name;
 const DIGEST = RECORD_FIELDS.digest;
 
 export async function runProof(server: ObjectServer, proof: Proof, signal: AbortSignal): Promise<ProofOutcome> {
-  const kinds = new Kinds(server);
+  const kinds = new KindResolver(server);
   const { lists } = proof;
   if (lists !== undefined) {
     const listed = new Set((await server.list(lists, { signal })).map(({ metadata }) => metadata.name));
@@ -43,11 +43,11 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
     if (absent.length > 0)
       return { kind: 'waiting', waitingFor: `${lists.plural} of ${lists.apiVersion} for ${absent.join(', ')}` };
   }
-  const made: LiveObject[] = [];
+  const createdObjects: LiveObject[] = [];
   for (const round of proof.rounds) {
     const own: LiveObject[] = [];
-    for (const manifest of round(made)) {
-      const object = labelled(manifest, proof.name);
+    for (const manifest of round(createdObjects)) {
+      const object = withProofMetadata(manifest, proof.name);
       const address = await kinds.addressOf(referenceOf(object), { signal });
       if (address === undefined) return { kind: 'waiting', waitingFor: `the kind ${object.kind} to be served` };
       const live = await ensureTestObject(server, address, object, signal);
@@ -61,9 +61,9 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
       await removeProof(server, proof.name, signal, proof.namespace);
       return failure;
     }
-    const late = states.find(({ kind }) => kind === 'waiting');
-    if (late?.kind === 'waiting') return late;
-    made.push(...own);
+    const firstWaiting = states.find(({ kind }) => kind === 'waiting');
+    if (firstWaiting?.kind === 'waiting') return firstWaiting;
+    createdObjects.push(...own);
   }
   await proof.beforeRemoval?.();
   await removeProof(server, proof.name, signal, proof.namespace);
@@ -110,7 +110,7 @@ async function ensureTestObject(
   throw new Error(`${objectText(referenceOf(object))} belongs to another manager`);
 }
 
-function labelled(object: Manifest, proof: string): Manifest {
+function withProofMetadata(object: Manifest, proof: string): Manifest {
   const digest = createHash('sha256').update(JSON.stringify(object)).digest('hex').slice(0, 16);
   const { labels, annotations } = object.metadata;
   return {

@@ -4,8 +4,8 @@
  */
 import { map, text } from '../objects.ts';
 import type { LiveObject, Manifest, NamespacedName, ObjectServer } from '../port.ts';
-import { forgetInventory, readInventory } from './inventory.ts';
-import { Kinds } from './kinds.ts';
+import { deleteInventory, readInventory } from './inventory.ts';
+import { KindResolver } from './kinds.ts';
 import {
   NEVER_PRUNED,
   objectKey,
@@ -39,7 +39,7 @@ export type RemovalOutcome =
 
 interface Removal extends AddonRemovalOptions {
   readonly server: ObjectServer;
-  readonly kinds: Kinds;
+  readonly kinds: KindResolver;
   readonly addon: string;
   readonly objects: readonly ObjectReference[];
   readonly signal: AbortSignal;
@@ -54,7 +54,7 @@ export async function removeAddon(
   const inventory = await readInventory(server, addon, { signal });
   if (inventory === undefined) return { kind: 'removed', kept: [] };
   const { objects } = inventory;
-  const removal: Removal = { ...wants, server, kinds: new Kinds(server), addon, objects, signal };
+  const removal: Removal = { ...wants, server, kinds: new KindResolver(server), addon, objects, signal };
   const user = await findDependentClaim(removal);
   if (user !== undefined)
     return { kind: 'waiting', waitingFor: `${user} to be deleted first: its volume needs this add-on` };
@@ -71,7 +71,7 @@ export async function removeAddon(
     }
   }
   await writeAppliedManifests(server, addon, [], { signal });
-  await forgetInventory(server, addon, { signal });
+  await deleteInventory(server, addon, { signal });
   return { kind: 'removed', kept };
 }
 
@@ -95,10 +95,10 @@ async function findDependentClaim({
   if (classes.size === 0) return undefined;
   const claims = await server.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
   const used = claims.find((claim) => classes.has(text(map(claim, 'spec'), 'storageClassName') ?? ''));
-  return used === undefined ? undefined : objectText({ ...used, ...placeOf(used) });
+  return used === undefined ? undefined : objectText({ ...used, ...nameAndNamespace(used) });
 }
 
-function placeOf({ metadata: { name, namespace } }: LiveObject): Pick<ObjectReference, 'name' | 'namespace'> {
+function nameAndNamespace({ metadata: { name, namespace } }: LiveObject): Pick<ObjectReference, 'name' | 'namespace'> {
   return { name, ...(namespace === undefined ? {} : { namespace }) };
 }
 

@@ -41,7 +41,7 @@ function configNames(value: unknown): readonly string[] {
 }
 
 /** False if the workload's pods must be replaced by hand. */
-export function rollsOut({ workload }: ConfigReader): boolean {
+export function rollsOutAutomatically({ workload }: ConfigReader): boolean {
   const spec = map(workload, 'spec');
   return spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
 }
@@ -52,7 +52,7 @@ export function rollsOut({ workload }: ConfigReader): boolean {
  */
 export function baselineOf(readers: readonly ConfigReader[], before: Baseline, digest: Digest): Baseline {
   return Object.fromEntries(
-    readers.filter(rollsOut).map((reader) => {
+    readers.filter(rollsOutAutomatically).map((reader) => {
       const config = hasNewConfig(reader, before, digest) ? '' : configDigest(reader, digest);
       return [reader.name, `${templateDigest(reader, digest)}/${config}`];
     }),
@@ -97,7 +97,7 @@ export async function hasOlderPods(
   const labels = Object.entries(texts(map(map(workload, 'spec'), 'selector'), 'matchLabels'));
   const labelSelector = labels.map((label) => label.join('=')).join();
   const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace, labelSelector }, options);
-  return pods.some((pod) => controllerName(pod) === name && startOf(pod) < changedAt);
+  return pods.some((pod) => controllerName(pod) === name && podStartTime(pod) < changedAt);
 }
 
 /** The name of the pod's workload. For a Deployment, strips the template hash from the ReplicaSet's name. */
@@ -107,7 +107,7 @@ function controllerName({ metadata }: LiveObject): string | undefined {
 }
 
 /** When the pod's containers started, which after a reboot is later than the pod's creation. Infinity if the pod is not running. */
-function startOf(pod: LiveObject): number {
+function podStartTime(pod: LiveObject): number {
   const status = map(pod, 'status');
   if (status['phase'] !== 'Running' || pod.metadata['deletionTimestamp'] !== undefined) return Infinity;
   const starts = [...objects(status['initContainerStatuses']), ...objects(status['containerStatuses'])]

@@ -30,7 +30,7 @@ interface Attempt {
   readonly why?: string;
   readonly isFinal?: boolean;
   /** When the pod was first seen terminating, by the local clock, since the API server's may differ. */
-  readonly endingSince?: number;
+  readonly terminatingSince?: number;
 }
 
 /** Resolves with the number of evicted pods. Fails with the reason if a pod cannot be evicted. */
@@ -56,7 +56,7 @@ export async function drainNode(node: string, context: DrainContext): Promise<nu
       if (text !== lastReported) context.report(text);
       lastReported = text;
     }
-    if (now - movedAt >= DRAIN_STALL_TIMEOUT_MS + graceOf(pods))
+    if (now - movedAt >= DRAIN_STALL_TIMEOUT_MS + maxGracePeriodMs(pods))
       throw stuckError(node, obstaclesOf(pods, attempts), blockedEvictionHint(pods));
     await sleep(clock, POLL_MS, signal);
   }
@@ -87,7 +87,7 @@ async function evict(
 ): Promise<void> {
   const last = attempts.get(pod.uid);
   if (pod.endsBy !== undefined) {
-    attempts.set(pod.uid, { retryAt: 0, endingSince: monotonic(clock), ...last });
+    attempts.set(pod.uid, { retryAt: 0, terminatingSince: monotonic(clock), ...last });
     return;
   }
   if (last !== undefined && (last.isFinal === true || monotonic(clock) < last.retryAt)) return;
@@ -111,14 +111,14 @@ function throwIfStuck(
   now: number,
 ): void {
   const isStuck = ({ uid, endsBy, graceMs }: PlacedPod): boolean => {
-    const { isFinal, endingSince = now } = attempts.get(uid) ?? {};
-    return endsBy === undefined ? isFinal === true : now - endingSince >= graceMs + STUCK_MS;
+    const { isFinal, terminatingSince = now } = attempts.get(uid) ?? {};
+    return endsBy === undefined ? isFinal === true : now - terminatingSince >= graceMs + STUCK_MS;
   };
   if (leaving.every(isStuck))
     throw stuckError(
       node,
       leaving.map((pod) => obstacleOf(pod, attempts)),
-      ENDING_HINT,
+      STUCK_TERMINATING_HINT,
     );
 }
 
@@ -134,23 +134,23 @@ function obstaclesOf(listing: PodListing, attempts: ReadonlyMap<string, Attempt>
   return listing.kind === 'unread' ? [listing.why] : listing.leaving.map((pod) => obstacleOf(pod, attempts));
 }
 
-function graceOf(listing: PodListing): number {
+function maxGracePeriodMs(listing: PodListing): number {
   const stopping = listing.kind === 'unread' ? [] : listing.leaving.filter(({ endsBy }) => endsBy !== undefined);
   return Math.max(0, ...stopping.map(({ graceMs }) => graceMs));
 }
 
 const MAX_LISTED = 5;
 
-const HELD_HINT = 'Bring the missing replicas back or change the budget, then run this again.';
-const ENDING_HINT =
+const BLOCKED_EVICTION_HINT = 'Bring the missing replicas back or change the budget, then run this again.';
+const STUCK_TERMINATING_HINT =
   'A finalizer is removed by its controller; `kubectl describe pod` shows details. Then run this again.';
 
 /** The hint for blocked evictions. A budget that an operator such as Longhorn manages gets its own hint, since it should not be edited by hand. */
 function blockedEvictionHint(listing: PodListing): string {
-  const held = listing.kind === 'unread' ? [] : listing.leaving.filter(({ endsBy }) => endsBy === undefined);
-  const hints = held.map(({ labels }) => operatorOf(labels)?.hint);
+  const blockedPods = listing.kind === 'unread' ? [] : listing.leaving.filter(({ endsBy }) => endsBy === undefined);
+  const hints = blockedPods.map(({ labels }) => operatorOf(labels)?.hint);
   // If other pods are blocked too, the operator may just be waiting for them.
-  if (hints.length === 0 || hints.includes(undefined)) return HELD_HINT;
+  if (hints.length === 0 || hints.includes(undefined)) return BLOCKED_EVICTION_HINT;
   return `${[...new Set(hints)].join(' ')} Then run this again.`;
 }
 
@@ -162,7 +162,7 @@ function stuckError(node: string, obstacles: readonly string[], hint: string): I
 }
 
 function progressText(node: string, leaving: readonly PlacedPod[], attempts: ReadonlyMap<string, Attempt>): string {
-  const held = leaving.find((pod) => pod.endsBy === undefined && attempts.get(pod.uid)?.why !== undefined);
-  const text = held === undefined ? '' : `; ${obstacleOf(held, attempts)}`;
+  const blockedPod = leaving.find((pod) => pod.endsBy === undefined && attempts.get(pod.uid)?.why !== undefined);
+  const text = blockedPod === undefined ? '' : `; ${obstacleOf(blockedPod, attempts)}`;
   return `${node}: ${leaving.length} ${plural(leaving.length, 'pod has', 'pods have')} to go${text}`;
 }

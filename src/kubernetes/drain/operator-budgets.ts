@@ -19,7 +19,7 @@ export interface BudgetOperator {
   /** Whether these labels, of a pod or of a budget's selector, are the operator's. */
   owns(labels: Readonly<Record<string, unknown>>): boolean;
   /** Describes how the operator lifts the budget after the cordon. */
-  readonly lifts: string;
+  readonly howItLifts: string;
   /** The fix if the operator does not lift the budget. */
   readonly hint: string;
   /** Why the operator will never lift the budget, if a reason is known. */
@@ -33,7 +33,7 @@ const OPERATORS: readonly BudgetOperator[] = [
   {
     name: 'Longhorn',
     owns: (labels) => labels['longhorn.io/component'] === 'instance-manager',
-    lifts: 'removes it when the volumes are detached and each has a healthy replica elsewhere',
+    howItLifts: 'removes it when the volumes are detached and each has a healthy replica elsewhere',
     hint: "Give each volume a healthy replica on another node, or change Longhorn's setting `node-drain-policy`.",
     whyNever({ node, replicated }) {
       const [last, ...more] = replicated.filter(
@@ -47,7 +47,7 @@ const OPERATORS: readonly BudgetOperator[] = [
   {
     name: 'CloudNativePG',
     owns: (labels) => POSTGRES_CLUSTER in labels && (labels['cnpg.io/instanceRole'] ?? labels['role']) === 'primary',
-    lifts: 'promotes a standby on another node to primary',
+    howItLifts: 'promotes a standby on another node to primary',
     hint: 'Add an instance on another node. Or set `enablePDB: false` in the Cluster resource, and accept that the database is down while the node is down.',
     whyNever({ leaving, elsewhere }) {
       const hasStandby = ({ namespace, labels }: PlacedPod): boolean =>
@@ -64,7 +64,7 @@ const OPERATORS: readonly BudgetOperator[] = [
   {
     name: 'Rook',
     owns: (labels) => labels['app'] === 'rook-ceph-osd',
-    lifts: 'allows evicting all OSDs of one failure domain while the placement groups are clean',
+    howItLifts: 'allows evicting all OSDs of one failure domain while the placement groups are clean',
     hint: '`ceph status` shows what Ceph is waiting for.',
   },
 ];

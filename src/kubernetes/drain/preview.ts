@@ -10,7 +10,7 @@ import { barrierFor, barriersOf, barrierText, type Taint } from './taints.ts';
 export interface ClusterLoad {
   readonly pods: readonly PlacedPod[];
   readonly budgets: readonly Budget[];
-  readonly nodes: readonly OpenNode[];
+  readonly nodes: readonly SchedulingNode[];
   /** Maps `namespace/claim` to its node, for node-local volumes. */
   readonly localClaims: ReadonlyMap<string, string>;
   /** Maps `namespace/claim` to the local volume's directory, if known. */
@@ -23,7 +23,7 @@ export function claimsOn(node: string | undefined, { localClaims }: ClusterLoad)
   return [...localClaims].flatMap(([claim, host]) => (host === node ? claim : []));
 }
 
-export interface OpenNode {
+export interface SchedulingNode {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   /** Ready and not cordoned. */
@@ -57,7 +57,7 @@ export function previewDrain(
   const unplaceable = unschedulableElsewhere(node, leaving, load);
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
   return [
-    ...overlaps(leaving, budgets),
+    ...overlappingBudgetRemarks(leaving, budgets),
     ...budgets.flatMap((budget) => budgetRemark(budget, leaving, { node, unplaceable, load }) ?? []),
     ...suspendedOperatorBudgetRemarks(leaving, load.budgets, without),
     ...finalizerRemarks(leaving),
@@ -70,7 +70,7 @@ export function previewDrain(
   ];
 }
 
-function overlaps(leaving: readonly PlacedPod[], budgets: readonly Budget[]): readonly DrainRemark[] {
+function overlappingBudgetRemarks(leaving: readonly PlacedPod[], budgets: readonly Budget[]): readonly DrainRemark[] {
   return leaving.flatMap((pod) => {
     const own = budgets.filter((budget) => budgetSelectsPod(budget, pod));
     if (own.length < 2 || !own.some((budget) => budgetApplies(budget, pod))) return [];
@@ -132,7 +132,7 @@ function operatorRemark(
   const elsewhere = pods.filter((pod) => pod.isReady && open.has(pod.node ?? ''));
   const why = operator.whyNever?.({ node, leaving, elsewhere, replicated });
   if (why === undefined)
-    return remark('budget', `the drain waits for the budget ${name}: ${operator.name} ${operator.lifts}`);
+    return remark('budget', `the drain waits for the budget ${name}: ${operator.name} ${operator.howItLifts}`);
   return {
     kind: 'budget',
     blocks: true,
@@ -155,7 +155,7 @@ function suspendedOperatorBudgetRemarks(
       kind: 'budget',
       blocks: true,
       message: `--confirm suspends the budget ${name}, which ${operator.name} uses to protect data`,
-      hint: `Omit that consent: ${operator.name} ${operator.lifts}.`,
+      hint: `Omit that consent: ${operator.name} ${operator.howItLifts}.`,
     };
   });
 }
@@ -211,7 +211,7 @@ function unschedulableElsewhere(node: string, leaving: readonly PlacedPod[], loa
   });
 }
 
-function roomLeft({ name, room }: OpenNode, pods: readonly PlacedPod[]): Requests {
+function roomLeft({ name, room }: SchedulingNode, pods: readonly PlacedPod[]): Requests {
   const there = pods.filter((pod) => pod.node === name && pod.phase !== 'Succeeded' && pod.phase !== 'Failed');
   return {
     cpu: there.reduce((left, { requests }) => left - requests.cpu, room.cpu),
@@ -219,7 +219,7 @@ function roomLeft({ name, room }: OpenNode, pods: readonly PlacedPod[]): Request
   };
 }
 
-function mayRunOn(pod: PlacedPod, node: OpenNode, localClaims: ReadonlyMap<string, string>): boolean {
+function mayRunOn(pod: PlacedPod, node: SchedulingNode, localClaims: ReadonlyMap<string, string>): boolean {
   const hosts = pod.claims.flatMap((claim) => localClaims.get(`${pod.namespace}/${claim}`) ?? []);
   return (
     hosts.every((host) => host === node.name) &&

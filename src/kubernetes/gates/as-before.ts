@@ -62,7 +62,14 @@ export async function readWorkloadSnapshot(
 }
 
 /** Owner kinds left out of `others`: their pods are counted as workloads, run to completion, or are static. */
-const COUNTED: ReadonlySet<string> = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'Node']);
+const EXCLUDED_OWNER_KINDS: ReadonlySet<string> = new Set([
+  'Deployment',
+  'ReplicaSet',
+  'StatefulSet',
+  'DaemonSet',
+  'Job',
+  'Node',
+]);
 
 async function listPods(
   objects: ObjectServer,
@@ -107,7 +114,7 @@ async function stillBarred(
 function otherPods(pods: readonly PlacedPod[]): ReadonlyMap<string, number> {
   const ready = new Map<string, number>();
   for (const pod of pods) {
-    if (pod.isMirror || COUNTED.has(pod.controller?.kind ?? '') || pod.phase === 'Succeeded') continue;
+    if (pod.isMirror || EXCLUDED_OWNER_KINDS.has(pod.controller?.kind ?? '') || pod.phase === 'Succeeded') continue;
     const name = podOwnerName(pod);
     ready.set(name, (ready.get(name) ?? 0) + Number(pod.isReady));
   }

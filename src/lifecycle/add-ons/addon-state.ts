@@ -56,7 +56,7 @@ export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonSt
 }
 
 /** Lists the writes that the add-on needs besides an update: setting credentials, restoring deleted objects, and undoing edits if allowed. */
-export function repairsOf(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
+export function neededRepairs(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
   const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
   return [
     ...extraChanges,
@@ -67,7 +67,7 @@ export function repairsOf(wanted: WantedAddon, { installed }: AddonState): reado
 }
 
 export function needsWrite(wanted: WantedAddon, state: AddonState): boolean {
-  return needsUpdate(wanted, state) || repairsOf(wanted, state).length > 0;
+  return needsUpdate(wanted, state) || neededRepairs(wanted, state).length > 0;
 }
 
 /** True if the add-on needs no more writes, so that a step only has to wait for it to be ready. */

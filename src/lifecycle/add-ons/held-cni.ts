@@ -6,7 +6,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Draft } from '../core/step/draft.ts';
 
 /** Why the CNI is not changed in this round; undefined when it may be. */
-export function heldCni({ input: { cluster, observation } }: Draft): Finding | undefined {
+export function cniDelayFinding({ input: { cluster, observation } }: Draft): Finding | undefined {
   const differences = observation.nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
   if (!cluster.network.kubeProxy || !differences.some(switchesProxyOn)) return undefined;
   return {

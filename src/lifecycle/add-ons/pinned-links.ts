@@ -52,13 +52,13 @@ function pinnedLinks({ product, values = {} }: CniWants): readonly PinnedLinks[]
     // `eth+` matches all names that begin with `eth`.
     const matches = (link: string): boolean =>
       names.some((name) => (name.endsWith('+') ? link.startsWith(name.slice(0, -1)) : link === name));
-    return present({ setting: 'devices', names: names.filter((name) => name !== ''), matches });
+    return omitIfEmpty({ setting: 'devices', names: names.filter((name) => name !== ''), matches });
   }
   if (product !== 'calico') return [];
   const found = fieldsOf(fieldsOf(values['calicoNetwork'])['nodeAddressAutodetectionV4'])['interface'];
   const names = typeof found === 'string' ? found.split(',') : [];
   const matches = (link: string): boolean => names.some((name) => matchesInGo(name.trim(), link));
-  return present({ setting: 'calicoNetwork.nodeAddressAutodetectionV4.interface', names, matches });
+  return omitIfEmpty({ setting: 'calicoNetwork.nodeAddressAutodetectionV4.interface', names, matches });
 }
 
 /** Calico uses Go regular expressions. A pattern that JavaScript cannot parse, such as `(?i)eth`, counts as a match. */
@@ -70,6 +70,6 @@ function matchesInGo(expression: string, link: string): boolean {
   }
 }
 
-function present(pinned: PinnedLinks): readonly PinnedLinks[] {
+function omitIfEmpty(pinned: PinnedLinks): readonly PinnedLinks[] {
   return pinned.names.length === 0 ? [] : [pinned];
 }

@@ -12,8 +12,8 @@ import type { Finding } from '../../spec/finding.ts';
 import { findingAt } from '../../spec/lint/rule.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { mayClusterExist } from '../bring-up/index.ts';
-import { heldVip } from '../config/index.ts';
-import { requestConsent, planned, type Draft } from '../core/step/draft.ts';
+import { kubeVipDelayFinding } from '../config/index.ts';
+import { requestConsent, plannedStepIds, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import type { Step } from '../core/step/step.ts';
 import { unresolvedAddonFindings, updateFindings } from './addon-findings.ts';
@@ -22,13 +22,13 @@ import {
   isApplied,
   needsUpdate,
   needsWrite,
-  repairsOf,
+  neededRepairs,
   wantedRecipes,
   type AddonState,
   type WantedAddon,
 } from './addon-state.ts';
 import { gitFindings, isManagedByGitOps, originText } from './cni-from-git.ts';
-import { heldCni } from './held-cni.ts';
+import { cniDelayFinding } from './held-cni.ts';
 import { findProductConflict } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
@@ -49,7 +49,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const isClusterStarting = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
   if (observation.kubernetes.kind === 'unread' && !isClusterStarting) return [];
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
-  if (needsNetwork && lacksNetwork(draft)) return [waitsForNetwork(recipe)];
+  if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(recipe)];
   const state = addonState(recipe.name, observation);
   const wanted = wantedAddon(draft, recipe, state);
   const path = isCni ? ['network', 'cni'] : recipe.name === 'gitops' ? ['gitops'] : ['features', recipe.name];
@@ -65,16 +65,16 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   );
   if (findings.some(({ severity }) => severity === 'error')) return findings;
   const step = installStep(draft, recipe, { ...wanted, ...update.args }, state);
-  const held = step && heldBack(draft, recipe, state);
-  if (held !== undefined) return [...findings, held];
+  const delayFinding = step && addonDelayFinding(draft, recipe, state);
+  if (delayFinding !== undefined) return [...findings, delayFinding];
   if (step !== undefined) draft.steps.push(step);
   planRestart(draft, recipe, step, state);
   return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, cluster, observation) : [])];
 }
 
-function heldBack(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {
-  if (name === 'kube-vip') return heldVip(draft);
-  return name === 'cni' && installed !== undefined ? heldCni(draft) : undefined;
+function addonDelayFinding(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {
+  if (name === 'kube-vip') return kubeVipDelayFinding(draft);
+  return name === 'cni' && installed !== undefined ? cniDelayFinding(draft) : undefined;
 }
 
 function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: AddonState): WantedAddon {
@@ -100,19 +100,19 @@ function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: Addon
   };
 }
 
-interface Update {
+interface PlannedUpdate {
   readonly args: Partial<InstallStep['args']>;
   readonly findings: readonly Finding[];
 }
 
 /** Returns the step arguments and findings for updating an add-on that is already running. */
-function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: AddonState): Update {
+function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: AddonState): PlannedUpdate {
   const { installed, foreign } = state;
   const running =
     foreign ?? (installed?.digest !== undefined || installed?.release !== undefined ? installed : undefined);
   if (running === undefined || isApplied(wanted, state)) return { args: {}, findings: [] };
   const repairs = [
-    ...repairsOf(wanted, state),
+    ...neededRepairs(wanted, state),
     ...(installed?.handedOver.length && !wanted.adopts ? ['stop managing objects that have another owner'] : []),
   ];
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
@@ -132,7 +132,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...(running.changes ?? []),
     ...repairs,
   ];
-  const args: Update['args'] = {
+  const args: PlannedUpdate['args'] = {
     isUpdate: true,
     ...change,
     ...(changes.length > 0 && { changes }),
@@ -146,7 +146,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
 function installStep(
   draft: Draft,
   recipe: Recipe,
-  wanted: WantedAddon & Update['args'],
+  wanted: WantedAddon & PlannedUpdate['args'],
   state: AddonState,
 ): InstallStep | undefined {
   const { observation } = draft.input;
@@ -170,7 +170,7 @@ function installStep(
         : installText(recipe, state, observation),
     impact: isAlreadyApplied ? 'none' : 'live',
     preconditions: ['no other CNI runs in the cluster', 'its objects have no other owner'],
-    waitsFor: planned(draft, [
+    waitsFor: plannedStepIds(draft, [
       'kubernetes-api',
       ...earlierSteps(draft, recipe),
       ...joining.map((node) => `node-ready/${node}`),
@@ -200,7 +200,8 @@ function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefi
       ? 'pods read their config only when they start'
       : 'the pods started before their config changed',
     impact: 'live',
-    waitsFor: install === undefined ? planned(draft, ['kubernetes-api', ...earlierSteps(draft, recipe)]) : [install.id],
+    waitsFor:
+      install === undefined ? plannedStepIds(draft, ['kubernetes-api', ...earlierSteps(draft, recipe)]) : [install.id],
     waitingFor: `the pods of ${recipe.title} to run its current config`,
     estimateMs: ESTIMATES_MS.tryAddon,
   });
@@ -258,7 +259,7 @@ function lacksNetwork({ input }: Draft): boolean {
   return kubernetes.kind === 'unread' || !kubernetes.value.nodes.some(({ ready }) => ready);
 }
 
-function waitsForNetwork({ title }: Recipe): Finding {
+function missingCniFinding({ title }: Recipe): Finding {
   return {
     ...byRule('waits-for-cni'),
     message: `${title} is not installed yet: its pods need a network, and the file says \`cni: none\``,

@@ -4,13 +4,13 @@ import type { PlatformObservation } from '../../observe/facts/observation.ts';
 
 type AddonStep = { readonly args: { readonly addon: string; readonly product: string; readonly title: string } };
 
-export function isNetwork(step: AddonStep): boolean {
+export function isCniStep(step: AddonStep): boolean {
   return step.args.addon === 'cni';
 }
 
 /** The product that does the add-on's job in the cluster now, installed by Ichor or not. */
 export function runningProductsFor(step: AddonStep, platform: PlatformObservation): readonly RunningProduct[] {
-  if (isNetwork(step)) return platform.networkAgents;
+  if (isCniStep(step)) return platform.networkAgents;
   return step.args.addon === 'gitops' ? platform.gitOpsTools : [];
 }
 
@@ -25,15 +25,15 @@ export function findProductConflict(
   const { addon, product, title } = step.args;
   const all = runningProductsFor(step, platform);
   // The file's GitOps tool may have installed the other tool from Git.
-  const isShared = !isNetwork(step) && all.some((candidate) => candidate.product === product);
+  const isShared = !isCniStep(step) && all.some((candidate) => candidate.product === product);
   const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);
   const installed = platform.addons.find(
-    (candidate) => candidate.name === addon && nameOf(candidate.title) !== product,
+    (candidate) => candidate.name === addon && productInTitle(candidate.title) !== product,
   );
   if (running === undefined && installed === undefined) return undefined;
   const present =
     running === undefined ? installed?.title : `${running.product} (${running.object}, of ${running.owner})`;
-  return isNetwork(step)
+  return isCniStep(step)
     ? {
         message: `the cluster runs ${present ?? 'another CNI'}, and the file asks for ${title}`,
         hint: `Ichor does not replace the CNI of a running cluster: pods would lose their network. Set the running CNI in \`network.cni\`, or follow the migration guide of ${title}.`,
@@ -45,6 +45,6 @@ export function findProductConflict(
 }
 
 /** Extracts the product from a title such as `cilium 1.20.0`. */
-function nameOf(title: string): string | undefined {
+function productInTitle(title: string): string | undefined {
   return title.split(' ')[0];
 }

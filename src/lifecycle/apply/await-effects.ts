@@ -9,18 +9,21 @@ const PAUSE_MS = 2_000;
 
 /** The run's last plan, without the settings that have taken effect since it was made. */
 export async function awaitEffects({ parts, plan, progress, signal }: Run): Promise<Plan> {
-  let late = plan.differences.filter(({ isNotInEffect }) => isNotInEffect);
-  if (late.length === 0 || progress.outcomes.length === 0) return plan;
+  let ineffectiveSettings = plan.differences.filter(({ isNotInEffect }) => isNotInEffect);
+  if (ineffectiveSettings.length === 0 || progress.outcomes.length === 0) return plan;
   const deadline = monotonic(parts.clock) + TIMEOUT_MS;
-  while (late.length > 0 && monotonic(parts.clock) < deadline) {
+  while (ineffectiveSettings.length > 0 && monotonic(parts.clock) < deadline) {
     await sleep(parts.clock, PAUSE_MS, signal);
-    const before = late;
+    const before = ineffectiveSettings;
     const request = { nodes: before.map(({ node }) => node), facts: EFFECT_FACTS, kubernetes: true };
-    late = (await parts.observer.observe(request, signal)).nodes.flatMap((seen) =>
+    ineffectiveSettings = (await parts.observer.observe(request, signal)).nodes.flatMap((seen) =>
       EFFECT_FACTS.every((name) => seen.facts[name].kind === 'read')
         ? notInEffectOn(seen)
         : before.filter(({ node }) => node === seen.node),
     );
   }
-  return { ...plan, differences: [...plan.differences.filter(({ isNotInEffect }) => !isNotInEffect), ...late] };
+  return {
+    ...plan,
+    differences: [...plan.differences.filter(({ isNotInEffect }) => !isNotInEffect), ...ineffectiveSettings],
+  };
 }

@@ -11,7 +11,7 @@ import type { AssessTimeouts } from '../core/engine/assess.ts';
 import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
 import { runStepsWatched } from '../core/engine/stalled-nodes.ts';
 import { holdSteps, stepWindowState } from '../core/plan/held-steps.ts';
-import { leftReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
+import { skippedStepReasons, nodesText, nodesWithVerb, settingsText } from '../core/plan/pending-text.ts';
 import { barringFindings, pendingDifferences, withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { begunNodes, UNATTENDED_COMMAND } from '../core/plan/unattended.ts';
 import { planForNodes } from '../core/plan/waiting-nodes.ts';
@@ -19,7 +19,7 @@ import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.t
 import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
-import { markOf, noteEnded, noteEnding, removeMarks, type RebuildScope } from '../teardown/index.ts';
+import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { awaitEffects } from './await-effects.ts';
 import { planCluster } from './planner.ts';
 
@@ -50,7 +50,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     },
     perform,
     async end(run) {
-      const ending = await close(run, { nodes, rebuilds });
+      const ending = await finishRun(run, { nodes, rebuilds });
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
       return ending;
     },
@@ -76,7 +76,9 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
       work === 'all' ? perform(run, begunNodes(run.input)) : runSteps(run.engine, run.steps, run.signal),
     // Keep the marks of an unfinished rebuild on the nodes: an unattended run must not finish a rebuild.
     end: (run) =>
-      work === 'all' ? close(run, {}, wasHealthy) : { exit: 0, message: 'nothing is left over from an earlier run' },
+      work === 'all'
+        ? finishRun(run, {}, wasHealthy)
+        : { exit: 0, message: 'nothing is left over from an earlier run' },
   };
 }
 
@@ -84,14 +86,16 @@ export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolea
 async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds }: ConvergeWork): Promise<void> {
   const isWhole = nodes === undefined || rebuilds === 'cluster';
   const marked = input.observation.nodes
-    .filter((seen) => (isWhole ? markOf(seen) !== undefined : markOf(seen) === 'node' && nodes.has(seen.node)))
+    .filter((seen) =>
+      isWhole ? rebuildMarkOn(seen) !== undefined : rebuildMarkOn(seen) === 'node' && nodes.has(seen.node),
+    )
     .map(({ node }) => node);
   // The plan may have been empty, and the rebuild may still be running on another computer.
   if (marked.length > 0) await deps.lease?.acquire(input.observation, signal);
   if (marked.length > 0 && rebuilds !== undefined)
-    await noteEnding(deps.notes, rebuilds === 'node' ? marked[0] : undefined);
+    await writeEndingNote(deps.notes, rebuilds === 'node' ? marked[0] : undefined);
   await removeMarks(deps.tools, marked);
-  await noteEnded(deps.notes);
+  await clearEndingNote(deps.notes);
 }
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
@@ -105,20 +109,20 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   if (signal.aborted) return outcomes;
   if (refusal !== undefined) throw refusal;
   if (outcomes.some(({ kind }) => kind === 'failed')) {
-    if (input.observation.kubernetes.kind === 'unread') await recordLate(deps, signal);
+    if (input.observation.kubernetes.kind === 'unread') await recordAppliedAfterFailure(deps, signal);
     progress.conditions = await deps.verify(0, signal);
   }
   return outcomes;
 }
 
 /** Records the applied settings after a failed round. The record is stored in Kubernetes, which may have come up only during that round. */
-async function recordLate(deps: RunDeps, signal: AbortSignal): Promise<void> {
+async function recordAppliedAfterFailure(deps: RunDeps, signal: AbortSignal): Promise<void> {
   const nodes = deps.cluster.nodes.map(({ name }) => name);
   const seen = await deps.observer.observe({ nodes, facts: ['identity', 'config'], kubernetes: true }, signal);
   await deps.recordApplied?.('begun', seen, signal);
 }
 
-async function close(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
+async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy = true): Promise<Ending> {
   const {
     parts: deps,
     plan,
@@ -199,7 +203,8 @@ function changedText({ progress }: Run): readonly string[] {
 
 function pendingEnding(plan: Plan): Ending | undefined {
   const { held = [], left } = plan;
-  if (left !== undefined) return { exit: ERROR_CODES['changes-pending'].exit, message: leftReasons(left).join('; ') };
+  if (left !== undefined)
+    return { exit: ERROR_CODES['changes-pending'].exit, message: skippedStepReasons(left).join('; ') };
   if (held.length > 0) {
     const names = [...new Set(held.flatMap(({ step }) => step.node ?? []))];
     return {

@@ -15,7 +15,7 @@ import {
   isHostname,
   isImageRelated,
   isRegistrationOnlyTaint,
-  repeatsImage,
+  addsOnlyExistingKernelArgs,
   unknownChangeConsent,
 } from '../config/index.ts';
 import { confirmText, consentToken } from '../core/consent/consent.ts';
@@ -85,7 +85,7 @@ function configDifferences(
   const isInert = (difference: ConfigDifference): boolean =>
     difference.isInert === true ||
     (isOnItsDisk && isInstallDiskChange(difference)) ||
-    repeatsImage(draft, observed, difference) ||
+    addsOnlyExistingKernelArgs(draft, observed, difference) ||
     (hasItsTaints === true && isOfTaints(difference));
   const inert = left.filter(isInert);
   const running = left.filter((difference) => !isInert(difference));
@@ -94,9 +94,9 @@ function configDifferences(
   const whyBlocked = draft.barred.has(observed.node)
     ? 'this node is not changed while the plan reports an error about it'
     : whyNothingChanges(draft, observed.node);
-  const held = whyChangeMustWait(draft.input.cluster, draft.input.observation, observed.node);
+  const whyWithheld = whyChangeMustWait(draft.input.cluster, draft.input.observation, observed.node);
   const isChanging = steps.some(({ kind }) => kind === 'move-node' || kind === 'change-network');
-  const unready = isChanging
+  const whyNotReady = isChanging
     ? `an earlier run has begun to change the network of ${observed.node}: this change waits until the network change is done`
     : waitingReason('until the node runs');
   const needsConsent =
@@ -106,8 +106,8 @@ function configDifferences(
   const reasons = new Map<string, ConfigDifference[]>();
   for (const difference of others) {
     const why = isOfTaints(difference)
-      ? ONLY_REGISTERED
-      : whyNotApplied(observed.node, difference, { whyBlocked, held, unready, needsConsent, endpoint });
+      ? WHY_TAINTS_UNCHANGED
+      : whyNotApplied(observed.node, difference, { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint });
     reasons.set(why, [...(reasons.get(why) ?? []), difference]);
   }
   return [
@@ -117,7 +117,7 @@ function configDifferences(
       : [{ node: observed.node, differences: inert, why: whyInert(inert, isOfTaints), isInert: true as const }]),
     ...(found.length === 0
       ? []
-      : [{ node: observed.node, differences: found, why: WHY_FOUND, wasFound: true as const }]),
+      : [{ node: observed.node, differences: found, why: WHY_PREEXISTING, wasFound: true as const }]),
   ];
 }
 
@@ -129,7 +129,7 @@ function whyNothingChanges({ input }: Draft, node: string): string | undefined {
   );
 }
 
-const WHY_FOUND =
+const WHY_PREEXISTING =
   'the nodes already had these settings, which the file does not mention. They are kept, but a reinstalled node gets only the settings in the file and the Talos defaults. `ichor apply --prune` makes the nodes match the file';
 
 const WHY_SET_ON_NODE =
@@ -137,31 +137,31 @@ const WHY_SET_ON_NODE =
 
 export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
 
-const ONLY_REGISTERED =
+const WHY_TAINTS_UNCHANGED =
   'a kubelet sets its taints only when it registers, so its config is updated when the node is reinstalled. Use `taints:` in the file to taint a running Node';
 
-const SENT: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
+const SENDABLE_EFFECTS: readonly string[] = ['live', 'restart', 'network', 'reboot', 'volumes', 'unknown'];
 
 interface ChangeBlockers {
   /** Why the cluster cannot be changed now. */
   readonly whyBlocked: string | undefined;
   /** Why even changes that restart nothing are withheld from this node. */
-  readonly held: string | undefined;
+  readonly whyWithheld: string | undefined;
   /** Why this node is not ready for a change. */
-  readonly unready: string;
+  readonly whyNotReady: string;
   /** A network change on this node still needs the user's consent. */
   readonly needsConsent: boolean;
   readonly endpoint: MissingEndpoint | undefined;
 }
 
 function whyNotApplied(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string {
-  const { whyBlocked, held, unready, needsConsent, endpoint } = blockers;
+  const { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint } = blockers;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference))
     return whyBlocked ?? 'the Kubernetes version changes once nothing blocks its upgrade';
   if (difference.awaitsUpgrade === true)
     return 'the change is applied once the node runs the Talos version in the cluster file';
-  const isSent = effect !== undefined && SENT.includes(effect.kind);
+  const isSent = effect !== undefined && SENDABLE_EFFECTS.includes(effect.kind);
   if (isSent && difference.isUndecided === true)
     return 'it stays while the Kubernetes API does not answer, because Kubernetes stores the record of which settings came from the file. `ichor apply --prune` removes it anyway';
   if (isSent && change === 'removed' && mayGo !== true) return WHY_SET_ON_NODE;
@@ -171,7 +171,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
   switch (effect?.kind) {
     case 'live':
     case 'restart':
-      return whyBlocked ?? unready;
+      return whyBlocked ?? whyNotReady;
     case 'reboot':
       return whyBlocked ?? `it requires a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
     case 'network':
@@ -179,7 +179,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
         whyBlocked ??
         (needsConsent
           ? `if the change is wrong, the only control plane is unreachable for 3 minutes: it needs your consent, ${confirmText([`interrupt:${node}`])}`
-          : unready)
+          : whyNotReady)
       );
     case 'kubernetes':
       if (replacesCni(difference))
@@ -203,7 +203,7 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
         `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([consentToken(unknownChangeConsent(difference)), ...(needsConsent ? [`interrupt:${node}` as const] : [])])}`
       );
     case 'volumes':
-      return held ?? 'the change is not sent: see the message about this volume or node';
+      return whyWithheld ?? 'the change is not sent: see the message about this volume or node';
     case undefined:
       return 'it is left as it is';
   }
@@ -220,7 +220,7 @@ function whyInert(
   const isManifest = differences.some(isInlineManifestChange);
   const isInstall = differences.some((difference) => !isInlineManifestChange(difference) && !isOfTaints(difference));
   return [
-    ...(differences.some(isOfTaints) ? [ONLY_REGISTERED] : []),
+    ...(differences.some(isOfTaints) ? [WHY_TAINTS_UNCHANGED] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),
     ...(isManifest
       ? [

@@ -3,7 +3,7 @@
  * since each step observes again before it acts.
  */
 import { triesConfig } from '../../observe/facts/config-trial.ts';
-import { groupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
+import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -27,7 +27,7 @@ import {
   planReadBacks,
   planUnstaging,
   unknownOnOneNodeFirst,
-  unlikeNodeFindings,
+  inconsistentDefaultsFindings,
   withClusterDefaults,
 } from '../config/index.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
@@ -95,22 +95,23 @@ const PASSES: readonly Pass[] = [
   planAddons,
   planVolumes,
   newClusterFindings,
-  unlikeNodeFindings,
-  ordering(removalsFirst),
-  ordering(afterVmChanges),
-  ordering(afterLeftovers),
-  ordering(untilTriesEnd),
-  ordering(oneConfigAtATime),
-  ordering(volumesAroundReboots),
-  ordering(sequenceDisruptions),
-  ordering(unknownOnOneNodeFirst),
+  inconsistentDefaultsFindings,
+  orderingPass(removalsFirst),
+  orderingPass(afterVmChanges),
+  orderingPass(afterLeftovers),
+  orderingPass(deferStepsDuringTryMode),
+  orderingPass(oneConfigAtATime),
+  orderingPass(volumesAroundReboots),
+  orderingPass(sequenceDisruptions),
+  orderingPass(unknownOnOneNodeFirst),
   planKubernetesStage,
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
   firecrackerFindings,
   downgradeFindings,
   endpointGapFindings,
-  (draft, { isMoving, kubernetes }) => (isMoving === true ? laterKubernetesFindings(draft, kubernetes) : []),
+  (draft, { changesKubernetes, kubernetes }) =>
+    changesKubernetes === true ? laterKubernetesFindings(draft, kubernetes) : [],
 ];
 
 export function planCluster(given: PlanInput): Plan {
@@ -137,7 +138,7 @@ function forEachNode(plan: (draft: Draft, node: NodeSpec) => readonly Finding[] 
   return (draft) => draft.input.cluster.nodes.flatMap((node) => plan(draft, node) ?? []);
 }
 
-function ordering(order: (draft: Draft) => readonly Step[]): Pass {
+function orderingPass(order: (draft: Draft) => readonly Step[]): Pass {
   return (draft) => void draft.steps.splice(0, Infinity, ...order(draft));
 }
 
@@ -145,7 +146,7 @@ function sequenceDisruptions({ input: { cluster, observation }, steps }: Draft):
   return orderDisruptions(steps, cluster, {
     isDisruptive: (step) => countsTowardDisruptionLimit(step, observation),
     nodes: nodesInRolloutOrder(cluster, observation),
-    groupOf: groupsOf(cluster, observation),
+    groupOf: rolloutGroupsOf(cluster, observation),
   });
 }
 
@@ -161,7 +162,7 @@ function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): rea
 }
 
 /** A node with a config in try mode gets no other steps until the try ends; the next round plans the rest. */
-function untilTriesEnd({ steps, input }: Draft): readonly Step[] {
+function deferStepsDuringTryMode({ steps, input }: Draft): readonly Step[] {
   const trying = new Set(input.observation.nodes.filter(triesConfig).map(({ node }) => node));
   if (trying.size === 0) return steps;
   return withoutSteps(

@@ -4,7 +4,7 @@
  */
 import { nextKubernetes } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, minorOf } from '../../catalog/version.ts';
-import { runsKubernetes, upgradePath } from '../../catalog/versions.ts';
+import { supportsKubernetes, upgradePath } from '../../catalog/versions.ts';
 
 export interface VersionStage {
   readonly part: 'talos' | 'kubernetes';
@@ -45,7 +45,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
   let { talos, kubernetes } = versions;
   for (;;) {
     const hop = nextTalos(talos);
-    if (hop !== undefined && (kubernetes === undefined || runsKubernetes(hop.version, kubernetes.runs))) {
+    if (hop !== undefined && (kubernetes === undefined || supportsKubernetes(hop.version, kubernetes.runs))) {
       stages.push({ part: 'talos', ...hop });
       talos = talos.map((node) => (hop.nodes.includes(node.node) ? { ...node, runs: hop.version } : node));
       continue;
@@ -68,7 +68,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
     // Finish a minor that a killed run or closed window left incomplete. Otherwise a node would skip minors or exceed the supported skew.
     const stage =
       kubernetes.isUnfinished === true && minorOf(version) !== minorOf(kubernetes.runs) ? kubernetes.runs : version;
-    const unfit = talos.find((node) => !runsKubernetes(node.runs, lowerOf(stage, node.kubelet)));
+    const unfit = talos.find((node) => !supportsKubernetes(node.runs, lowerVersion(stage, node.kubelet)));
     if (unfit !== undefined)
       return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not support Kubernetes ${stage}`);
     stages.push({ part: 'kubernetes', version: stage, nodes: [] });
@@ -76,7 +76,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
   }
 }
 
-function lowerOf(version: string, other: string = version): string {
+function lowerVersion(version: string, other: string = version): string {
   return compareVersions(other, version) < 0 ? other : version;
 }
 

@@ -20,7 +20,7 @@ export interface PlannedVersions {
   /** The Kubernetes version of this stage; absent in a Talos stage. */
   readonly kubernetes?: string;
   /** Kubernetes changes in this stage or a later one. */
-  readonly isMoving?: boolean;
+  readonly changesKubernetes?: boolean;
   /** All stages, if there are several. */
   readonly path?: Plan['path'];
   /** The final Talos version of each node whose version changes. */
@@ -54,7 +54,12 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
         ]),
     ...upgradeNoteFindings(input, lastTalos),
   ];
-  const rest = { ...several, lastTalos, findings, isMoving: path.stages.some(({ part }) => part === 'kubernetes') };
+  const rest = {
+    ...several,
+    lastTalos,
+    findings,
+    changesKubernetes: path.stages.some(({ part }) => part === 'kubernetes'),
+  };
   if (stage.part === 'kubernetes')
     return { images: imagesAtCurrentVersion(input, images), kubernetes: stage.version, ...rest };
   return { images: imagesAt(input, images, stage), ...rest };
@@ -63,7 +68,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
 function versionsIn(input: PlanInput): ClusterVersions {
   const { cluster, observation, images } = input;
   const talos = cluster.nodes.flatMap((node) => {
-    const runs = talosOf(observation, node.name);
+    const runs = runningTalosVersion(observation, node.name);
     const wants = images?.get(node.name)?.talos ?? node.talos;
     return runs === undefined ? [] : [{ node: node.name, runs, wants, kubelet: node.kubernetes }];
   });
@@ -93,7 +98,7 @@ function laggingVersions({ cluster, observation, rendered }: PlanInput): readonl
 }
 
 /** The Talos version of a configured node. Undefined in maintenance mode, since such a machine is installed rather than upgraded. */
-function talosOf(observation: Observation, name: string): string | undefined {
+function runningTalosVersion(observation: Observation, name: string): string | undefined {
   const seen = nodeIn(observation, name);
   return seen?.reached.kind === 'secure' ? valueOf(seen.facts.talos) : undefined;
 }
@@ -105,7 +110,7 @@ function imagesAtCurrentVersion(
 ): ReadonlyMap<string, WantedImage> {
   return new Map(
     [...images].filter(([name, { talos }]) => {
-      const runs = talosOf(observation, name);
+      const runs = runningTalosVersion(observation, name);
       return runs === undefined || compareVersions(runs, talos) === 0;
     }),
   );

@@ -7,13 +7,13 @@ import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { defaultsLeftOut } from '../config/index.ts';
-import { configOf, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
+import { configOf, factDigests, plannedStepIds, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { joiningVersion } from '../kubernetes-upgrade/index.ts';
 import { planTakeover } from '../membership/index.ts';
 import { planMachine } from '../vms/index.ts';
 import { installDiskText, installLosses, installsToDisk, resolveInstallDisk, willInstall } from '../volumes/index.ts';
-import { olderInstall } from './boot-media.ts';
+import { outdatedInstalledVersion } from './boot-media.ts';
 import { mayClusterExist } from './existing-cluster.ts';
 import { applyConfig } from './steps/apply-config.ts';
 import { reachNode } from './steps/reach-node.ts';
@@ -29,7 +29,7 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
       node: node.name,
       because: observed.reached.why,
       facts: [reachedDigest(draft, observed)],
-      waitsFor: planned(draft, [
+      waitsFor: plannedStepIds(draft, [
         `create-vm/${node.name}`,
         `start-vm/${node.name}`,
         `power-on/${node.name}`,
@@ -49,10 +49,12 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
       args: configuredArgs(draft, node, observed),
       because: stageText(observed),
       facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['systemDisk'])],
-      waitsFor: planned(draft, [`apply-config/${node.name}`]),
+      waitsFor: plannedStepIds(draft, [`apply-config/${node.name}`]),
       waitingFor: `${node.name} to be installed and to boot its config`,
       estimateMs:
-        answersLate(node) && wasPlanned(draft, `apply-config/${node.name}`) ? ESTIMATES_MS.apply : installMs(node),
+        isSilentDuringInstall(node) && wasPlanned(draft, `apply-config/${node.name}`)
+          ? ESTIMATES_MS.apply
+          : installMs(node),
     });
   }
 }
@@ -87,9 +89,13 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       'the node accepts the config in a dry run',
     ],
     facts: [reachedDigest(draft, observed), ...factDigests(draft, observed, ['identity', 'disks'])],
-    waitsFor: planned(draft, [`reach-node/${node.name}`, `remove-member/${node.name}`, `delete-node/${node.name}`]),
+    waitsFor: plannedStepIds(draft, [
+      `reach-node/${node.name}`,
+      `remove-member/${node.name}`,
+      `delete-node/${node.name}`,
+    ]),
     waitingFor: `${node.name} to leave maintenance with its config`,
-    estimateMs: isInstall && answersLate(node) ? installMs(node) : ESTIMATES_MS.apply,
+    estimateMs: isInstall && isSilentDuringInstall(node) ? installMs(node) : ESTIMATES_MS.apply,
   });
 }
 
@@ -97,7 +103,9 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
 function olderConfigVersion(draft: Draft, node: NodeSpec): string | undefined {
   const { cluster, observation } = draft.input;
   const models = node.role === 'worker' ? [node] : [node, ...controlPlanes(cluster).slice(0, 1)];
-  return models.flatMap(({ name }) => olderInstall(nodeIn(observation, name), configOf(draft, name)) ?? [])[0];
+  return models.flatMap(
+    ({ name }) => outdatedInstalledVersion(nodeIn(observation, name), configOf(draft, name)) ?? [],
+  )[0];
 }
 
 /** An unreachable machine may already be a running node, unless the cluster does not know it or does not exist yet. */
@@ -110,7 +118,7 @@ function mayRunAlready(draft: Draft, { node, reached }: NodeObservation): boolea
 }
 
 /** Up to Talos 1.12, a configured node does not answer until it has booted from disk. */
-function answersLate({ talos }: NodeSpec): boolean {
+function isSilentDuringInstall({ talos }: NodeSpec): boolean {
   return !isAtLeastMinor(talos, '1.13');
 }
 

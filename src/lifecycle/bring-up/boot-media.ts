@@ -22,20 +22,20 @@ export function bootMediaFindings(
     const talos = seen?.reached.kind === 'maintenance' ? valueOf(seen.facts.talos) : undefined;
     const kinds = talos === undefined ? [] : unknownKinds(kindsIn(rendered.get(node.name)?.config ?? ''), talos);
     if (kinds.length === 0 || talos === undefined) return [];
-    if (seen === undefined || valueOf(seen.facts.systemDisk) == null) return [oldMedia(node, talos, kinds)];
+    if (seen === undefined || valueOf(seen.facts.systemDisk) == null) return [oldMediaFinding(node, talos, kinds)];
     const why = whyNotStartedWith(talos, node, { cluster, observation, wanted: rendered.get(node.name) });
-    return why === undefined ? [] : [oldInstall(node, talos, why)];
+    return why === undefined ? [] : [oldInstallFinding(node, talos, why)];
   });
 }
 
 /** The Talos version installed on a machine in maintenance mode. Undefined unless that version is too old for `config`. */
-export function olderInstall(seen: NodeObservation | undefined, config: string): string | undefined {
+export function outdatedInstalledVersion(seen: NodeObservation | undefined, config: string): string | undefined {
   if (seen?.reached.kind !== 'maintenance' || valueOf(seen.facts.systemDisk) == null) return undefined;
   const talos = valueOf(seen.facts.talos);
   return talos !== undefined && unknownKinds(kindsIn(config), talos).length > 0 ? talos : undefined;
 }
 
-function oldInstall(node: NodeSpec, talos: string, why: string): Finding {
+function oldInstallFinding(node: NodeSpec, talos: string, why: string): Finding {
   return findingAboutNode(node, {
     severity: 'error',
     rule: 'boot-media-too-old',
@@ -58,7 +58,7 @@ export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config
   ];
 }
 
-function oldMedia(node: NodeSpec, talos: string, kinds: readonly string[]): Finding {
+function oldMediaFinding(node: NodeSpec, talos: string, kinds: readonly string[]): Finding {
   return findingAboutNode(node, {
     severity: 'error',
     rule: 'boot-media-too-old',

@@ -10,7 +10,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
-interface Plane {
+interface ObservedControlPlane {
   readonly node: NodeSpec;
   readonly seen: NodeObservation;
 }
@@ -25,19 +25,21 @@ function alarmFindings(observation: Observation): readonly Finding[] {
 
 function memberFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const clusters = separateEtcds(observation);
-  if (clusters.length > 0) return [separateFinding(clusters, observation)];
-  const planes = controlPlanes(cluster).flatMap((node): readonly Plane[] => {
+  if (clusters.length > 0) return [separateClustersFinding(clusters, observation)];
+  const planes = controlPlanes(cluster).flatMap((node): readonly ObservedControlPlane[] => {
     const seen = nodeIn(observation, node.name);
     return seen === undefined ? [] : [{ node, seen }];
   });
-  const kindsOf = (plane: Plane): string | undefined => valueOf(plane.seen.facts.etcd)?.kind;
+  const kindsOf = (plane: ObservedControlPlane): string | undefined => valueOf(plane.seen.facts.etcd)?.kind;
   const silent = planes.filter((plane) => kindsOf(plane) === 'silent');
   const empty = planes.filter((plane) => kindsOf(plane) === 'none');
   // If any etcd member answers, the other control planes join it.
   if (planes.some((plane) => kindsOf(plane) === 'member'))
-    return areAllMembersSeen(planes, silent) ? silent.filter(({ seen }) => hasStopped(seen)).map(removedFinding) : [];
+    return areAllMembersSeen(planes, silent)
+      ? silent.filter(({ seen }) => hasStopped(seen)).map(removedMemberFinding)
+      : [];
   // No advice is needed if a majority has its data and is still starting.
-  if (empty.length * 2 >= planes.length) return silent.map((plane) => keptFinding(plane, empty));
+  if (empty.length * 2 >= planes.length) return silent.map((plane) => loneSurvivorFinding(plane, empty));
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane));
 }
 
@@ -45,7 +47,7 @@ function memberFindings(cluster: Cluster, observation: Observation): readonly Fi
  * True if every listed member answers, so the silent control planes cannot be members. The members must outnumber the silent nodes; otherwise
  * they may be a second cluster, and the silent nodes may hold the real data.
  */
-function areAllMembersSeen(planes: readonly Plane[], silent: readonly Plane[]): boolean {
+function areAllMembersSeen(planes: readonly ObservedControlPlane[], silent: readonly ObservedControlPlane[]): boolean {
   const members = planes.flatMap(({ seen }) => {
     const etcd = valueOf(seen.facts.etcd);
     return etcd?.kind === 'member' ? [etcd] : [];
@@ -61,7 +63,7 @@ function hasStopped({ facts }: NodeObservation): boolean {
 }
 
 /** etcd never readmits a removed member, and Talos joins etcd only if the node has no etcd data. */
-function removedFinding({ node, seen }: Plane): Finding {
+function removedMemberFinding({ node, seen }: ObservedControlPlane): Finding {
   return findingAboutNode(node, {
     ...byRule('etcd-member-removed'),
     message: `${node.name} was removed from etcd and still has its old data, which keeps it from joining again`,
@@ -80,30 +82,30 @@ function resetCommand(seen: NodeObservation): string {
   return `talosctl -n ${shellWord(address)} reset --system-labels-to-wipe ${etcdVolumes(seen).join(',')} --graceful=false --reboot`;
 }
 
-const RECOVER = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
+const RECOVERY_HINT = '`ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 
-function keptFinding({ node, seen }: Plane, empty: readonly Plane[]): Finding {
+function loneSurvivorFinding({ node, seen }: ObservedControlPlane, empty: readonly ObservedControlPlane[]): Finding {
   const others = empty.map((plane) => plane.node.name).join(', ');
   return findingAboutNode(node, {
     ...byRule('etcd-kept-alone'),
     message: `${node.name} has etcd data and its etcd does not answer, while ${others} ${plural(empty.length, 'has', 'have')} none, so Ichor does not bootstrap a new etcd`,
     hint: [
       `If etcd is still starting, wait. If ${others} ${plural(empty.length, 'was a member and was', 'were members and were')} wiped, etcd has permanently lost quorum.`,
-      RECOVER,
+      RECOVERY_HINT,
       `To start with an empty cluster instead, wipe this one as well: \`${resetCommand(seen)}\`, then run \`ichor apply\`.`,
     ].join(' '),
   });
 }
 
-function leaderlessFinding({ node }: Plane): Finding {
+function leaderlessFinding({ node }: ObservedControlPlane): Finding {
   return findingAboutNode(node, {
     ...byRule('etcd-without-majority'),
     message: `etcd on ${node.name} has no leader: most of its members are missing`,
-    hint: `Bring the other control planes back: etcd recovers by itself. Only if they are gone for good: ${RECOVER}`,
+    hint: `Bring the other control planes back: etcd recovers by itself. Only if they are gone for good: ${RECOVERY_HINT}`,
   });
 }
 
-function separateFinding(clusters: readonly SeparateEtcd[], observation: Observation): Finding {
+function separateClustersFinding(clusters: readonly SeparateEtcd[], observation: Observation): Finding {
   const inUse = clusterInUse(clusters);
   const commandsFor = ({ nodes }: SeparateEtcd): string =>
     nodes

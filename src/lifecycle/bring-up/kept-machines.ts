@@ -14,7 +14,7 @@ import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/obser
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { factDigests, plannedStepIds, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { reboot } from './steps/reboot.ts';
 
@@ -69,7 +69,7 @@ export function planReboot(draft: Draft, node: NodeSpec): void {
     impact: 'reboot',
     preconditions: ['the new cluster answers and has a Node', 'this node is not registered in the new cluster'],
     facts: factDigests(draft, observed, ['bootId']),
-    waitsFor: planned(draft, ['kubernetes-api', ...planes.map(({ name }) => `node-ready/${name}`)]),
+    waitsFor: plannedStepIds(draft, ['kubernetes-api', ...planes.map(({ name }) => `node-ready/${name}`)]),
     waitingFor: `${node.name} to come back and to be Ready in the new cluster`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });

@@ -1,5 +1,5 @@
 /** Turns an observation into findings for the user: machines that differ from the spec, missing disks, and facts that could not be read. */
-import { comparedVersion } from '../../catalog/builds.ts';
+import { comparableVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { describeDrift } from '../../health/node-drift-text.ts';
 import { describeChoices } from '../../images/disks/identity.ts';
@@ -104,7 +104,7 @@ function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonl
 /** A container with the wrong Talos version is an error, so that it is not sent a config in another version's format. */
 function containerFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const runs = valueOf(observed.facts.talos);
-  if (!isContainer(node) || runs === undefined || runs === comparedVersion(node.talos)) return [];
+  if (!isContainer(node) || runs === undefined || runs === comparableVersion(node.talos)) return [];
   return [
     findingAboutNode(node, {
       ...byRule('container-upgrade'),

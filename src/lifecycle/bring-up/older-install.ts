@@ -3,7 +3,7 @@
  * and is upgraded after it joins.
  */
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
-import { earlierReleases, runsKubernetes } from '../../catalog/versions.ts';
+import { earlierReleases, supportsKubernetes } from '../../catalog/versions.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
@@ -26,7 +26,7 @@ export function whyNotStartedWith(
 ): string | undefined {
   if (!isAtLeastMinor(installed, minorOf(earlierReleases(node.talos)[0] ?? node.talos)))
     return 'an upgrade goes one minor at a time';
-  if (!runsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
+  if (!supportsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
   if (configFor(installed, wanted) === undefined) return 'the file has settings that this version does not support';
   if (node.role === 'worker') return undefined;
   const planes = controlPlanes(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);

@@ -1,6 +1,13 @@
 /** Plans the steps that turn configured nodes into a cluster: etcd, the Kubernetes API, and Ready Nodes. */
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
-import { requestConsent, factDigests, planned, reachedDigest, wasPlanned, type Draft } from '../core/step/draft.ts';
+import {
+  requestConsent,
+  factDigests,
+  plannedStepIds,
+  reachedDigest,
+  wasPlanned,
+  type Draft,
+} from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isKept, planReboot } from './kept-machines.ts';
@@ -21,7 +28,7 @@ export function planBringUp(draft: Draft): void {
 /** True if etcd exists or the first control plane can bootstrap it. Otherwise the plan would wait forever. */
 function canComeUp(draft: Draft): boolean {
   const [first] = controlPlanes(draft.input.cluster);
-  return draft.inventory.etcd.exists !== undefined || (first !== undefined && !draft.barred.has(first.name));
+  return draft.inventory.etcd.existenceEvidence !== undefined || (first !== undefined && !draft.barred.has(first.name));
 }
 
 function planEtcd(draft: Draft): void {
@@ -29,7 +36,7 @@ function planEtcd(draft: Draft): void {
   const planes = controlPlanes(cluster);
   const [first] = planes;
   if (first === undefined) return;
-  if (draft.inventory.etcd.exists === undefined) planBootstrap(draft, first, planes);
+  if (draft.inventory.etcd.existenceEvidence === undefined) planBootstrap(draft, first, planes);
   for (const node of planes) {
     const observed = nodeIn(observation, node.name);
     if (
@@ -40,14 +47,14 @@ function planEtcd(draft: Draft): void {
     )
       continue;
     const etcd = valueOf(observed.facts.etcd);
-    const isLeft = etcd !== undefined && isAbandonedLearner(etcd, observation.at);
-    if (isLeft) planLeaving(draft, node, observed);
-    if (isLeft || hasLeftEtcd(observed)) planRestart(draft, node, observed);
+    const isStuckLearner = etcd !== undefined && isAbandonedLearner(etcd, observation.at);
+    if (isStuckLearner) planLearnerRemoval(draft, node, observed);
+    if (isStuckLearner || hasLeftEtcd(observed)) planRestart(draft, node, observed);
     joinEtcd.add(draft, {
       node: node.name,
       because: etcdText(observed),
       facts: factDigests(draft, observed, ['etcd']),
-      waitsFor: planned(draft, [
+      waitsFor: plannedStepIds(draft, [
         `wait-configured/${node.name}`,
         `keep-upgrade/${node.name}`,
         `bootstrap-etcd/${first.name}`,
@@ -60,7 +67,7 @@ function planEtcd(draft: Draft): void {
 }
 
 /** Removes a stuck learner from etcd, since it would still be a learner after a reboot. */
-function planLeaving(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
+function planLearnerRemoval(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
   leaveEtcd.add(draft, {
     node: node.name,
     because: `etcd on ${node.name} has been a learner for too long: Talos no longer promotes it`,
@@ -78,7 +85,7 @@ function planRestart(draft: Draft, node: NodeSpec, observed: NodeObservation): v
     impact: 'reboot',
     preconditions: ['the other control planes are up'],
     facts: factDigests(draft, observed, ['etcd']),
-    waitsFor: planned(draft, [`leave-etcd/${node.name}`]),
+    waitsFor: plannedStepIds(draft, [`leave-etcd/${node.name}`]),
     waitingFor: `${node.name} to come back`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });
@@ -98,7 +105,7 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
       const plane = nodeIn(observation, node.name);
       return plane === undefined ? [] : [reachedDigest(draft, plane), ...factDigests(draft, plane, ['etcd'])];
     }),
-    waitsFor: planned(draft, [`wait-configured/${first.name}`]),
+    waitsFor: plannedStepIds(draft, [`wait-configured/${first.name}`]),
     waitingFor: `etcd on ${first.name} to be a healthy voter`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
@@ -119,7 +126,7 @@ function planKubernetes(draft: Draft): void {
   if (observation.kubernetes.kind === 'unread') {
     kubernetesApi.add(draft, {
       because: observation.kubernetes.why,
-      waitsFor: planned(
+      waitsFor: plannedStepIds(
         draft,
         first === undefined ? [] : [`bootstrap-etcd/${first.name}`, `wait-configured/${first.name}`],
       ),
@@ -144,7 +151,7 @@ function planReady(draft: Draft, node: NodeSpec): void {
     args: { cni: cluster.network.cni.kind, role: node.role },
     because: readyText(observed),
     facts: factDigests(draft, observed, ['kubernetesNode']),
-    waitsFor: planned(draft, [
+    waitsFor: plannedStepIds(draft, [
       `wait-configured/${node.name}`,
       `keep-upgrade/${node.name}`,
       `join-etcd/${node.name}`,

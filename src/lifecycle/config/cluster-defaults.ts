@@ -11,7 +11,7 @@ import type { Draft, PlanInput } from '../core/step/draft.ts';
 
 /** Talos' defaults for new clusters that a joining node's first config omits, because the other nodes lack them. */
 export function defaultsLeftOut({ observation, rendered }: PlanInput, node: string): readonly string[] {
-  const lacked = lackedByOthers(observation)(node);
+  const lacked = defaultsMissingOnPeers(observation)(node);
   const wanted = rendered.get(node);
   return lacked.length === 0 || wanted === undefined
     ? []
@@ -26,7 +26,7 @@ export function defaultsKeptOff(input: PlanInput, seen: NodeObservation): { read
 
 /** Drops the differences for defaults that the other nodes lack too. */
 export function withClusterDefaults(observation: Observation): Observation {
-  const lackedBeside = lackedByOthers(observation);
+  const lackedBeside = defaultsMissingOnPeers(observation);
   const nodes = observation.nodes.map((seen): NodeObservation => {
     const { config } = seen.facts;
     if (config.kind === 'unread' || config.value.differences.length === 0) return seen;
@@ -39,8 +39,8 @@ export function withClusterDefaults(observation: Observation): Observation {
 }
 
 /** Reports nodes with new-cluster defaults that the other nodes lack. This happens if a node got its config from a file or a boot server. */
-export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
-  const lackedBeside = lackedByOthers(input.observation);
+export function inconsistentDefaultsFindings({ input }: Draft): readonly Finding[] {
+  const lackedBeside = defaultsMissingOnPeers(input.observation);
   const unlike = input.observation.nodes.flatMap((seen) => {
     const [own, wanted] = [missingDefaults(seen), input.rendered.get(seen.node)];
     const more = lackedBeside(seen.node).filter((name) => own?.includes(name) === false);
@@ -60,7 +60,7 @@ export function unlikeNodeFindings({ input }: Draft): readonly Finding[] {
 }
 
 /** Returns a function that lists the defaults which at least half of a node's running peers lack. */
-function lackedByOthers({ nodes }: Observation): (node: string) => readonly string[] {
+function defaultsMissingOnPeers({ nodes }: Observation): (node: string) => readonly string[] {
   const lacks = new Map(
     nodes.flatMap((seen) =>
       missingDefaults(seen) === undefined ? [] : [[seen.node, missingDefaults(seen) ?? []] as const],

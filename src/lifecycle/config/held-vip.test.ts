@@ -6,7 +6,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { createDigest } from '../../observe/machine-config/digest.ts';
 import { changeNetwork } from '../network/steps/change-network.ts';
 import { draftOf, type Draft } from '../core/step/draft.ts';
-import { heldVip } from './held-vip.ts';
+import { kubeVipDelayFinding } from './held-vip.ts';
 
 const VIP: ConfigDifference = { document: 'Layer2VIPConfig/10.0.4.100', path: '', change: 'removed', place: 'vip' };
 const OF_ETCD: ConfigDifference = {
@@ -39,6 +39,6 @@ test.each([
   ['Talos goes on announcing the VIP', [VIP], [], true],
   ['etcd may take the VIP for its own address', [VIP, OF_ETCD], ['vip'], true],
 ] as const)('kube-vip and a control plane: %s', async (_, differences, places, isHeld) => {
-  const finding = heldVip(await draftWith(differences, places));
+  const finding = kubeVipDelayFinding(await draftWith(differences, places));
   expect(finding?.message.includes('cp-1') ?? false).toBe(isHeld);
 });

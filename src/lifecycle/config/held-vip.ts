@@ -12,7 +12,7 @@ import { isPlannedChange } from '../core/step/step-kind.ts';
 const VIP_SETTINGS = /^Layer2VIPConfig\b|\bvip\b|\b(?:validSubnets|advertisedSubnets)\b/;
 
 /** Returns undefined if kube-vip can take the VIP once the planned steps are done. */
-export function heldVip(draft: Draft): Finding | undefined {
+export function kubeVipDelayFinding(draft: Draft): Finding | undefined {
   const { cluster, observation } = draft.input;
   const names = controlPlanes(cluster).flatMap(({ name }) => {
     const observed = nodeIn(observation, name);

@@ -9,10 +9,15 @@ import { syncManifests } from './steps/sync-manifests.ts';
 import { unstageConfig } from './steps/unstage-config.ts';
 import { writeNode } from './steps/write-node.ts';
 
-export { defaultsKeptOff, defaultsLeftOut, unlikeNodeFindings, withClusterDefaults } from './cluster-defaults.ts';
+export {
+  defaultsKeptOff,
+  defaultsLeftOut,
+  inconsistentDefaultsFindings,
+  withClusterDefaults,
+} from './cluster-defaults.ts';
 export { changeText, isSendable, isHostname, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
 export { deleteKubeVipPod } from './end-kube-vip.ts';
-export { heldVip } from './held-vip.ts';
+export { kubeVipDelayFinding } from './held-vip.ts';
 export { contentGaps, driftDifferences, lackedExtensions, nodeImageDrift, type NodeImageDrift } from './image-drift.ts';
 export { endRelease, moveVipAway } from './move-vip.ts';
 export { EFFECT_FACTS, firecrackerFindings, notInEffectOn, notInEffectText, planReadBacks } from './not-in-effect.ts';
@@ -20,7 +25,7 @@ export { oneConfigAtATime } from './one-config-at-a-time.ts';
 export {
   changeConfig,
   planConfigChanges,
-  repeatsImage,
+  addsOnlyExistingKernelArgs,
   sendPlannedChanges,
   withPlannedChanges,
 } from './steps/change-config.ts';

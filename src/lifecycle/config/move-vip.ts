@@ -30,10 +30,10 @@ export async function moveVipAway(node: OpenNode, context: StepContext): Promise
   const { vip } = cluster.network;
   const others = controlPlanes(cluster).filter(({ name }) => name !== node.name && hasReadyServer(context, name));
   if (vip === undefined || others.length === 0 || !(await hasAddress(node, vip))) return;
-  const isAsked = await releaseVip(node, context, vip);
+  const isReleaseRequested = await releaseVip(node, context, vip);
   for (
     const until = monotonic(clock) + MOVE_MS;
-    isAsked && monotonic(clock) < until;
+    isReleaseRequested && monotonic(clock) < until;
     await sleep(clock, PAUSE_MS, signal)
   )
     for (const { name } of others) {
@@ -68,10 +68,10 @@ async function releaseVip(node: OpenNode, context: StepContext, vip: string): Pr
 /** Ends a VIP release that is still in try mode because a response was lost. */
 export async function endRelease({ session, options }: OpenNode, { cluster }: StepContext): Promise<void> {
   const { vip } = cluster.network;
-  const held = vip === undefined ? undefined : await readActiveAndStoredConfigs(session, options);
-  if (vip === undefined || held?.persistent === undefined || !isInTryMode(held)) return;
-  if (withReleasedVip(held.persistent.text, vip) === held.active.text)
-    await session.applyConfiguration({ config: held.persistent.text, mode: 'no-reboot' }, options);
+  const configs = vip === undefined ? undefined : await readActiveAndStoredConfigs(session, options);
+  if (vip === undefined || configs?.persistent === undefined || !isInTryMode(configs)) return;
+  if (withReleasedVip(configs.persistent.text, vip) === configs.active.text)
+    await session.applyConfiguration({ config: configs.persistent.text, mode: 'no-reboot' }, options);
 }
 
 async function hasAddress({ session, options }: OpenNode, wanted: string): Promise<boolean> {

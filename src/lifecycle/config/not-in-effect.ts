@@ -53,7 +53,7 @@ export function firecrackerFindings({ input: { cluster, rendered, images, observ
 }
 
 export function notInEffectOn(seen: NodeObservation): readonly NodeDifference[] {
-  const all = [...(valueOf(seen.facts.ineffective) ?? []), ...refusedSettings(seen), ...nodeKeys(seen)];
+  const all = [...(valueOf(seen.facts.ineffective) ?? []), ...refusedSettings(seen), ...unwrittenNodeKeys(seen)];
   return [...new Set(all.map(({ until }) => until))].map((until) => ({
     node: seen.node,
     differences: all
@@ -87,7 +87,7 @@ function refusedSettings({ facts }: NodeObservation): readonly IneffectiveSettin
 }
 
 /** Lists labels, annotations and taints that Talos could not write. The `node-edited` finding has the details. */
-function nodeKeys({ facts }: NodeObservation): readonly IneffectiveSetting[] {
+function unwrittenNodeKeys({ facts }: NodeObservation): readonly IneffectiveSetting[] {
   return (valueOf(facts.nodeDrift) ?? [])
     .filter(({ kind }) => kind === 'unwritten')
     .map(({ what, key, wanted, present }) => ({
@@ -118,12 +118,13 @@ function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Findin
 /** Reports a reserved address that the node does not have. Ichor's config does not assign such addresses. */
 function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Finding[] {
   const { address } = node;
-  const held = addressesOf(seen);
-  if (address.kind !== 'reserved' || held === undefined) return [];
+  const assignedAddresses = addressesOf(seen);
+  if (address.kind !== 'reserved' || assignedAddresses === undefined) return [];
   // Behind NAT a node answers at an address that it does not have.
-  if (held.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip)) return [];
+  if (assignedAddresses.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip))
+    return [];
   const addressSource = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
-  const message = `${node.name}: the address ${address.ip} is not in effect until ${addressSource} assigns it: the node has ${held.join(', ')}`;
+  const message = `${node.name}: the address ${address.ip} is not in effect until ${addressSource} assigns it: the node has ${assignedAddresses.join(', ')}`;
   return [findingAboutNode(node, { ...byRule('not-in-effect'), message })];
 }
 

@@ -22,7 +22,7 @@ export { GivenConsents } from './consent/given-consents.ts';
 export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engine/event.ts';
 export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
 export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';
-export { leftReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
+export { skippedStepReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
 export { barringFindings, isEmpty, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';
 export { UNATTENDED_COMMAND, unattendedSubplan } from './plan/unattended.ts';

@@ -1,6 +1,6 @@
 /** Causes deliberate failures in a healthy cluster, to measure what its users notice. */
 import { IchorError } from '../../base/errors.ts';
-import { whyNotUp } from '../../observe/facts/holds.ts';
+import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
@@ -18,7 +18,7 @@ export function drillNode({ node }: { readonly node: string }): Operation {
     plan: (input) =>
       planOnNode(input, node, (draft) => {
         draft.inventory.target(node);
-        const whyUnhealthy = whyNotUp(input.cluster, input.observation);
+        const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
         if (whyUnhealthy === undefined) return planBoot(draft, node, { drain: false });
         const hint = 'Nothing was changed. `ichor status` shows details.';
         throw new IchorError('refused', `cannot run a drill on ${node} now: ${whyUnhealthy}`, { hint });

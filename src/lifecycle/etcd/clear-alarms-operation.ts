@@ -8,7 +8,7 @@ import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { saveEtcd } from '../core/precautions/save-etcd.ts';
 import type { Operation } from '../core/runner/operation.ts';
-import { apiOf, defineTask } from '../core/step/cluster-task.ts';
+import { requireKubernetes, defineTask } from '../core/step/cluster-task.ts';
 import { draftOf } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { planDefragmentation, readMembers } from './defrag-operation.ts';
@@ -31,7 +31,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
         ...members.flatMap((one) => one.alarms.map(({ alarm }) => alarm)),
       ];
       if (alarms.length === 0) return planOf(draft);
-      if (alarms.includes('CORRUPT')) throw corruption(members);
+      if (alarms.includes('CORRUPT')) throw corruptAlarmError(members);
       refuseWithoutRoom(members);
       const sketch = (waitingFor: string) => ({
         because: 'etcd has the alarm NOSPACE, and rejects writes',
@@ -51,7 +51,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
 }
 
 /** The error for a CORRUPT alarm. Talos can only disarm all alarms at once, and a corrupt member would then serve its data again. */
-function corruption(members: readonly MemberReport[]): IchorError {
+function corruptAlarmError(members: readonly MemberReport[]): IchorError {
   const ids = members.flatMap(({ alarms }) =>
     alarms.flatMap(({ alarm, member }) => (alarm === 'CORRUPT' ? member : [])),
   );
@@ -90,7 +90,7 @@ export const testWrite = defineTask({
   // A run that was blocked by the alarm may regain its Lease at this point.
   traits: { helpsLeaseHolder: true },
   async run(_, context) {
-    const [{ objects }, { signal, clock, observation }] = [apiOf(context), context];
+    const [{ objects }, { signal, clock, observation }] = [requireKubernetes(context), context];
     const [alarm] = etcdAlarms(observation);
     if (alarm !== undefined)
       throw new IchorError('failed', `etcd has raised the alarm ${alarm} again`, {

@@ -29,9 +29,9 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
       !moving.has(name) && parseVersion(version).minor - parseVersion(kubelet).minor > KUBELET_SKEW,
   );
   return [
-    ...lostObjects(observation, version),
+    ...removedApiFindings(observation, version),
     ...absentNodes(input, version),
-    ...oldProxy(observation, version),
+    ...oldKubeProxyFindings(observation, version),
     ...due.flatMap(({ node, seen: { name, flags } }) => {
       const removed = flags === undefined ? [] : removedSettings(flags, version);
       if (removed.length === 0) return [];
@@ -53,7 +53,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
 }
 
 /** Checks a kube-proxy that Ichor does not manage, using the kubelet's version skew limit. */
-function oldProxy({ manifests }: Observation, version: string): readonly Finding[] {
+function oldKubeProxyFindings({ manifests }: Observation, version: string): readonly Finding[] {
   return ((manifests && valueOf(manifests)) ?? []).flatMap(({ object, state, why, image = '' }) => {
     const runs =
       object.endsWith('/kube-proxy') && (state === 'foreign' || state === 'edited') ? imageVersion(image) : undefined;
@@ -78,7 +78,7 @@ function absentNodes({ cluster, observation }: PlanInput, version: string): read
   );
 }
 
-function lostObjects({ removedObjects: found }: Observation, version: string): readonly Finding[] {
+function removedApiFindings({ removedObjects: found }: Observation, version: string): readonly Finding[] {
   if (found === undefined) return [];
   if (found.kind === 'unread')
     return [

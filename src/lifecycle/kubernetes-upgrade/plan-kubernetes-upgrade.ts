@@ -5,7 +5,7 @@
 import { retagImage, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
 import type { ManifestStatus } from '../../kubernetes/bootstrap-manifests.ts';
-import { whyChangeMustWait, whyNotUp } from '../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyClusterNotReady } from '../../observe/facts/holds.ts';
 import type { KubernetesComponentState } from '../../observe/facts/kubernetes-components.ts';
 import { nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -35,7 +35,7 @@ export const COMPONENT_ORDER: readonly ImageComponent[] = [
 /** Adds the steps of the upgrade to `version`, the next stage. Call it last, since these steps follow all others. */
 export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  if (whyNotUp(cluster, observation) !== undefined) return [];
+  if (whyClusterNotReady(cluster, observation) !== undefined) return [];
   const due = componentsToUpgrade(draft, version);
   // Postpone the whole upgrade: a partial one could leave API servers on two versions for days.
   if (due.some(({ node }) => whyChangeMustWait(cluster, observation, node.name) !== undefined)) return [];
@@ -56,7 +56,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
     last = [`upgrade-kubernetes/${component.node.name}/${component.name}`];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
-  return [...updated(manifests, version), ...leftAlone(draft, manifests)];
+  return [...updatedObjectFindings(manifests, version), ...skippedObjectFindings(draft, manifests)];
 }
 
 /** Reports known blockers of later stages. `version` is this stage's Kubernetes version; absent in a Talos stage. */
@@ -80,12 +80,12 @@ export function laterKubernetesFindings(draft: Draft, version: string | undefine
   ];
 }
 
-const FOLLOWS = 'kubernetes-upgrade-follows';
+const UPGRADE_FOLLOWS_RULE = 'kubernetes-upgrade-follows';
 
 function upgradeFollows(version: string, obstacles: readonly Finding[]): Finding {
   return {
     severity: 'notice',
-    rule: FOLLOWS,
+    rule: UPGRADE_FOLLOWS_RULE,
     message: `the upgrade to Kubernetes ${version} follows in the same run, if this plan resolves these blockers: ${obstacles.map(({ message }) => message).join('; ')}`,
     hint: 'To review the upgrade steps first, restore the previous `kubernetes:` value and apply only the other changes.',
   };
@@ -95,7 +95,7 @@ function upgradeFollows(version: string, obstacles: readonly Finding[]): Finding
 export function isKubernetesNext({ steps }: Draft, version: string | undefined, findings: readonly Finding[]): boolean {
   return version === undefined
     ? steps.some(({ kind }) => kind === 'upgrade')
-    : findings.some(({ rule }) => rule === FOLLOWS);
+    : findings.some(({ rule }) => rule === UPGRADE_FOLLOWS_RULE);
 }
 
 /**
@@ -105,7 +105,10 @@ export function isKubernetesNext({ steps }: Draft, version: string | undefined, 
 export function planManifestSync(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const isDue = observation.areManifestsDue === true;
-  if ((!isDue && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) || whyNotUp(cluster, observation) !== undefined)
+  if (
+    (!isDue && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) ||
+    whyClusterNotReady(cluster, observation) !== undefined
+  )
     return [];
   if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
   const statuses = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
@@ -118,7 +121,12 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     '',
     changes.map(({ id }) => id),
   );
-  return [...updated(statuses), ...leftAlone(draft, statuses), ...switchedOff(draft), ...removedManifests(draft)];
+  return [
+    ...updatedObjectFindings(statuses),
+    ...skippedObjectFindings(draft, statuses),
+    ...disabledComponentFindings(draft),
+    ...removedManifests(draft),
+  ];
 }
 
 const SWITCHES = [
@@ -126,7 +134,7 @@ const SWITCHES = [
   [/^(KubeProxyConfig enabled false|v1alpha1 cluster\.proxy\.disabled true)$/, 'daemonset/kube-proxy'],
 ] as const;
 
-function switchedOff({ input }: Draft): readonly Finding[] {
+function disabledComponentFindings({ input }: Draft): readonly Finding[] {
   const changes = input.observation.nodes
     .flatMap(({ facts }) => valueOf(facts.config)?.differences ?? [])
     .map(({ document, path, to }) => `${document} ${path} ${to}`);
@@ -157,7 +165,7 @@ function removedManifests({ input }: Draft): readonly Finding[] {
 }
 
 /** Lists the objects that the sync is expected to update, including kube-proxy, whose manifest gets the new version during the upgrade. */
-function updated(manifests: readonly ManifestStatus[], version?: string): readonly Finding[] {
+function updatedObjectFindings(manifests: readonly ManifestStatus[], version?: string): readonly Finding[] {
   const texts = manifests.flatMap(({ object, state, image, wantedImage }) => {
     const isProxy = version !== undefined && wantedImage !== undefined && object.endsWith('/kube-proxy');
     const next = isProxy ? retagImage(wantedImage, version) : wantedImage;
@@ -190,7 +198,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
 }
 
 /** Lists the objects that the sync skips, with the owners who must update them. */
-function leftAlone({ input }: Draft, manifests: readonly ManifestStatus[]): readonly Finding[] {
+function skippedObjectFindings({ input }: Draft, manifests: readonly ManifestStatus[]): readonly Finding[] {
   const { missingObjects } = input.observation;
   const builtIn = new Set((missingObjects && valueOf(missingObjects))?.map(({ object }) => object));
   return manifests
@@ -201,11 +209,11 @@ function leftAlone({ input }: Draft, manifests: readonly ManifestStatus[]): read
       message:
         state === 'absent'
           ? `${object} is not in the cluster, and Ichor does not recreate it`
-          : `Ichor leaves ${object} as it is: ${why}${keptImage(image, wantedImage)}`,
+          : `Ichor leaves ${object} as it is: ${why}${runningImageText(image, wantedImage)}`,
     }));
 }
 
-function keptImage(image: string | undefined, wanted: string | undefined): string {
+function runningImageText(image: string | undefined, wanted: string | undefined): string {
   if (image === undefined) return '';
   return image === wanted ? ` (it runs ${image})` : ` (it runs ${image}; Talos' manifest has ${wanted})`;
 }
@@ -269,14 +277,14 @@ function isReached({ input }: Draft, node: string): boolean {
   return nodeIn(input.observation, node)?.reached.kind === 'secure';
 }
 
-interface Pulls {
+interface PullStepsInput {
   readonly due: readonly ComponentUpgrade[];
   readonly version: string;
   readonly before: readonly string[];
 }
 
 /** Returns the ids of the pull steps. */
-function planPulls(draft: Draft, { due, version, before }: Pulls): readonly string[] {
+function planPulls(draft: Draft, { due, version, before }: PullStepsInput): readonly string[] {
   const nodes = [...new Set(due.map(({ node }) => node))];
   return nodes.flatMap((node) => {
     const own = due.filter((component) => component.node === node && component.name !== 'kube-proxy');

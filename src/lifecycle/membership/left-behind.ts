@@ -9,7 +9,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { confirmText, consentToken } from '../core/consent/consent.ts';
-import { requestConsent, planned, type Draft } from '../core/step/draft.ts';
+import { requestConsent, plannedStepIds, type Draft } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { deleteNode, removeMember } from './steps/leave-cluster.ts';
 
@@ -23,7 +23,7 @@ export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname
     },
     because: `etcd counts ${hostname || node.name} towards quorum until the member is removed`,
     impact: 'live',
-    waitsFor: planned(draft, [`shut-down/${node.name}`]),
+    waitsFor: plannedStepIds(draft, [`shut-down/${node.name}`]),
     waitingFor: `${node.name} to be removed from etcd`,
     estimateMs: 5_000,
   });
@@ -35,7 +35,7 @@ export function addNodeRemoval(draft: Draft, node: MachineSpec, name: string): v
     args: { name },
     because: `Kubernetes keeps the Node ${name}, and waits for its pods`,
     impact: 'live',
-    waitsFor: planned(
+    waitsFor: plannedStepIds(
       draft,
       ['reset-node', 'shut-down', 'remove-member'].map((kind) => `${kind}/${node.name}`),
     ),

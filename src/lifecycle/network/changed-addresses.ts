@@ -30,12 +30,12 @@ export function renumberingFindings(
     message,
   }));
   if (moves.length === 0) return [...reserved, ...tokens, ...outside];
-  const unnamed = moves
+  const missingConsents = moves
     .filter(({ node }) => !confirmed.has(`move:${node.name}`))
     .map(({ node }): ConsentToken => `move:${node.name}`);
   return [
-    ...moves.flatMap((move) => moveBlocker(move, { cluster, observation, moves, unnamed, confirmed }) ?? []),
-    ...hiddenNodes(cluster, observation).map((node) =>
+    ...moves.flatMap((move) => moveBlocker(move, { cluster, observation, moves, missingConsents, confirmed }) ?? []),
+    ...nodesPossiblyAtOldAddress(cluster, observation).map((node) =>
       findingAboutNode(node, {
         ...byRule('renumbering-unseen'),
         message: `${node.name} is unreachable, and may still have its old address`,
@@ -52,14 +52,14 @@ interface MoveContext {
   readonly observation: Observation;
   readonly moves: readonly NodeMove[];
   /** The consents that are missing. */
-  readonly unnamed: readonly ConsentToken[];
+  readonly missingConsents: readonly ConsentToken[];
   readonly confirmed: ReadonlySet<string>;
 }
 
 /** Why the node does not move in this run, or not yet. */
 function moveBlocker(
   { node, from, to }: NodeMove,
-  { cluster, observation, moves, unnamed, confirmed }: MoveContext,
+  { cluster, observation, moves, missingConsents, confirmed }: MoveContext,
 ): Finding | undefined {
   const where = `${node.name} runs in this cluster at ${from}, and the file says ${to ?? 'dhcp'}`;
   const holder = to === undefined ? undefined : holderOf(to, observation, node.name);
@@ -81,14 +81,14 @@ function moveBlocker(
       hint: `Nothing is planned for this node: ${whyBlocked}.`,
     });
   if (confirmed.has(`move:${node.name}`)) return undefined;
-  const [first] = unnamed;
+  const [first] = missingConsents;
   const reboots = missingReboots(observation, moves, confirmed);
   return findingAboutNode(node, {
     ...byRule('renumbered'),
     message: where,
     // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
-      hint: `To move the node, run this again with ${confirmText([...unnamed, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file require the additional reboots.'} Otherwise restore the old address in the cluster file.`,
+      hint: `To move the node, run this again with ${confirmText([...missingConsents, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file require the additional reboots.'} Otherwise restore the old address in the cluster file.`,
     }),
   });
 }
@@ -113,7 +113,7 @@ function missingReboots(
 }
 
 /** Unreachable nodes that may still have their old address, since Kubernetes does not list them at the new one. */
-function hiddenNodes(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
+function nodesPossiblyAtOldAddress(cluster: Cluster, observation: Observation): readonly NodeSpec[] {
   return cluster.nodes.filter((node) => {
     const observed = nodeIn(observation, node.name);
     const to = wantedIp(node);
@@ -211,13 +211,13 @@ function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readon
   ];
 }
 
-function changeOf(differences: readonly ConfigDifference[], path: RegExp): ConfigDifference | undefined {
+function findDifference(differences: readonly ConfigDifference[], path: RegExp): ConfigDifference | undefined {
   return differences.find((difference) => path.test(difference.path));
 }
 
 /** Finds the VIP in the running config: an interface field up to Talos 1.11, and later a document named after the address. */
 function runningVip(differences: readonly ConfigDifference[]): string | undefined {
-  const field = changeOf(differences, /\bvip\.ip$/);
+  const field = findDifference(differences, /\bvip\.ip$/);
   const [, name] =
     differences
       .find(({ document, change }) => document.startsWith('Layer2VIPConfig/') && change === 'removed')

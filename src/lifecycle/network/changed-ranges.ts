@@ -11,7 +11,7 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
   const changes = controlPlanes(cluster).flatMap(({ name }) => {
     const seen = nodeIn(observation, name);
     const config = seen && valueOf(seen.facts.config);
-    return config === undefined ? [] : [config.differences.find(isOfRanges)];
+    return config === undefined ? [] : [config.differences.find(changesSubnetsOrDomain)];
   });
   const [change] = changes;
   if (change === undefined || changes.includes(undefined)) return [];
@@ -26,7 +26,7 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
     );
 }
 
-function isOfRanges({ document, path }: ConfigDifference): boolean {
+function changesSubnetsOrDomain({ document, path }: ConfigDifference): boolean {
   const prefix = document === 'v1alpha1' ? 'cluster.network.' : document === 'KubeNetworkConfig' ? '' : undefined;
   return (
     prefix !== undefined && ['podSubnets', 'serviceSubnets', 'dnsDomain'].some((key) => path.startsWith(prefix + key))

@@ -47,7 +47,7 @@ function missingPorts(
     links.some(({ selector }) => selector.kind === 'mac' && selector.mac === mac);
   return node.links.map(linkForm).flatMap(({ ports, ownName, type }) =>
     ports.flatMap((port): readonly LinkFinding[] =>
-      port.kind !== 'mac' || isChecked(port.mac) || withMac(port.mac, physical) !== undefined
+      port.kind !== 'mac' || isChecked(port.mac) || findLinkByMac(port.mac, physical) !== undefined
         ? []
         : [
             {
@@ -61,7 +61,7 @@ function missingPorts(
   );
 }
 
-function withMac(mac: string, physical: readonly ObservedLink[]): ObservedLink | undefined {
+function findLinkByMac(mac: string, physical: readonly ObservedLink[]): ObservedLink | undefined {
   return physical.find((link) => link.mac === mac.toLowerCase() || link.permanentMac === mac.toLowerCase());
 }
 
@@ -70,19 +70,19 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
   const selector = link.selector;
   switch (selector.kind) {
     case 'mac': {
-      const found = withMac(selector.mac, physical);
-      return found === undefined ? [missing(node, link, physical, 'error')] : down(owner, found);
+      const found = findLinkByMac(selector.mac, physical);
+      return found === undefined ? [missingLinkFinding(node, link, physical, 'error')] : linkDownFindings(owner, found);
     }
     case 'name': {
       if (selector.name === PRIMARY_ALIAS)
-        return [{ ...missing(node, link, physical, 'error'), hint: PRIMARY_LINK_DELETED_HINT }];
+        return [{ ...missingLinkFinding(node, link, physical, 'error'), hint: PRIMARY_LINK_DELETED_HINT }];
       const found = physical.find((candidate) => namesOf(candidate).includes(selector.name));
-      if (found !== undefined) return down(owner, found);
+      if (found !== undefined) return linkDownFindings(owner, found);
       const isLost = owner.isPrimary && !mayGetName(node, selector.name, physical);
-      return [missing(node, link, physical, isLost ? 'error' : 'warning')];
+      return [missingLinkFinding(node, link, physical, isLost ? 'error' : 'warning')];
     }
     case 'physical': {
-      if (physical.length === 0) return [missing(node, link, physical, 'error')];
+      if (physical.length === 0) return [missingLinkFinding(node, link, physical, 'error')];
       if (physical.length === 1 || link.addresses.length === 0) return [];
       return [
         {
@@ -112,7 +112,7 @@ function mayGetName({ platform, image, patches }: NodeSpec, name: string, physic
 }
 
 /** Reports a primary link that has no cable connected. */
-function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly LinkFinding[] {
+function linkDownFindings({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly LinkFinding[] {
   if (!isPrimary || found.up) return [];
   return [
     {
@@ -123,7 +123,7 @@ function down({ node, isPrimary }: LinkOwner, found: ObservedLink): readonly Lin
   ];
 }
 
-function missing(
+function missingLinkFinding(
   node: NodeSpec,
   link: EffectiveLink,
   physical: readonly ObservedLink[],

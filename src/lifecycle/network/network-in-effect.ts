@@ -14,11 +14,11 @@ import type { OpenNode } from '../core/step/change-node.ts';
 /** Describes the addresses and routes that the tried config adds but the node lacks. */
 export async function missingAddressesAndRoutes(
   { session, options }: OpenNode,
-  held: ActiveAndStoredConfigs,
+  configs: ActiveAndStoredConfigs,
 ): Promise<readonly string[]> {
-  const before = addressesAndRoutes(held.persistent?.text ?? held.active.text);
+  const before = addressesAndRoutes(configs.persistent?.text ?? configs.active.text);
   // Include addresses and routes that moved to another link, which may not exist.
-  const added = addressesAndRoutes(held.active.text)
+  const added = addressesAndRoutes(configs.active.text)
     .filter(({ link, text }) => !before.some((old) => old.link === link && old.text === text))
     .map(({ text }) => text);
   if (added.length === 0) return [];

@@ -52,12 +52,12 @@ async function movedMetaNetworkText(
   if (wanted !== undefined && !summaryOf(wanted).addresses.includes(from)) return wanted;
   const { address, gateway = context.cluster.network.gateway } = spec;
   if (address.kind !== 'static') return undefined;
-  const held = metaDocument.parse(parse((await readMetaNetwork(session, options)) ?? '{}'));
-  const moved = held.addresses?.find((entry) => String(entry['address']).startsWith(`${from}/`));
+  const storedNetwork = metaDocument.parse(parse((await readMetaNetwork(session, options)) ?? '{}'));
+  const moved = storedNetwork.addresses?.find((entry) => String(entry['address']).startsWith(`${from}/`));
   if (moved !== undefined) moved['address'] = `${address.ip}/${address.prefix}`;
-  for (const route of held.routes ?? []) {
+  for (const route of storedNetwork.routes ?? []) {
     const isDefault = (route['dst'] ?? '') === '' && route['family'] === moved?.['family'];
     if (isDefault && gateway !== undefined) route['gateway'] = gateway;
   }
-  return stringify(held);
+  return stringify(storedNetwork);
 }

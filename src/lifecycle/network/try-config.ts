@@ -30,16 +30,17 @@ export async function keepTriedConfig(
 ): Promise<ActionOutcome> {
   const trial = await openTrial(name, context);
   if (trial === undefined) return { kind: 'retry', why: `${name} to accept a new connection` };
-  const { node, held } = trial;
-  if (held === undefined || !isInTryMode(held)) return { kind: 'retry', why: `${name} to show which config it runs` };
-  const goal = { config: held.active.text, nodeName };
-  const preferred = await withGatewaysPreferred(node, held);
-  if (preferred === undefined) return keepIfWorking(node, held, goal, context);
+  const { node, configs } = trial;
+  if (configs === undefined || !isInTryMode(configs))
+    return { kind: 'retry', why: `${name} to show which config it runs` };
+  const goal = { config: configs.active.text, nodeName };
+  const preferred = await withGatewaysPreferred(node, configs);
+  if (preferred === undefined) return keepIfWorking(node, configs, goal, context);
   context.report(
     `${name} also gets its old gateway from its platform, so it tries the new gateway with a lower route metric`,
   );
   await node.session
-    .applyConfiguration({ config: held.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
+    .applyConfiguration({ config: configs.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
     .catch(ignoreConnectionLoss);
   return tryInstead(name, preferred, goal, context);
 }
@@ -54,10 +55,10 @@ interface Goal {
 async function openTrial(
   name: string,
   context: StepContext,
-): Promise<{ node: OpenNode; held: ActiveAndStoredConfigs | undefined } | undefined> {
+): Promise<{ node: OpenNode; configs: ActiveAndStoredConfigs | undefined } | undefined> {
   context.reach.release(name);
   const node = await openNode(name, context);
-  return node && { node, held: await readActiveAndStoredConfigs(node.session, node.options) };
+  return node && { node, configs: await readActiveAndStoredConfigs(node.session, node.options) };
 }
 
 const PAUSE_MS = 3_000;
@@ -67,16 +68,16 @@ async function tryInstead(name: string, variant: string, goal: Goal, context: St
   const { clock, signal } = context;
   let [why, isSent] = [`${name} to answer through its new gateway`, false];
   for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
-    const { node, held } = (await openTrial(name, context).catch(ignoreConnectionLoss)) ?? {};
-    if (node === undefined || held === undefined) continue;
+    const { node, configs } = (await openTrial(name, context).catch(ignoreConnectionLoss)) ?? {};
+    if (node === undefined || configs === undefined) continue;
     if (!isSent) {
-      if (isInTryMode(held)) continue;
+      if (isInTryMode(configs)) continue;
       isSent = true;
       await tryConfig(node, variant).catch(ignoreConnectionLoss);
       continue;
     }
-    if (!isInTryMode(held)) break;
-    const outcome = await keepIfWorking(node, held, goal, context);
+    if (!isInTryMode(configs)) break;
+    const outcome = await keepIfWorking(node, configs, goal, context);
     if (outcome.kind !== 'retry') return outcome;
     why = outcome.why;
   }
@@ -93,31 +94,31 @@ function ignoreConnectionLoss(reason: unknown): undefined {
 
 async function keepIfWorking(
   node: OpenNode,
-  held: ActiveAndStoredConfigs,
+  configs: ActiveAndStoredConfigs,
   { config, nodeName }: Goal,
   context: StepContext,
 ): Promise<ActionOutcome> {
   const { name, session, options } = node;
-  const lost = await lostReservation(node, held, context);
+  const lost = await lostReservation(node, configs, context);
   if (lost !== undefined)
     return {
       kind: 'retry',
       why: `${name} to get ${lost} from DHCP (\`ichor export reservations\` writes the reservation)`,
     };
-  const missing = await missingAddressesAndRoutes(node, held);
+  const missing = await missingAddressesAndRoutes(node, configs);
   if (missing.length > 0)
     return {
       kind: 'retry',
       why: `${name} to have ${missing.join(' and ')} (does the link exist, and is the gateway in its network?)`,
     };
-  const results = await testOutboundNetwork(node, held, context.clock.now());
+  const results = await testOutboundNetwork(node, configs, context.clock.now());
   for (const result of results) if (result.kind === 'failed') return { kind: 'retry', why: result.waitingFor };
-  if (await closesApiServer(name, held, context))
+  if (await closesApiServer(name, configs, context))
     return { kind: 'retry', why: `the firewall of ${name} to allow a new connection to port ${KUBERNETES_API_PORT}` };
-  if (nodeName !== undefined && !(await hasKubeletRenewedLease(nodeName, held.active.updatedMs, context)))
+  if (nodeName !== undefined && !(await hasKubeletRenewedLease(nodeName, configs.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
   // The node may have reverted during the tests. If so, do not reapply the config.
-  if ((await readActiveAndStoredConfigs(session, options))?.active.version !== held.active.version)
+  if ((await readActiveAndStoredConfigs(session, options))?.active.version !== configs.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
   for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
   await session.applyConfiguration({ config, mode: 'no-reboot' }, options);

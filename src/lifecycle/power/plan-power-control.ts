@@ -9,7 +9,7 @@ import type { Binding } from '../../observe/inventory/binding.ts';
 import { isTarget } from '../../observe/inventory/inventory.ts';
 import {
   isAnswering,
-  methodsOf,
+  powerMethodReports,
   refuseMiswired,
   reportedPower,
   whyContradicted,
@@ -21,18 +21,18 @@ import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { consoleOf, DEFAULT_POWER } from '../../spec/power.ts';
 import { planUnstaging } from '../config/index.ts';
-import { requestConsent, configOf, planned, reachedDigest, type Draft } from '../core/step/draft.ts';
+import { requestConsent, configOf, plannedStepIds, reachedDigest, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { stalePeerFindings } from '../membership/index.ts';
 import { planSystemVolumeWipe } from '../volumes/index.ts';
-import { askWithoutCluster, refuseStoredName } from './plan-power.ts';
+import { requestConsentIfApiIsDown, refuseStagedHostname } from './plan-power.ts';
 import { captureBootState } from './steps/boot-again.ts';
 import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
 import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
 import { powerOffStep, type CutArguments } from './steps/power-off.ts';
 import { powerOnStep, type PowerArguments } from './steps/power-on.ts';
 
-interface Switchable extends Binding {
+interface SwitchableMachine extends Binding {
   readonly node: NodeSpec;
   readonly methods: readonly MethodReport[];
 }
@@ -41,7 +41,7 @@ const IDENTITY = 'the power device controls this machine, as far as the device c
 
 /** Plans nothing for a machine that is on. */
 export function planPowerOn(draft: Draft, name: string, because = 'you requested it'): void {
-  const machine = switchable(draft, name);
+  const machine = switchableMachine(draft, name);
   const { seen, methods } = machine;
   if (isAnswering(seen) || reportedPower(seen) === 'on') return;
   const plug = methods.find(({ reading }) => reading?.isCut === true);
@@ -66,14 +66,14 @@ export function planPowerOff(
   name: string,
   { soft, force }: { readonly soft: boolean; readonly force: boolean },
 ): readonly Finding[] {
-  const machine = switchable(draft, name);
+  const machine = switchableMachine(draft, name);
   if (reportedPower(machine.seen) === 'off') return [];
   const methodArgs = powerMethodArguments(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
     can.includes(soft ? 'shutDown' : 'off'),
   );
-  const { args, findings } = prepareCut(draft, machine, { action: 'stop', force });
+  const { args, findings } = preparePowerCut(draft, machine, { action: 'stop', force });
   powerOffStep.add(draft, {
-    ...cutSketch(draft, machine),
+    ...powerCutSketch(draft, machine),
     args: { ...methodArgs, ...args, isSoft: soft },
     waitingFor: `${name} to be off`,
     estimateMs: ESTIMATES_MS.shutdown,
@@ -86,7 +86,7 @@ export function planPowerCycle(
   name: string,
   { choice, force, because }: { readonly choice?: BootChoice; readonly force: boolean; readonly because?: string },
 ): readonly Finding[] {
-  const machine = switchable(draft, name);
+  const machine = switchableMachine(draft, name);
   const { seen, node } = machine;
   const isOff = reportedPower(seen) === 'off';
   const restarts = (): PowerArguments =>
@@ -97,12 +97,12 @@ export function planPowerCycle(
     );
   const methodArgs = choice === undefined ? restarts() : bootMethodArguments(machine, choice);
   if (choice !== undefined && (force || !isTarget(machine))) restarts();
-  if (isTarget(machine)) refuseStoredName(seen);
-  const { args, findings } = prepareCut(draft, machine, { action: 'reboot', force });
+  if (isTarget(machine)) refuseStagedHostname(seen);
+  const { args, findings } = preparePowerCut(draft, machine, { action: 'reboot', force });
   // A hung node may not report its boot id.
   const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? captureBootState(draft, machine) : {};
   powerCycleStep.add(draft, {
-    ...cutSketch(draft, machine),
+    ...powerCutSketch(draft, machine),
     ...optional('because', because),
     args: { ...methodArgs, ...args, ...place, isOff, mark: bootMarkOf(seen), from: choice?.source, url: choice?.url },
     waitingFor: `${name} to restart`,
@@ -112,7 +112,7 @@ export function planPowerCycle(
 }
 
 /** Talos' ISO halts on a machine that has Talos installed. That takes a running node down until a person acts, so it needs a consent. */
-function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): readonly Finding[] {
+function checkHalt(draft: Draft, machine: SwitchableMachine, { source }: BootChoice): readonly Finding[] {
   const { node, seen } = machine;
   if (
     (source !== 'cd' && source !== 'usb') ||
@@ -130,13 +130,13 @@ function checkHalt(draft: Draft, machine: Switchable, { source }: BootChoice): r
 
 /** Why the node's disk cannot be wiped by an unattended network boot; undefined if it can. */
 export function whyNoNetworkWipe({ seen }: Binding, node: NodeSpec): string | undefined {
-  const usable = methodsOf(seen).filter(({ failure }) => failure === undefined);
+  const usable = powerMethodReports(seen).filter(({ failure }) => failure === undefined);
   if (!usable.some(({ can }) => can.includes('off'))) return 'no method under `power` can cut its power';
   if (!usable.some(({ boots }) => boots.includes('pxe'))) return 'no method under `power` can boot it from the network';
-  return whyNotServed(node);
+  return whyBootServerCannotWipe(node);
 }
 
-function whyNotServed({ identity: { macs, uuid, serial }, image }: NodeSpec): string | undefined {
+function whyBootServerCannotWipe({ identity: { macs, uuid, serial }, image }: NodeSpec): string | undefined {
   if (image.secureboot) return 'with Secure Boot it accepts no kernel arguments from a boot server';
   return macs.length === 0 && (uuid ?? serial) === undefined
     ? 'the file has no `mac`, `uuid` or `serial` by which the boot server could identify it'
@@ -145,7 +145,7 @@ function whyNotServed({ identity: { macs, uuid, serial }, image }: NodeSpec): st
 
 /** Plans the wipe of an unreachable node, ending in maintenance mode. Its etcd member and Node remain for `apply` to replace. */
 export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http' = 'pxe'): void {
-  const machine = switchable(draft, name);
+  const machine = switchableMachine(draft, name);
   const { seen, node, registered } = machine;
   if (seen.reached.kind === 'maintenance') return;
   const refuse = (why: string, hint: string): IchorError =>
@@ -159,7 +159,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       'Kubernetes reports it Ready',
       `If the node has just failed, wait a minute. Otherwise try \`ichor power cycle ${shellWord(name)}\` first.`,
     );
-  const why = whyNotServed(node);
+  const why = whyBootServerCannotWipe(node);
   if (why !== undefined) throw refuse(why, 'Choose "Reset Talos installation" in the boot menu of its ISO.');
   const isPlane = node.role === 'controlplane' || machine.member !== undefined;
   if (
@@ -178,7 +178,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
     `its system disk, with its config${node.role === 'controlplane' ? ', its copy of etcd' : ''} and all volumes on that disk`,
   ];
   wipeByNetwork.add(draft, {
-    ...cutSketch(draft, machine),
+    ...powerCutSketch(draft, machine),
     args: { ...methodArgs, ...cut, from, destroys, confirm: name, wipes: valueOf(seen.facts.power)?.wipes ?? 0 },
     impact: 'destroys',
     preconditions: [IDENTITY, 'it still does not answer', '`ichor serve netboot` runs on this computer'],
@@ -198,7 +198,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
 }
 
 /** Returns the node's machine and power methods. Throws if the methods may control a different machine. */
-function switchable({ inventory, input: { cluster, observation } }: Draft, name: string): Switchable {
+function switchableMachine({ inventory, input: { cluster, observation } }: Draft, name: string): SwitchableMachine {
   const binding = inventory.binding(name);
   const { seen } = binding;
   const node = cluster.nodes.find((one) => one.name === name);
@@ -206,7 +206,7 @@ function switchable({ inventory, input: { cluster, observation } }: Draft, name:
     throw new IchorError('refused', `${name} is a container, which has no power of its own`, {
       hint: 'Start and stop the container with its container runtime.',
     });
-  const methods = methodsOf(seen);
+  const methods = powerMethodReports(seen);
   refuseMiswired({ spec: node, specs: inventory.bindings.map(({ spec }) => spec), observation }, methods);
   const wrong = whyContradicted(seen);
   if (wrong !== undefined)
@@ -224,7 +224,7 @@ function switchable({ inventory, input: { cluster, observation } }: Draft, name:
 
 /** Picks the first capable power method that answers. Falls back to asking the user only if no method is capable. */
 function powerMethodArguments(
-  machine: Switchable,
+  machine: SwitchableMachine,
   work: string,
   isAble: (method: MethodReport) => boolean,
 ): PowerArguments {
@@ -240,7 +240,7 @@ function powerMethodArguments(
   return toPowerArguments(machine, usable);
 }
 
-function bootMethodArguments(machine: Switchable, { source }: BootChoice): PowerArguments {
+function bootMethodArguments(machine: SwitchableMachine, { source }: BootChoice): PowerArguments {
   const isAble = ({ boots }: MethodReport): boolean => boots.includes(source);
   if (machine.node.proxmox?.api !== undefined && !machine.methods.some(isAble))
     throw new IchorError('unsupported', `${machine.node.name} is a VM, and Proxmox has no one-time boot`, {
@@ -250,7 +250,7 @@ function bootMethodArguments(machine: Switchable, { source }: BootChoice): Power
 }
 
 function toPowerArguments(
-  { node: { power = DEFAULT_POWER } }: Switchable,
+  { node: { power = DEFAULT_POWER } }: SwitchableMachine,
   by: MethodReport | undefined,
 ): PowerArguments {
   return {
@@ -260,21 +260,21 @@ function toPowerArguments(
   };
 }
 
-function cutSketch(draft: Draft, { node: { name }, seen }: Switchable) {
+function powerCutSketch(draft: Draft, { node: { name }, seen }: SwitchableMachine) {
   return {
     node: name,
     because: 'you requested it',
     impact: reportedPower(seen) === 'off' ? 'live' : 'reboot',
     preconditions: [IDENTITY, 'etcd keeps quorum without this node'],
     facts: [reachedDigest(draft, seen)],
-    waitsFor: planned(draft, [`unstage-config/${name}`]),
+    waitsFor: plannedStepIds(draft, [`unstage-config/${name}`]),
   } as const;
 }
 
 /** The runner's guards cover reachable nodes. An unreachable node may still vote and run pods, so check quorum and ask for consent here. */
-function prepareCut(
+function preparePowerCut(
   draft: Draft,
-  machine: Switchable,
+  machine: SwitchableMachine,
   { action, force }: { readonly action: 'stop' | 'reboot'; readonly force: boolean },
 ): { readonly args: Omit<CutArguments, keyof PowerArguments>; readonly findings: readonly Finding[] } {
   const { seen, node, member, registered } = machine;
@@ -283,7 +283,7 @@ function prepareCut(
   const hasCluster = observation.kubernetes.kind === 'read';
   const isPlane = node.role === 'controlplane' || member !== undefined;
   if (isTarget(machine)) {
-    askWithoutCluster(draft, action, name);
+    requestConsentIfApiIsDown(draft, action, name);
     return {
       args: { was: 'secure', isPlane, force, repairs: !hasCluster },
       findings: force ? [] : planUnstaging(draft, name),

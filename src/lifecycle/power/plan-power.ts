@@ -13,7 +13,14 @@ import { isHostname, planUnstaging } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { requestConsent, draftOf, factDigests, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import {
+  requestConsent,
+  draftOf,
+  factDigests,
+  plannedStepIds,
+  type Draft,
+  type PlanInput,
+} from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { rollbackFindings } from '../talos-upgrade/index.ts';
 import { captureBootState, restartNode, rollBack } from './steps/boot-again.ts';
@@ -37,7 +44,7 @@ export function planRollback(draft: Draft, name: string, command: string): reado
 
 export function planShutdown(draft: Draft, name: string, force: boolean): readonly Finding[] {
   const target = draft.inventory.target(name);
-  askWithoutCluster(draft, 'stop', name);
+  requestConsentIfApiIsDown(draft, 'stop', name);
   const findings = planUnstaging(draft, name);
   addShutdown(draft, target, { force });
   return findings;
@@ -87,7 +94,7 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
  * Asks for consent if the API is down, since a reboot may be the repair. The risk is that a worker needs a control plane (trustd) to sign its
  * API certificate at every boot.
  */
-export function askWithoutCluster(draft: Draft, action: 'reboot' | 'stop', node: string): void {
+export function requestConsentIfApiIsDown(draft: Draft, action: 'reboot' | 'stop', node: string): void {
   if (draft.input.observation.kubernetes.kind === 'read') return;
   const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
   const loss =
@@ -111,8 +118,8 @@ function addBoot(
   args: { readonly drain?: false },
 ): readonly Finding[] {
   const { spec, seen } = target;
-  refuseStoredName(seen);
-  askWithoutCluster(draft, 'reboot', spec.name);
+  refuseStagedHostname(seen);
+  requestConsentIfApiIsDown(draft, 'reboot', spec.name);
   const findings = planUnstaging(draft, spec.name);
   kind.add(draft, {
     node: spec.name,
@@ -121,7 +128,7 @@ function addBoot(
     impact: 'reboot',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId']),
-    waitsFor: planned(draft, [`unstage-config/${spec.name}`]),
+    waitsFor: plannedStepIds(draft, [`unstage-config/${spec.name}`]),
     waitingFor: `${spec.name} to come back`,
     estimateMs: rebootMs(spec),
   });
@@ -129,7 +136,7 @@ function addBoot(
 }
 
 /** Throws if an interrupted rename has staged a new hostname. A plain reboot would leave Kubernetes with two Nodes for the machine. */
-export function refuseStoredName({ node, facts }: NodeObservation): void {
+export function refuseStagedHostname({ node, facts }: NodeObservation): void {
   if (valueOf(facts.config)?.wantedStored?.some(isHostname) !== true) return;
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
     hint: `Nothing was changed. ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,
@@ -156,7 +163,7 @@ function addShutdown(
     impact: 'reboot',
     preconditions: isWhole ? [] : ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['stage']),
-    waitsFor: [...waitsFor, ...planned(draft, [`unstage-config/${node.name}`])],
+    waitsFor: [...waitsFor, ...plannedStepIds(draft, [`unstage-config/${node.name}`])],
     waitingFor: `${node.name} to be off`,
     estimateMs: ESTIMATES_MS.shutdown,
   });

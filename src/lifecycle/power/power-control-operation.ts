@@ -12,17 +12,17 @@ import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { RUN_AGAIN } from './power-operation.ts';
 
-type Power = NodeFacts['power'] | undefined;
+type PowerFact = NodeFacts['power'] | undefined;
 
-interface OnNode {
+interface NodePowerOptions {
   readonly node: string;
   /** Skips the drain and does not wait for the node to be idle. */
   readonly force?: boolean;
 }
 
-export function powerOn({ node }: { readonly node: string }): Operation<Power> {
+export function powerOn({ node }: { readonly node: string }): Operation<PowerFact> {
   return {
-    ...common('on', node, () => undefined),
+    ...basePowerOperation('on', node, () => undefined),
     idle: `${node} is already powered on`,
     plan(input, power) {
       const draft = draftOf(withPower(input, node, power));
@@ -38,23 +38,23 @@ export function powerOff({
   node,
   soft = false,
   force = false,
-}: OnNode & { readonly soft?: boolean }): Operation<Power> {
+}: NodePowerOptions & { readonly soft?: boolean }): Operation<PowerFact> {
   return {
-    ...common('off', node, (draft) => planPowerOff(draft, node, { soft, force })),
+    ...basePowerOperation('off', node, (draft) => planPowerOff(draft, node, { soft, force })),
     idle: `${node} is already powered off`,
     end: () => ({ exit: 0, message: `${node} is powered off` }),
   };
 }
 
-export function powerCycle({ node, force = false }: OnNode): Operation<Power> {
+export function powerCycle({ node, force = false }: NodePowerOptions): Operation<PowerFact> {
   return {
-    ...common('cycle', node, (draft) => planPowerCycle(draft, node, { force })),
-    stoppedHint: mayBeOff(node),
+    ...basePowerOperation('cycle', node, (draft) => planPowerCycle(draft, node, { force })),
+    stoppedHint: mayBeOffHint(node),
     end: (run) => endRestart(run, node, 'was power-cycled'),
   };
 }
 
-export interface BootWork extends OnNode {
+export interface BootWork extends NodePowerOptions {
   readonly from?: BootSource;
   /** The image to boot. For `cd` it defaults to the node's ISO at the Image Factory. */
   readonly url?: string | undefined;
@@ -62,7 +62,7 @@ export interface BootWork extends OnNode {
   readonly wipe?: boolean;
 }
 
-export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false }: BootWork): Operation<Power> {
+export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false }: BootWork): Operation<PowerFact> {
   const network = from === 'pxe' || from === 'http' ? from : undefined;
   if (wipe && network === undefined)
     throw new IchorError('invalid-input', `only a network boot can wipe the disk, not a boot from ${from}`, {
@@ -80,9 +80,9 @@ export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false
   const add = (draft: Draft): readonly Finding[] | void =>
     wipe ? planNetworkWipe(draft, node, network) : planPowerCycle(draft, node, { choice: choiceOf(draft), force });
   return {
-    ...common('boot', node, add),
+    ...basePowerOperation('boot', node, add),
     idle: `${node} waits in maintenance: there is nothing to wipe`,
-    stoppedHint: mayBeOff(node),
+    stoppedHint: mayBeOffHint(node),
     end: (run) =>
       from === 'bios'
         ? { exit: 0, message: `${node} is booting into firmware setup` }
@@ -90,11 +90,11 @@ export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false
   };
 }
 
-function common(
+function basePowerOperation(
   verb: string,
   node: string,
   add: (draft: Draft) => readonly Finding[] | void,
-): Omit<Operation<Power>, 'end'> {
+): Omit<Operation<PowerFact>, 'end'> {
   return {
     command: `ichor power ${verb}`,
     node,
@@ -113,7 +113,7 @@ function common(
   };
 }
 
-function withPower(input: PlanInput, node: string, power: Power): PlanInput {
+function withPower(input: PlanInput, node: string, power: PowerFact): PlanInput {
   if (power?.kind === 'unread')
     throw new IchorError('failed', `the power state of ${node} cannot be read: ${power.why}`);
   const add = (seen: NodeObservation): NodeObservation =>
@@ -121,11 +121,15 @@ function withPower(input: PlanInput, node: string, power: Power): PlanInput {
   return { ...input, observation: { ...input.observation, nodes: input.observation.nodes.map(add) } };
 }
 
-function mayBeOff(node: string): string {
+function mayBeOffHint(node: string): string {
   return `The machine may be off: \`ichor power status ${shellWord(node)}\` shows it. The same command would restart it again.`;
 }
 
-async function endRestart({ parts: { observer }, signal }: Run<Power>, node: string, what: string): Promise<Ending> {
+async function endRestart(
+  { parts: { observer }, signal }: Run<PowerFact>,
+  node: string,
+  what: string,
+): Promise<Ending> {
   const seen = nodeIn(await observer.observe({ nodes: [node], facts: [], kubernetes: false }, signal), node);
   if (seen?.reached.kind !== 'maintenance') return { exit: 0, message: `${node} ${what}, and Talos answers` };
   return { exit: 0, message: `${node} ${what}, and waits in maintenance`, next: 'ichor apply' };

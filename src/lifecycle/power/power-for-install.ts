@@ -3,7 +3,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { mediaImageOf } from '../../images/node-image.ts';
 import { mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
-import { methodsOf, reportedPower, whyMiswired } from '../../observe/inventory/power.ts';
+import { powerMethodReports, reportedPower, whyMiswired } from '../../observe/inventory/power.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
@@ -20,7 +20,7 @@ export function planPowerForInstalls(draft: Draft): readonly Finding[] {
 /** Powers on a machine that must answer before it can be wiped, if that needs no manual action. */
 export function planStartIfOff(draft: Draft, node: NodeSpec): void {
   const { seen } = draft.inventory.binding(node.name);
-  const starts = methodsOf(seen).some(({ can, failure }) => can.includes('on') && failure === undefined);
+  const starts = powerMethodReports(seen).some(({ can, failure }) => can.includes('on') && failure === undefined);
   if (starts) planPowerOn(draft, node.name, `${node.name} must answer before it can be wiped`);
 }
 
@@ -30,7 +30,7 @@ function planNode(draft: Draft, node: NodeSpec): Finding | undefined {
   const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
   if (binding?.seen.reached.kind !== 'unreachable' || node.proxmox?.api !== undefined) return undefined;
   if (draft.barred.has(name) || binding.rival !== undefined) return undefined;
-  const [methods, state] = [methodsOf(binding.seen), reportedPower(binding.seen)];
+  const [methods, state] = [powerMethodReports(binding.seen), reportedPower(binding.seen)];
   const wrong = whyMiswired({ spec: node, specs: cluster.nodes, observation }, methods);
   if (wrong !== undefined) return findingAboutNode(node, { ...byRule('power-miswired'), ...wrong });
   const starts = methods.filter(({ can }) => can.includes('on'));

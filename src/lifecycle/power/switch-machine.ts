@@ -12,7 +12,7 @@ import { refuseMiswired } from '../../observe/inventory/power.ts';
 import { specOf } from '../core/step/change-node.ts';
 import type { ActionOutcome, StepContext, StepTools } from '../core/step/step-context.ts';
 
-export interface Switch extends MachinePower {
+export interface PowerTarget extends MachinePower {
   readonly spec: NodeSpec;
   readonly call: PowerCall;
 }
@@ -24,7 +24,7 @@ export interface Switch extends MachinePower {
 export async function switchMachine(
   node: string,
   context: StepContext,
-  task: (machine: Switch) => Promise<ActionOutcome | undefined>,
+  task: (machine: PowerTarget) => Promise<ActionOutcome | undefined>,
 ): Promise<ActionOutcome> {
   const { powerOf, cluster, observation, signal } = context;
   const spec = specOf(context, node);
@@ -77,7 +77,7 @@ export function askPerson(spec: NodeSpec, work: ManualWork | undefined, from?: B
   };
 }
 
-const WORKS: Readonly<Record<ManualWork, string>> = {
+const MANUAL_WORK_TEXTS: Readonly<Record<ManualWork, string>> = {
   on: 'power it on',
   off: 'cut its power',
   shutDown: 'press its power button',
@@ -87,7 +87,7 @@ const WORKS: Readonly<Record<ManualWork, string>> = {
 function needsPerson(node: string, work: ManualWork | undefined, from?: BootSource): IchorError {
   return new IchorError(
     'unsupported',
-    `no power method of ${node} can ${work === undefined ? `boot it from ${from}` : WORKS[work]}`,
+    `no power method of ${node} can ${work === undefined ? `boot it from ${from}` : MANUAL_WORK_TEXTS[work]}`,
     {
       hint: 'Add one under `power`, or remove `manual: false` to be prompted to do it by hand.',
     },

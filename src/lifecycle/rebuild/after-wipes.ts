@@ -29,7 +29,7 @@ const WIPED = 'it is wiped';
 
 /** Plans the `apply` that will follow the wipes. `only` names the node if just one is rebuilt. */
 export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: string | undefined): Plan {
-  const plan = planCluster({ ...input, observation: afterWipes(input, wipes, only) });
+  const plan = planCluster({ ...input, observation: observationAfterWipes(input, wipes, only) });
   return only === undefined ? plan : subplanForNodes(plan, new Set([only]));
 }
 
@@ -52,7 +52,11 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
         hint: `Nothing was changed. ${[...new Set(errors.flatMap(({ hint }) => hint ?? []))].join(' ')}`.trim(),
       },
     );
-  const rules = { cluster: fleetOf(input), observation: afterWipes(input, steps, only), confirmed: new Set<string>() };
+  const rules = {
+    cluster: fleetOf(input),
+    observation: observationAfterWipes(input, steps, only),
+    confirmed: new Set<string>(),
+  };
   for (const consent of plan.steps.flatMap((step) => consentsOf(step, rules))) requestConsent(draft, consent);
   draft.consents.push(...publishConsents(input, [...steps, ...plan.steps]));
   const node = input.cluster.nodes.find(({ name }) => name === only) ?? controlPlanes(input.cluster)[0];
@@ -94,7 +98,7 @@ function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Fi
   });
 }
 
-function afterWipes(
+function observationAfterWipes(
   { cluster, observation }: PlanInput,
   wipes: readonly Step[],
   only: string | undefined,
@@ -121,11 +125,14 @@ function withNewDisk(
   const machine = valueOf(seen.facts.virtualMachine);
   if (lostDisks.length > 0 && machine?.kind === 'there' && machine.differences.length === 0)
     return inMaintenance(node, seen, { lostDisks, lostVolumes: [], systemDisk: true });
-  const facts = { ...forgotten(seen.facts), virtualMachine: read({ kind: 'absent', host, vmid } as const, WIPED) };
+  const facts = {
+    ...withAllFactsUnread(seen.facts),
+    virtualMachine: read({ kind: 'absent', host, vmid } as const, WIPED),
+  };
   return { node: node.name, reached: { kind: 'unreachable', tried: [], code: 'unreachable', why: WIPED }, facts };
 }
 
-function forgotten(facts: NodeFacts): NodeFacts {
+function withAllFactsUnread(facts: NodeFacts): NodeFacts {
   return { ...facts, ...Object.fromEntries(Object.keys(facts).map((name) => [name, unread(WIPED)])) };
 }
 
@@ -147,7 +154,7 @@ function inMaintenance(
     node: node.name,
     reached: { kind: 'maintenance', address: 'address' in reached ? reached.address : '' },
     facts: {
-      ...forgotten(facts),
+      ...withAllFactsUnread(facts),
       ...booted,
       identity,
       links,

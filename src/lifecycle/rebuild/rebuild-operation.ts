@@ -18,12 +18,12 @@ import { specOf } from '../core/step/change-node.ts';
 import { draftOf, type PlanInput } from '../core/step/draft.ts';
 import {
   buildAnew,
-  markOf,
-  noteBeginning,
+  rebuildMarkOn,
+  assertNotesWritable,
   planClusterTeardown,
   planNodeTeardown,
   readOutliving,
-  wasEnding,
+  wasKilledWhileRemovingMarks,
   type RebuildScope,
 } from '../teardown/index.ts';
 import { announceBuild, planAfterWipes } from './after-wipes.ts';
@@ -54,7 +54,7 @@ export function rebuildAll({
   ...work
 }: RebuildWork & { readonly keep?: readonly string[] } = {}): Operation<Facts> {
   const teardown = { isRebuilt: true, off: false, wholeDisk: work.wipeDisk === true, keep };
-  return rebuilding(undefined, work, (input, outliving) => {
+  return createRebuildOperation(undefined, work, (input, outliving) => {
     const draft = draftOf(input);
     planClusterTeardown(draft, teardown);
     if (draft.steps.length === 0) return planOf(draft);
@@ -65,7 +65,7 @@ export function rebuildAll({
 
 export function rebuild({ node, ...work }: RebuildWork & { readonly node: string }): Operation<Facts> {
   const teardown = { isRebuilt: true, off: false, wholeDisk: work.wipeDisk === true };
-  return rebuilding(node, work, (input) =>
+  return createRebuildOperation(node, work, (input) =>
     planOnNode(input, node, (draft) => {
       const before = draft.steps.length;
       planNodeTeardown(draft, specOf(input, node), teardown);
@@ -74,7 +74,7 @@ export function rebuild({ node, ...work }: RebuildWork & { readonly node: string
   );
 }
 
-function rebuilding(
+function createRebuildOperation(
   node: string | undefined,
   { again = false }: RebuildWork,
   planWipes: (input: PlanInput, outliving: readonly Finding[]) => Plan,
@@ -97,9 +97,9 @@ function rebuilding(
     goesOn: isWiping,
     stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,
     async read(deps, input, signal) {
-      if (node !== undefined) refuseDuringWhole(input);
+      if (node !== undefined) refuseDuringClusterRebuild(input);
       const memory = rebuildStateOf(deps);
-      if (!memory.isBuilding && !again && (await wasBegun(deps, input, node)))
+      if (!memory.isBuilding && !again && (await hasUnfinishedRebuild(deps, input, node)))
         memory.isBuilding = memory.isResumed = true;
       const outliving =
         memory.isBuilding || node !== undefined
@@ -129,18 +129,22 @@ function isWiping({ steps }: Plan): boolean {
   return buildAnew.among(steps).length > 0;
 }
 
-function refuseDuringWhole({ cluster, observation }: PlanInput): void {
-  if (!observation.nodes.some((seen) => markOf(seen) === 'cluster')) return;
+function refuseDuringClusterRebuild({ cluster, observation }: PlanInput): void {
+  if (!observation.nodes.some((seen) => rebuildMarkOn(seen) === 'cluster')) return;
   throw new IchorError('refused', `a rebuild of all of ${cluster.name} has not finished`, {
     hint: 'Nothing was changed. Finish it first: `ichor apply`.',
   });
 }
 
-async function wasBegun({ notes }: RunDeps, { observation }: PlanInput, node: string | undefined): Promise<boolean> {
+async function hasUnfinishedRebuild(
+  { notes }: RunDeps,
+  { observation }: PlanInput,
+  node: string | undefined,
+): Promise<boolean> {
   const isMarked = observation.nodes.some((seen) =>
-    node === undefined ? markOf(seen) === 'cluster' : seen.node === node && markOf(seen) === 'node',
+    node === undefined ? rebuildMarkOn(seen) === 'cluster' : seen.node === node && rebuildMarkOn(seen) === 'node',
   );
-  return isMarked || wasEnding(notes, node);
+  return isMarked || wasKilledWhileRemovingMarks(notes, node);
 }
 
 /** The nodes to install after the wipes, without unreachable machines that the user has declared lost. Undefined means all nodes. */
@@ -190,7 +194,7 @@ async function perform(
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
   }
-  await noteBeginning(run.parts.notes);
+  await assertNotesWritable(run.parts.notes);
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(planAfterWipes(input, steps, node).steps, signal);
   const outcomes = await runSteps(engine, steps, signal);

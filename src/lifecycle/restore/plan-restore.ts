@@ -12,7 +12,7 @@ import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { kubernetesApi, planArrival } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { requestConsent, draftOf, planned, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { requestConsent, draftOf, plannedStepIds, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type ObservedNode } from './restore-etcd.ts';
 import {
@@ -46,11 +46,13 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   refuseOtherEtcd(draft, planes);
   // `ichor recover` skips this refusal, and asks for the `forget:NODE` consent instead.
   if (!backup.isRecovery) refuseHiddenEtcd(draft);
-  const isEtcdRunning = draft.inventory.etcd.lives !== undefined;
+  const isEtcdRunning = draft.inventory.etcd.liveEvidence !== undefined;
   // Install no blank machine while the old etcd is alive, since the machine would join it.
   const empty = isEtcdRunning ? [] : all.filter(({ seen }) => isBlank(seen));
   const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
-  const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) => isIn(planes, one));
+  const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) =>
+    includesNode(planes, one),
+  );
   if (first === undefined)
     throw new IchorError('unreachable', 'no control plane answers', {
       hint: 'Nothing was changed. `ichor discover` lists the machines that answer; set any new MACs or addresses in the cluster file.',
@@ -58,9 +60,11 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   // An install may need consents, so a recovery installs at most the one control plane that it needs.
   const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
   const gone = planes
-    .filter((one) => one.seen.facts.etcd.kind === 'unread' && (!isIn(blank, one) || mayHideEtcd(one.seen)))
+    .filter((one) => one.seen.facts.etcd.kind === 'unread' && (!includesNode(blank, one) || mayHideEtcd(one.seen)))
     .map(nameOf);
-  const joining = planes.filter((one) => one.node !== first.node && (isIn(running, one) || isIn(blank, one)));
+  const joining = planes.filter(
+    (one) => one.node !== first.node && (includesNode(running, one) || includesNode(blank, one)),
+  );
   askForConsents(draft, backup, gone);
   draft.findings.push(...backup.check([first, ...joining].map(nameOf)));
   for (const { node } of blank) planArrival(draft, node);
@@ -79,13 +83,13 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   });
   addRepairs(draft, backup, first.node);
   for (const { node, seen } of joining) addJoin(draft, node, first.node, seen);
-  const workers = all.filter((one) => !isIn(planes, one));
-  const started = [first, ...joining, ...workers.filter((worker) => isIn(blank, worker))];
+  const workers = all.filter((one) => !includesNode(planes, one));
+  const started = [first, ...joining, ...workers.filter((worker) => includesNode(blank, worker))];
   const canRejoin =
     !backup.isRecovery ||
     !isEndpointAmong(
       draft,
-      planes.filter((one) => !isIn(started, one)),
+      planes.filter((one) => !includesNode(started, one)),
     );
   const rebooted = workers.filter(
     ({ seen }) =>
@@ -95,7 +99,7 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   );
   if (canRejoin) for (const { node } of started) addReady(draft, node);
   rebootWorkers(draft, rebooted);
-  draft.findings.push(...all.filter((one) => !isIn([...started, ...rebooted], one)).map(leftOut));
+  draft.findings.push(...all.filter((one) => !includesNode([...started, ...rebooted], one)).map(skippedNodeFinding));
   return planOf(draft);
 }
 
@@ -108,7 +112,7 @@ function nameOf({ node }: ObservedNode): string {
   return node.name;
 }
 
-function isIn(machines: readonly ObservedNode[], { node }: ObservedNode): boolean {
+function includesNode(machines: readonly ObservedNode[], { node }: ObservedNode): boolean {
   return machines.some((other) => other.node === node);
 }
 
@@ -129,7 +133,7 @@ function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]):
     unlistedMember === undefined
       ? isMember
         ? undefined
-        : etcd.lives
+        : etcd.liveEvidence
       : `${unlistedMember.name} is a member of etcd, and not in the file`;
   if (why !== undefined)
     throw new IchorError('refused', `${why}: a restore would start a second etcd`, {
@@ -139,7 +143,7 @@ function refuseOtherEtcd({ inventory }: Draft, planes: readonly ObservedNode[]):
 
 function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
   const hiding = input.observation.nodes.filter(mayHideEtcd).map(({ node }) => node);
-  if (hiding.length > 0 && etcd.lives === undefined)
+  if (hiding.length > 0 && etcd.liveEvidence === undefined)
     throw new IchorError(
       'refused',
       `${hiddenEtcdText(hiding)}: that data would start a second etcd beside the restored one`,
@@ -151,7 +155,7 @@ function refuseHiddenEtcd({ inventory: { etcd }, input }: Draft): void {
 
 function askForConsents(draft: Draft, { from }: RestoreSource, gone: readonly string[]): void {
   const { etcd, unlisted } = draft.inventory;
-  if (etcd.lives !== undefined) {
+  if (etcd.liveEvidence !== undefined) {
     const loss = `The running cluster is rolled back to the data ${from}: everything that Kubernetes has stored since is lost`;
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
@@ -178,11 +182,11 @@ function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], firs
     });
     left.push(`empty-etcd/${node.name}`);
   }
-  const wiped = members.filter((one) => !isIn(leaving, one));
+  const wiped = members.filter((one) => !includesNode(leaving, one));
   for (const { node, seen } of wiped) addReset(draft, node, seen, left);
   // Reboot only after the old etcd is gone, because a rebooted node joins any member that still runs.
   const resets = wiped.map((one) => `reset-etcd/${nameOf(one)}`);
-  for (const one of running) if (!isIn(wiped, one)) addReboot(draft, one.node, resets);
+  for (const one of running) if (!includesNode(wiped, one)) addReboot(draft, one.node, resets);
 }
 
 /** Adds steps that remove stale state restored with the backup: the NOSPACE alarm and old bootstrap tokens. */
@@ -199,7 +203,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens }: RestoreSource, first:
     });
   kubernetesApi.add(draft, {
     because: 'etcd starts from the restored data',
-    waitsFor: planned(draft, [...restored, `clear-restored-alarm/${first.name}`]),
+    waitsFor: plannedStepIds(draft, [...restored, `clear-restored-alarm/${first.name}`]),
     waitingFor: 'the Kubernetes API to answer on a control plane',
     estimateMs: ESTIMATES_MS.kubernetesApi,
   });
@@ -249,7 +253,7 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
     node: name,
     args: { cni: draft.input.cluster.network.cni.kind, role },
     because: 'its Node was restored from the backup',
-    waitsFor: planned(draft, [
+    waitsFor: plannedStepIds(draft, [
       'kubernetes-api',
       ...['wait-configured', 'join-etcd', 'reboot-watchers'].map((kind) => `${kind}/${name}`),
     ]),
@@ -258,7 +262,7 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
   });
 }
 
-function leftOut({ node: { name, role }, seen }: ObservedNode): Finding {
+function skippedNodeFinding({ node: { name, role }, seen }: ObservedNode): Finding {
   const finding = { ...byRule('restore-leaves-out') } as const;
   const reboot = `\`ichor reboot ${shellWord(name)}\``;
   if (seen.reached.kind === 'secure')

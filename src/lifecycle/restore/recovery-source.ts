@@ -2,7 +2,7 @@
 import type { DatabaseFile, WholeDatabase } from '../../backup/database-file.ts';
 import { timeText } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
-import { inspectDatabases, type DatabaseSaving } from '../core/precautions/save-database.ts';
+import { inspectDatabases, type DatabaseSaveOptions } from '../core/precautions/save-database.ts';
 import { hasEtcd, hiddenEtcdText, isResetting, mayHideEtcd } from '../../observe/facts/node-state.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
@@ -18,7 +18,7 @@ interface RecoverySource {
 export async function readRecoverySource(
   file: DatabaseFile,
   { observation, now }: PlanInput,
-  access: Pick<DatabaseSaving, 'reach' | 'signal'>,
+  access: Pick<DatabaseSaveOptions, 'reach' | 'signal'>,
 ): Promise<RecoverySource> {
   const database = await file.look();
   refuseRunningEtcd(observation);
@@ -28,7 +28,7 @@ export async function readRecoverySource(
       hint: 'Nothing was changed. Specify another snapshot. To use the database that a control plane still has, specify a file that does not exist.',
     });
   const nodes = survivorsIn(observation);
-  if (nodes.length === 0) throw noData(file.path, observation);
+  if (nodes.length === 0) throw noDataError(file.path, observation);
   const problems: string[] = [];
   const [newest] = await inspectDatabases({ ...access, nodes }, ({ node, why }) =>
     problems.push(`the etcd database of ${node} could not be saved (${why})`),
@@ -60,15 +60,15 @@ function survivorsIn({ nodes }: Observation): readonly string[] {
 }
 
 function refuseRunningEtcd(observation: Observation): void {
-  const { lives, size } = etcdOf(observation);
-  if (lives === undefined) return;
+  const { liveEvidence, size } = etcdOf(observation);
+  if (liveEvidence === undefined) return;
   const why = size > 0 ? 'there is nothing to recover' : 'a recovery would start a second etcd';
-  throw new IchorError('refused', `${lives}: ${why}`, {
+  throw new IchorError('refused', `${liveEvidence}: ${why}`, {
     hint: 'Nothing was changed. Add each running control plane to the cluster file, or switch it off for good. While etcd has quorum, `ichor apply` brings the others back, and `ichor restore` rolls etcd back to a backup.',
   });
 }
 
-function noData(path: string, { nodes }: Observation): IchorError {
+function noDataError(path: string, { nodes }: Observation): IchorError {
   const hiding = nodes.filter(mayHideEtcd).map(({ node }) => node);
   if (hiding.length > 0)
     return new IchorError('not-found', `${path} does not exist, and ${hiddenEtcdText(hiding)}`, {

@@ -3,7 +3,7 @@ import { etcdText, hasEtcd } from '../../observe/facts/node-state.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { etcdVolumes, joinEtcd, resetEtcd } from '../bring-up/index.ts';
-import { requestConsent, factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { requestConsent, factDigests, plannedStepIds, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { recoverEtcd } from './steps/recover-etcd.ts';
 
@@ -39,7 +39,7 @@ export function addReset(draft: Draft, node: NodeSpec, seen: NodeObservation, af
       volumes: etcdVolumes(seen),
       destroys: [`the etcd data on ${node.name}, and all pod data on its EPHEMERAL volume`],
       confirm: [node.name],
-      endsEtcd: draft.inventory.etcd.lives !== undefined || undefined,
+      endsEtcd: draft.inventory.etcd.liveEvidence !== undefined || undefined,
     },
     waitsFor: after,
     because: etcdText(seen),
@@ -69,7 +69,7 @@ export function addRecovery(draft: Draft, { first, planes, gone, snapshot, revis
     args: { snapshot, revision, controlPlanes: planes, confirmed: gone },
     because,
     preconditions: ['no control plane has etcd data or membership'],
-    waitsFor: planned(draft, [
+    waitsFor: plannedStepIds(draft, [
       ...planes.map((name) => `reset-etcd/${name}`),
       `wait-configured/${first.name}`,
       ...after,

@@ -56,7 +56,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
       planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
       for (const loss of new Set(changes.flatMap((change) => interruptionOf(change, nodes) ?? [])))
         requestConsent(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
-      asksAboutBundle(draft, rotation, dropsOld ? changes : []);
+      addBundleWarningsAndConsents(draft, rotation, dropsOld ? changes : []);
       const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
       planRotation({ draft, nodes, last: [] }, changes, isStored);
       return planOf(draft);
@@ -69,7 +69,11 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
   };
 }
 
-function asksAboutBundle(draft: Draft, { file, copy, isSimulated }: Rotation, dropped: readonly SecretChange[]): void {
+function addBundleWarningsAndConsents(
+  draft: Draft,
+  { file, copy, isSimulated }: Rotation,
+  dropped: readonly SecretChange[],
+): void {
   if (copy === undefined && dropped.length === 0)
     draft.findings.push({
       ...byRule('no-bundle-copy'),

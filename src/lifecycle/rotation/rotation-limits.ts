@@ -3,14 +3,14 @@ import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { SECRET_TITLES, type SecretChange } from '../../talos/secrets-bundle.ts';
-import { whyNotUp } from '../../observe/facts/holds.ts';
+import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { Binding } from '../../observe/inventory/binding.ts';
 import { stageOf } from '../../observe/machine-config/secret-stages.ts';
 import type { Draft } from '../core/step/draft.ts';
-import { heldBy, overlaps, planesOf, rebootsForToken } from './rotation-steps.ts';
+import { secretStateOn, canHoldOldAndNew, controlPlanesIn, rebootsForToken } from './rotation-steps.ts';
 import { enablesKubeSpan } from '../../observe/facts/rotation.ts';
-import { bundleRefusal, refusesBundle, strayCas } from '../core/plan/bundle.ts';
+import { bundleRefusal, unknownTalosCaMessage, strayCas } from '../core/plan/bundle.ts';
 
 /** The nodes that take part. A node that missed a step would be locked out, so a rotation begins only when all of them answer. */
 export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean): readonly Binding[] {
@@ -28,7 +28,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
     .map(({ name }) => inventory.binding(name))
     .filter(({ seen }) => seen.reached.kind !== 'maintenance');
   for (const { spec, seen } of nodes)
-    if (seen.reached.kind === 'foreign') throw bundleRefusal(refusesBundle(spec.name, seen.reached));
+    if (seen.reached.kind === 'foreign') throw bundleRefusal(unknownTalosCaMessage(spec.name, seen.reached));
   if (isResumed) return nodes;
   for (const { spec, seen } of nodes) {
     const { rotation } = seen.facts;
@@ -45,7 +45,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
         hint: `Nothing was changed. \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
       });
   }
-  const whyUnhealthy = whyNotUp(input.cluster, input.observation);
+  const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
   if (whyUnhealthy === undefined) return nodes;
   throw new IchorError('refused', `a rotation needs a healthy control plane: ${whyUnhealthy}`, {
     hint: 'Nothing was changed. `ichor status` shows what is wrong.',
@@ -85,13 +85,13 @@ export function obstacleOf(
   const title = SECRET_TITLES[change.name];
   const named = (test: (node: Binding) => boolean): string =>
     nodes.flatMap((node) => (test(node) ? node.spec.name : [])).join(', ');
-  const foreign = named((node) => heldBy(node, change.id)?.running === 'other');
+  const foreign = named((node) => secretStateOn(node, change.id)?.running === 'other');
   if (foreign !== '')
     return {
       message: `the ${title} of ${foreign} is not the one in ${rotation.file}`,
       hint: 'If somebody has rotated this secret, get their version of the bundle. `ichor secrets import` reads the current secrets from a control plane.',
     };
-  if (change.name === 'secrets-key' && !overlaps({ nodes }, change)) {
+  if (change.name === 'secrets-key' && !canHoldOldAndNew({ nodes }, change)) {
     const isOld = nodes.some((node) => !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.14.0', '1.14'));
     return {
       message: 'the control planes can hold only one Secrets key, and replacing it would make every Secret unreadable',
@@ -100,8 +100,9 @@ export function obstacleOf(
         : 'The control plane config is still in the format of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
     };
   }
-  const planes = planesOf({ nodes });
-  const mustReboot = (node: Binding): boolean => rebootsForToken(node) && heldBy(node, change.id)?.running !== 'new';
+  const planes = controlPlanesIn({ nodes });
+  const mustReboot = (node: Binding): boolean =>
+    rebootsForToken(node) && secretStateOn(node, change.id)?.running !== 'new';
   if (change.name === 'trustd-token' && planes.length === 2 && planes.some(mustReboot))
     return {
       message: 'before Talos 1.14 each control plane must reboot, and a two-member etcd would lose quorum',
@@ -139,9 +140,11 @@ export function obstacleOf(
 
 /** Describes the outage that needs consent; undefined if there is none. */
 export function interruptionOf(change: SecretChange, nodes: readonly Binding[]): string | undefined {
-  const hasOverlap = overlaps({ nodes }, change);
+  const hasOverlap = canHoldOldAndNew({ nodes }, change);
   const pause =
-    planesOf({ nodes }).length === 1 ? 'the Kubernetes API pauses while the only control plane restarts it' : undefined;
+    controlPlanesIn({ nodes }).length === 1
+      ? 'the Kubernetes API pauses while the only control plane restarts it'
+      : undefined;
   const effects = {
     'talos-ca': ['every existing talosconfig stops working'],
     'trustd-token': [nodes.some(rebootsForToken) ? 'every node reboots, one at a time' : undefined],
@@ -167,7 +170,7 @@ export function interruptionOf(change: SecretChange, nodes: readonly Binding[]):
 /** True when every node was read and none has received the new secret, so that a rotation can still leave it out. */
 export function isUnsent({ id }: SecretChange, nodes: readonly Binding[]): boolean {
   return nodes.every((node) => {
-    const { running = 'old', stored = 'old' } = heldBy(node, id) ?? {};
+    const { running = 'old', stored = 'old' } = secretStateOn(node, id) ?? {};
     return node.seen.facts.rotation.kind === 'read' && running === 'old' && stored === 'old';
   });
 }

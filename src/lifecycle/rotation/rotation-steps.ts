@@ -77,11 +77,11 @@ export function planRotation(plan: RotationDraft, changes: readonly SecretChange
   if (changes.some(({ id, name }) => id === name)) addBackup(plan, true);
 }
 
-export function heldBy({ seen }: Binding, id: string): HeldSecret | undefined {
+export function secretStateOn({ seen }: Binding, id: string): HeldSecret | undefined {
   return valueOf(seen.facts.rotation)?.secrets[id];
 }
 
-export function planesOf({ nodes }: Pick<RotationDraft, 'nodes'>): readonly Binding[] {
+export function controlPlanesIn({ nodes }: Pick<RotationDraft, 'nodes'>): readonly Binding[] {
   return nodes.filter(({ spec }) => spec.role === 'controlplane');
 }
 
@@ -90,8 +90,8 @@ function workersOf({ nodes }: RotationDraft): readonly Binding[] {
 }
 
 /** Whether every control plane can hold the old and the new secret at once. */
-export function overlaps(plan: Pick<RotationDraft, 'nodes'>, { id }: SecretChange): boolean {
-  return planesOf(plan).every((node) => heldBy(node, id)?.hasOverlap !== false);
+export function canHoldOldAndNew(plan: Pick<RotationDraft, 'nodes'>, { id }: SecretChange): boolean {
+  return controlPlanesIn(plan).every((node) => secretStateOn(node, id)?.hasOverlap !== false);
 }
 
 /** True if the node needs a reboot to apply a new trustd token, as it does before Talos 1.14. */
@@ -103,7 +103,7 @@ function stageAfter(plan: RotationDraft, change: SecretChange, phase: Phase): St
   // Replace the token before swapping the Kubernetes CA, or the old token could obtain certificates from the new CA.
   if (change.name === 'bootstrap-token') return 'new';
   if (change.name === 'secrets-key' && change.id !== change.name) return phase === 'drop' ? 'new' : 'old';
-  if (!overlaps(plan, change)) return phase === 'accept' ? 'old' : 'new';
+  if (!canHoldOldAndNew(plan, change)) return phase === 'accept' ? 'old' : 'new';
   if (phase === 'accept') return 'accepted';
   // Backups still need the old Secrets key.
   return phase === 'swap' || change.name === 'secrets-key' ? 'swapped' : 'new';
@@ -114,7 +114,7 @@ function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
   for (const [index, phase] of PHASES.entries()) {
     const isPast = group.some((change) =>
       plan.nodes.some((node) => {
-        const [stage, target] = [heldBy(node, change.id)?.running, stageAfter(plan, change, phase)];
+        const [stage, target] = [secretStateOn(node, change.id)?.running, stageAfter(plan, change, phase)];
         return stage !== undefined && stage !== target && isAtLeast(stage, target) && change.id === change.name;
       }),
     );
@@ -128,7 +128,7 @@ function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
       phase === 'swap' ? '' : 'kubernetes-ca',
     );
     if (phase === 'drop') addTask(plan, awaitToken, joining);
-    addSends(plan, planesOf(plan), { moves, item: phase });
+    addSends(plan, controlPlanesIn(plan), { moves, item: phase });
     if (phase === 'accept' && !isPast) addTask(plan, awaitToken, joining);
     addSends(plan, workersOf(plan), { moves, item: phase });
     if (phase === 'accept') addTask(plan, removeOldToken, changesWithIds('bootstrap-token'));
@@ -149,8 +149,8 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
   );
   // A Kubernetes CA swap has already restarted every kubelet, but a control plane's kubelet may have restarted before its API server.
   const restarted = group.some(({ id }) => id === 'kubernetes-ca')
-    ? [planesOf(plan)]
-    : [planesOf(plan), workersOf(plan)];
+    ? [controlPlanesIn(plan)]
+    : [controlPlanesIn(plan), workersOf(plan)];
   for (const nodes of signing.length === 0 ? [] : restarted)
     addOnEach(plan, nodes, (node, waitsFor) =>
       renewTokens.add(plan.draft, {
@@ -162,12 +162,14 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
         estimateMs: ESTIMATES_MS.apply,
       }),
     );
-  const breaking = group.filter((one) => one.id === 'kubernetes-ca' || (signing.includes(one) && !overlaps(plan, one)));
+  const breaking = group.filter(
+    (one) => one.id === 'kubernetes-ca' || (signing.includes(one) && !canHoldOldAndNew(plan, one)),
+  );
   addTask(plan, restartWorkloads, breaking, 3 * 60_000);
   addTask(
     plan,
     awaitTokensRead,
-    signing.filter((one) => overlaps(plan, one)),
+    signing.filter((one) => canHoldOldAndNew(plan, one)),
     90_000,
   );
 }
@@ -178,21 +180,23 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
  */
 function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): void {
   const moves = group.map((change) => ({ change, stage: 'new' as const }));
-  const hasBegun = planesOf(plan).some((node) => heldBy(node, 'trustd-token')?.stored === 'new');
+  const hasBegun = controlPlanesIn(plan).some((node) => secretStateOn(node, 'trustd-token')?.stored === 'new');
   // When resuming, skip unreachable workers: a worker that rebooted with the new token cannot answer until the control planes have that token
   // too.
   const staging = workersOf(plan).filter(({ seen }) => !hasBegun || seen.reached.kind === 'secure');
   const isWaiting = (node: Binding): boolean => node.seen.reached.kind !== 'secure';
-  const hasAll = staging.every((node) => isWaiting(node) || heldBy(node, 'trustd-token')?.stored === 'new');
+  const hasAll = staging.every((node) => isWaiting(node) || secretStateOn(node, 'trustd-token')?.stored === 'new');
   addSends(plan, hasAll ? [] : staging, { moves, item: 'stage', isStaged: true });
-  addSends(plan, planesOf(plan), { moves, item: 'stage', isStaged: true });
-  for (const nodes of [planesOf(plan), workersOf(plan)]) {
+  addSends(plan, controlPlanesIn(plan), { moves, item: 'stage', isStaged: true });
+  for (const nodes of [controlPlanesIn(plan), workersOf(plan)]) {
     addSends(
       plan,
       nodes.filter((node) => !rebootsForToken(node)),
       { moves, item: 'swap' },
     );
-    const rebooting = nodes.filter((node) => rebootsForToken(node) && heldBy(node, 'trustd-token')?.running !== 'new');
+    const rebooting = nodes.filter(
+      (node) => rebootsForToken(node) && secretStateOn(node, 'trustd-token')?.running !== 'new',
+    );
     addOnEach(plan, rebooting, ({ spec, seen }, waitsFor) =>
       rebootForToken.add(plan.draft, {
         node: spec.name,
@@ -231,11 +235,11 @@ function planUncordons(plan: RotationDraft, nodes: readonly Binding[]): void {
 
 /** The etcd CA is never applied live: Talos would rewrite the certificates at once, while etcd keeps the CA that it started with. */
 function planEtcdCa(plan: RotationDraft, group: readonly SecretChange[]): void {
-  const planes = planesOf(plan);
-  if (planes.every((node) => heldBy(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
+  const planes = controlPlanesIn(plan);
+  if (planes.every((node) => secretStateOn(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
   addSends(plan, planes, { moves: group.map((change) => ({ change, stage: 'new' })), item: 'stage', isStaged: true });
   const [waitsFor, from] = [plan.last, plan.draft.steps.length];
-  for (const { spec } of planes.filter((node) => heldBy(node, 'etcd-ca')?.running !== 'new'))
+  for (const { spec } of planes.filter((node) => secretStateOn(node, 'etcd-ca')?.running !== 'new'))
     rebootForEtcdCa.add(plan.draft, {
       node: spec.name,
       because: 'etcd reads its CA only when it starts',
@@ -248,22 +252,22 @@ function planEtcdCa(plan: RotationDraft, group: readonly SecretChange[]): void {
   addTask(plan, awaitControlPlanes, group, ESTIMATES_MS.kubernetesApi);
 }
 
-interface Move {
+interface StageChange {
   readonly change: SecretChange;
   readonly stage: Stage;
 }
 
 interface SendOptions {
-  readonly moves: readonly Move[];
+  readonly moves: readonly StageChange[];
   readonly item: string;
   readonly isStaged?: true;
 }
 
 function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item, isStaged }: SendOptions): void {
-  const dueOn = (node: Binding): readonly Move[] =>
+  const dueOn = (node: Binding): readonly StageChange[] =>
     moves.filter(({ change, stage }) => {
-      const held = heldBy(node, change.id);
-      if (held !== undefined) return !isAtLeast(isStaged ? held.stored : held.running, stage);
+      const secretState = secretStateOn(node, change.id);
+      if (secretState !== undefined) return !isAtLeast(isStaged ? secretState.stored : secretState.running, stage);
       return (
         node.seen.facts.rotation.kind === 'unread' &&
         (node.spec.role === 'controlplane' || WORKER_SECRETS.has(change.name))
@@ -301,7 +305,7 @@ function addSends(plan: RotationDraft, nodes: readonly Binding[], { moves, item,
   );
 }
 
-function describeMoves(moves: readonly Move[], item: string): string {
+function describeMoves(moves: readonly StageChange[], item: string): string {
   const [first] = moves;
   const what = moves.length === 1 && first !== undefined ? SECRET_TITLES[first.change.name] : 'Kubernetes secrets';
   if (item === 'stage') return `stage the new ${what}`;

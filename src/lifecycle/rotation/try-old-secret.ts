@@ -41,13 +41,13 @@ export const TRIALS: Readonly<Partial<Record<SecretName, Trials>>> = {
   'talos-ca': { isOfWorkers: true, run: tryTalos },
   'trustd-token': { mayBeImpossible: true, run: tryTrustd },
   'kubernetes-ca': {
-    run: async (host, secret, context) => tryApi(host, context, await clientOf(secret, context, 'admin')),
+    run: async (host, secret, context) => tryApi(host, context, await issueClientCredentials(secret, context, 'admin')),
   },
   'aggregator-ca': {
     mayBeImpossible: true,
     run: async (host, secret, context) =>
       tryApi(host, context, {
-        ...(await clientOf(secret, context, 'front-proxy-client')),
+        ...(await issueClientCredentials(secret, context, 'front-proxy-client')),
         headers: { 'x-remote-user': 'ichor' },
       }),
   },
@@ -59,7 +59,7 @@ export const TRIALS: Readonly<Partial<Record<SecretName, Trials>>> = {
   'etcd-ca': { mayBeImpossible: true, run: tryEtcd },
 };
 
-function pairOf({ crt = '', key }: SecretValue): PemPair {
+function toPemPair({ crt = '', key }: SecretValue): PemPair {
   return decodePair({ crt, key });
 }
 
@@ -76,11 +76,11 @@ async function tryTalos(
   { next }: SecretChange,
 ): Promise<Trial> {
   const rotation = rotationOf(context);
-  const { crt, key } = await issueTalosClientCertificate(pairOf(secret), {
+  const { crt, key } = await issueTalosClientCertificate(toPemPair(secret), {
     ...shortLivedOptions(rotation),
     roles: ['os:reader'],
   });
-  const credentials = { caPem: pairOf(next).crt, certPem: crt, keyPem: key };
+  const credentials = { caPem: toPemPair(next).crt, certPem: crt, keyPem: key };
   const session = rotation.talos.secure({ node: host, host, port: TALOS_API_PORT }, credentials);
   try {
     await readOne(session, machineStatusKind, undefined, { signal: context.signal, timeoutMs: 10_000 });
@@ -110,8 +110,8 @@ async function tryTrustd(host: string, { key }: SecretValue, context: StepContex
 
 type Client = Omit<KubernetesCredentials, 'caPem'>;
 
-async function clientOf(secret: SecretValue, context: StepContext, commonName: string): Promise<Client> {
-  const { crt, key } = await issueKubernetesClientCertificate(pairOf(secret), {
+async function issueClientCredentials(secret: SecretValue, context: StepContext, commonName: string): Promise<Client> {
+  const { crt, key } = await issueKubernetesClientCertificate(toPemPair(secret), {
     ...shortLivedOptions(rotationOf(context)),
     commonName,
   });
@@ -127,7 +127,7 @@ function tryApi(host: string, context: StepContext, client: Client): Promise<Tri
   const { kubernetes, caPem } = rotationOf(context);
   const session = kubernetes.connect({ host, port: KUBERNETES_API_PORT }, { caPem, ...client });
   const isRefusal = (reason: unknown): boolean => reason instanceof IchorError && reason.code === 'permission-denied';
-  return trialOf(session, session.objects.apiVersions({ signal: context.signal }), isRefusal);
+  return classifyResponse(session, session.objects.apiVersions({ signal: context.signal }), isRefusal);
 }
 
 /** Tests a credential against etcd. etcd rejects it with a TLS alert, which a client may see as a closed connection. */
@@ -137,18 +137,18 @@ async function tryEtcd(
   context: StepContext,
   { next }: SecretChange,
 ): Promise<Trial> {
-  const credentials = { caPem: pairOf(next).crt, ...(await clientOf(secret, context, 'ichor')) };
+  const credentials = { caPem: toPemPair(next).crt, ...(await issueClientCredentials(secret, context, 'ichor')) };
   const isRefusal = (reason: unknown): boolean => /alert|ECONNRESET|EPIPE|socket hang up/.test(messageOf(reason));
   let trial: Trial = { kind: 'unknown', why: '' };
   for (const port of ETCD_HTTP_PORTS) {
     const session = rotationOf(context).kubernetes.connect({ host, port }, credentials);
-    trial = await trialOf(session, session.ready({ signal: context.signal }), isRefusal);
+    trial = await classifyResponse(session, session.ready({ signal: context.signal }), isRefusal);
     if (trial.kind !== 'unknown') break;
   }
   return trial;
 }
 
-async function trialOf(
+async function classifyResponse(
   session: KubernetesSession,
   call: Promise<unknown>,
   isRefusal: (reason: unknown) => boolean,

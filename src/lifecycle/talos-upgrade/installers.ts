@@ -1,6 +1,6 @@
 /** Handles a node that runs the desired version and extensions but may have been installed from a different installer image. */
 import { isContainer } from '../../catalog/platforms.ts';
-import { otherInstaller, type WantedImage } from '../../images/drift.ts';
+import { installerDrift, type WantedImage } from '../../images/drift.ts';
 import { installerState } from '../../observe/facts/installer.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
@@ -33,7 +33,7 @@ export function planInstaller(
     });
   const state = installerState(seen, installer);
   if (state === undefined || state.verdict === 'same') return { kind: 'same' };
-  const drift = otherInstaller(state.from, installer);
+  const drift = installerDrift(state.from, installer);
   const loss = `${node} is recorded as already installed from ${installer}, so it is not upgraded to that image`;
   if (requestConsent(draft, { action: 'adopt', subject: `${node}/installer`, node, loss, need: 'override' })) {
     adoptInstaller.add(draft, {

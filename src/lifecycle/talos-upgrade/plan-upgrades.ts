@@ -56,14 +56,14 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       ...unbootedImageFindings(node, observed),
     );
     const refusals = [
-      ...refusalsOf(draft, observed, wanted),
+      ...versionIncompatibilities(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
       ...installDiskMoved({ node, observed, config: configOf(draft, node.name) }).map((remark) => ({
         ...remark,
         severity: 'error' as const,
       })),
     ];
-    findings.push(...refusals.map((finding) => about(node, finding)));
+    findings.push(...refusals.map((finding) => toNodeFinding(node, finding)));
     const why =
       refusals.length > 0
         ? refusalText(refusals)
@@ -118,7 +118,7 @@ function installedDrift(observed: NodeObservation, wanted: WantedImage): ImageDr
 function bootServerFindings(node: NodeSpec, { talos }: WantedImage): readonly Finding[] {
   if (node.boot.persistent !== true) return [];
   return [
-    about(node, {
+    toNodeFinding(node, {
       ...byRule('boot-server-follows'),
       message: `${node.name} boots from the network at every start: after the upgrade its boot server must serve ${talos}`,
       hint: '`ichor serve netboot` serves the new version automatically; for another server run `ichor export netboot` right after the upgrade.',
@@ -211,7 +211,11 @@ function isResumed({ input: { cluster, observation } }: Draft, node: NodeSpec, {
 }
 
 /** Version incompatibilities that forbid the upgrade, whatever the cluster's health. */
-function refusalsOf(draft: Draft, observed: NodeObservation, wanted: WantedImage): readonly CatalogFinding[] {
+function versionIncompatibilities(
+  draft: Draft,
+  observed: NodeObservation,
+  wanted: WantedImage,
+): readonly CatalogFinding[] {
   const running = valueOf(observed.facts.talos);
   const kubernetes = draft.input.observation.kubernetes;
   if (running === undefined) return [];
@@ -264,7 +268,7 @@ function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
 function lostExtensions(node: NodeSpec, { extensions: { removed } }: ImageDrift): readonly Finding[] {
   if (removed.length === 0) return [];
   return [
-    about(node, {
+    toNodeFinding(node, {
       ...byRule('extensions-removed'),
       message: `${node.name} runs ${removed.join(', ')}, and the image that the file asks for does not have ${plural(removed.length, 'it', 'them')}: the upgrade removes ${plural(removed.length, 'it', 'them')}`,
       hint: `To keep ${plural(removed.length, 'it', 'them')}: image: { extensions+: [${removed.join(', ')}] }`,
@@ -277,7 +281,7 @@ function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: Wanted
   const unread = [facts.talos, facts.extensions].find((fact) => fact.kind === 'unread');
   if (reached.kind === 'secure' && unread?.kind === 'unread') {
     return [
-      about(node, {
+      toNodeFinding(node, {
         ...byRule('image-unread'),
         message: `${node.name}: Ichor cannot tell whether it runs the desired image: ${unread.why}`,
       }),
@@ -285,11 +289,14 @@ function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: Wanted
   }
   if (!isFactoryImage(wanted)) return [];
   return contentGaps(observed, wanted).map((gap) =>
-    about(node, { ...byRule('image-content'), message: `${node.name}: ${gap}` }),
+    toNodeFinding(node, { ...byRule('image-content'), message: `${node.name}: ${gap}` }),
   );
 }
 
-function about(node: NodeSpec, remark: Pick<CatalogFinding, 'severity' | 'rule' | 'message' | 'hint'>): Finding {
+function toNodeFinding(
+  node: NodeSpec,
+  remark: Pick<CatalogFinding, 'severity' | 'rule' | 'message' | 'hint'>,
+): Finding {
   const where = node.origin.where;
   const { severity, rule, message, hint } = remark;
   return {

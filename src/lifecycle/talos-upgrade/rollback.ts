@@ -1,6 +1,6 @@
 /** Checks what a rollback may break. Talos does not report the version of its other boot entry, so the checks assume the previous minor. */
 import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
-import { runsKubernetes } from '../../catalog/versions.ts';
+import { supportsKubernetes } from '../../catalog/versions.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -10,11 +10,15 @@ import { requestConsent, type Draft, type PlanInput } from '../core/step/draft.t
 
 /** Requires consent if the node or its etcd may fail to start after the rollback. */
 export function rollbackFindings(draft: Draft, name: string): readonly Finding[] {
-  return [...olderEtcd(draft, name), ...newerDocuments(draft, name), ...unsupportedKubernetes(draft.input, name)];
+  return [
+    ...olderEtcdFindings(draft, name),
+    ...newerDocumentFindings(draft, name),
+    ...unsupportedKubernetes(draft.input, name),
+  ];
 }
 
 /** etcd 3.6 cannot start once all members have moved to 3.7, which ships with Talos 1.14. */
-function olderEtcd(draft: Draft, name: string): readonly Finding[] {
+function olderEtcdFindings(draft: Draft, name: string): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const planes = controlPlanes(cluster).map((node) => node.name);
   const runsNewer = (plane: string): boolean => {
@@ -41,7 +45,7 @@ function olderEtcd(draft: Draft, name: string): readonly Finding[] {
  * Checks for config documents that the previous Talos does not know. That version would reject the config and start no API
  * (controllers/config/acquire.go).
  */
-function newerDocuments(draft: Draft, name: string): readonly Finding[] {
+function newerDocumentFindings(draft: Draft, name: string): readonly Finding[] {
   const facts = nodeIn(draft.input.observation, name)?.facts;
   const [talos, config] = [facts && valueOf(facts.talos), facts && valueOf(facts.configKinds)];
   if (talos === undefined || config === undefined) return [];
@@ -70,7 +74,7 @@ function unsupportedKubernetes({ observation }: PlanInput, name: string): readon
   if (talos === undefined || kubelet === undefined) return [];
   const { major, minor } = parseVersion(talos);
   const before = `${major}.${minor - 1}`;
-  if (runsKubernetes(before, kubelet)) return [];
+  if (supportsKubernetes(before, kubelet)) return [];
   return [
     {
       severity: 'warning',

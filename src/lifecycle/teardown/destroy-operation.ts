@@ -8,7 +8,7 @@ import type { Operation } from '../core/runner/operation.ts';
 import { specOf } from '../core/step/change-node.ts';
 import { draftOf } from '../core/step/draft.ts';
 import { RUN_AGAIN } from '../power/index.ts';
-import { afterRemoval } from './plan-remove.ts';
+import { externalCleanupHint } from './plan-remove.ts';
 import { readOutliving } from './read-outliving.ts';
 import { planClusterTeardown } from './teardown-cluster.ts';
 import { planNodeTeardown } from './teardown-node.ts';
@@ -39,7 +39,7 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
       return planOf(draft);
     },
     end({ input: { cluster }, plan, progress }) {
-      const left = unwiped(plan);
+      const left = unwipedNodes(plan);
       const done =
         progress.outcomes.length === 0 ? `${cluster.name} has nothing left to wipe` : `${cluster.name} is destroyed`;
       const first = off ? 'Once the machines are powered on, ' : '';
@@ -66,15 +66,15 @@ export function destroy({ node, off = false, wipeDisk = false }: DestroyWork & {
       planOnNode(input, node, (draft) => planNodeTeardown(draft, specOf(input, node), work), { isForGood: true }),
     end({ input, plan }) {
       const rest =
-        unwiped(plan).length === 0
+        unwipedNodes(plan).length === 0
           ? 'wiped and out of the cluster'
           : 'out of the cluster; it did not answer, and was not wiped by this run';
-      const hint = `Delete \`nodes.${node}\` from the file, or \`ichor apply\` brings it back. ${afterRemoval(input.cluster, node) ?? ''}`;
+      const hint = `Delete \`nodes.${node}\` from the file, or \`ichor apply\` brings it back. ${externalCleanupHint(input.cluster, node) ?? ''}`;
       return { exit: 0, message: `${node} is ${rest}`, hint: hint.trim() };
     },
   };
 }
 
-function unwiped({ findings }: Plan): readonly string[] {
+function unwipedNodes({ findings }: Plan): readonly string[] {
   return findings.flatMap(({ rule, node }) => (rule === 'not-wiped' ? (node ?? []) : []));
 }

@@ -6,12 +6,12 @@ import { resetNode } from './steps/reset-node.ts';
 export { destroy, destroyAll } from './destroy-operation.ts';
 export { readOutliving } from './read-outliving.ts';
 export {
-  markOf,
-  noteBeginning,
-  noteEnded,
-  noteEnding,
+  rebuildMarkOn,
+  assertNotesWritable,
+  clearEndingNote,
+  writeEndingNote,
   removeMarks,
-  wasEnding,
+  wasKilledWhileRemovingMarks,
   type RebuildScope,
 } from './rebuild-marks.ts';
 export { remove, reset } from './reset-operation.ts';

@@ -66,10 +66,10 @@ export function planLeaving(
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
   // Do not advise wiping a machine that now serves as another node.
-  return (isUnseen || binding.replaces) && !binding.isReused ? [notWiped(name)] : [];
+  return (isUnseen || binding.replaces) && !binding.isReused ? [notWipedFinding(name)] : [];
 }
 
-function notWiped(node: string): Finding {
+function notWipedFinding(node: string): Finding {
   return {
     ...byRule('not-wiped'),
     message: `${node} does not answer: this run neither drains nor wipes it`,
@@ -79,7 +79,7 @@ function notWiped(node: string): Finding {
 }
 
 /** A hint that lists the external configuration which still refers to the node. */
-export function afterRemoval(cluster: Cluster, name: string): string | undefined {
+export function externalCleanupHint(cluster: Cluster, name: string): string | undefined {
   const node = cluster.nodes.find((spec) => spec.name === name);
   if (node === undefined) return undefined;
   const isPlane = node.role === 'controlplane';

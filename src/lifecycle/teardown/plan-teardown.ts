@@ -36,7 +36,7 @@ export interface Teardown {
 export type MachineState = 'empty' | 'half-wiped' | 'used' | 'unseen';
 
 /** Throws if the wrong machine answers, or if Ichor cannot wipe the machine. */
-export function stateOf(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): MachineState {
+export function classifyMachine(draft: Draft, node: NodeSpec, { isRebuilt }: Teardown): MachineState {
   const { seen, vm } = draft.inventory.binding(node.name);
   const { reached } = seen;
   if (reached.kind === 'foreign' || reached.kind === 'mistaken') {
@@ -141,7 +141,7 @@ export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): 
 }
 
 /** Calls `add`, makes the new steps depend on all earlier ones, and merges `args` into their arguments. */
-export function afterAll(draft: Draft, add: () => void, args: StepArguments = {}): void {
+export function addAfterExistingSteps(draft: Draft, add: () => void, args: StepArguments = {}): void {
   const before = draft.steps.map(({ id }) => id);
   add();
   for (const step of draft.steps.splice(before.length))

@@ -25,23 +25,26 @@ function endingNote(node: string | undefined): string {
 }
 
 /** True if a rebuild of this node, or of the cluster, was killed while it removed its marks. */
-export async function wasEnding(notes: Notes | undefined, node: string | undefined): Promise<boolean> {
-  return (await notes?.read(ENDING_NOTE).catch(noteFailure(BEFORE_WIPE))) === endingNote(node);
+export async function wasKilledWhileRemovingMarks(
+  notes: Notes | undefined,
+  node: string | undefined,
+): Promise<boolean> {
+  return (await notes?.read(ENDING_NOTE).catch(noteErrorHandler(BEFORE_WIPE))) === endingNote(node);
 }
 
 /** Writes an empty `rebuild-ending` note to the state store, so that an unwritable store stops the rebuild before the first wipe. */
-export async function noteBeginning(notes: Notes | undefined): Promise<void> {
-  await notes?.write(ENDING_NOTE, '').catch(noteFailure(BEFORE_WIPE));
+export async function assertNotesWritable(notes: Notes | undefined): Promise<void> {
+  await notes?.write(ENDING_NOTE, '').catch(noteErrorHandler(BEFORE_WIPE));
 }
 
-export async function noteEnding(notes: Notes | undefined, node: string | undefined): Promise<void> {
-  await notes?.write(ENDING_NOTE, endingNote(node)).catch(noteFailure(AFTER_BUILD));
+export async function writeEndingNote(notes: Notes | undefined, node: string | undefined): Promise<void> {
+  await notes?.write(ENDING_NOTE, endingNote(node)).catch(noteErrorHandler(AFTER_BUILD));
 }
 
 /** Clears the `rebuild-ending` note. Read errors are ignored, since every `apply` calls this. */
-export async function noteEnded(notes: Notes | undefined): Promise<void> {
+export async function clearEndingNote(notes: Notes | undefined): Promise<void> {
   if (await notes?.read(ENDING_NOTE).catch(() => undefined))
-    await notes?.write(ENDING_NOTE, '').catch(noteFailure(AFTER_BUILD));
+    await notes?.write(ENDING_NOTE, '').catch(noteErrorHandler(AFTER_BUILD));
 }
 
 const BEFORE_WIPE =
@@ -49,13 +52,13 @@ const BEFORE_WIPE =
 const AFTER_BUILD =
   'The machines are rebuilt. Repair the state directory or store, then run `ichor apply`, which wipes nothing.';
 
-function noteFailure(hint: string): (reason: unknown) => never {
+function noteErrorHandler(hint: string): (reason: unknown) => never {
   return (cause) => {
     throw new IchorError('failed', `the rebuild cannot record its progress: ${messageOf(cause)}`, { hint, cause });
   };
 }
 
-export function markOf({ facts }: NodeObservation): RebuildScope | undefined {
+export function rebuildMarkOn({ facts }: NodeObservation): RebuildScope | undefined {
   return valueOf(facts.config)?.rebuiltFor;
 }
 
@@ -74,7 +77,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
   let why = 'it does not answer';
   while (!signal.aborted) {
     try {
-      if (await isWithoutMark(tools, name, signal)) return;
+      if (await checkOrRemoveMark(tools, name, signal)) return;
     } catch (reason) {
       if (!signal.aborted) why = messageOf(reason);
     }
@@ -86,11 +89,11 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
 }
 
 /** Returns true if the node has no mark. Otherwise removes the mark, preserving any staged config, and returns false. */
-async function isWithoutMark({ reach }: Tools, name: string, signal: AbortSignal): Promise<boolean> {
+async function checkOrRemoveMark({ reach }: Tools, name: string, signal: AbortSignal): Promise<boolean> {
   const node = await openNode(name, { reach, signal });
-  const held = node && (await readActiveAndStoredConfigs(node.session, node.options));
-  if (node === undefined || held === undefined) throw new IchorError('unreachable', 'it does not answer');
-  const [active, stored] = [held.active.text, held.persistent?.text ?? held.active.text];
+  const configs = node && (await readActiveAndStoredConfigs(node.session, node.options));
+  if (node === undefined || configs === undefined) throw new IchorError('unreachable', 'it does not answer');
+  const [active, stored] = [configs.active.text, configs.persistent?.text ?? configs.active.text];
   if ((rebuildScopeIn(active) ?? rebuildScopeIn(stored)) === undefined) return true;
   await sendConfig(node, withoutRebuildMark(active), 'no-reboot');
   if (stored !== active) await sendConfig(node, withoutRebuildMark(stored), 'staged');

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Operation } from '../core/runner/operation.ts';
 import { RUN_AGAIN } from '../power/index.ts';
-import { afterRemoval, planRemove } from './plan-remove.ts';
+import { externalCleanupHint, planRemove } from './plan-remove.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode } from './steps/reset-node.ts';
 
@@ -59,7 +59,7 @@ export function remove({
       planOnNode(input, node, (draft) => planRemove(draft, node, keepsDisk, deletesVm), { isForGood: true }),
     end({ input, plan }) {
       const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
-      const hint = [unwiped?.hint, afterRemoval(input.cluster, node)].filter(Boolean).join(' ');
+      const hint = [unwiped?.hint, externalCleanupHint(input.cluster, node)].filter(Boolean).join(' ');
       const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
       return { exit: 0, message, ...(hint === '' ? {} : { hint }) };
     },

@@ -30,7 +30,7 @@ export interface Target {
 export const SYSTEM_VOLUMES: readonly string[] = ['STATE', 'EPHEMERAL', 'ETCD', 'KUBELET', 'CRI', 'LOG'];
 
 export function findTarget(seen: NodeObservation, what: readonly string[]): Target {
-  const found = what.map((name) => findOne(seen, name));
+  const found = what.map((name) => resolveTargetName(seen, name));
   const systemDisk = found.some((target) => target.systemDisk === true);
   const volumes = found.flatMap((target) => target.volume ?? []);
   if (systemDisk && volumes.length > 0)
@@ -56,11 +56,11 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
 }
 
 /** The disks other than `named` that Talos wipes along with the system disk. */
-function disksWipedWithSystemDisk(seen: NodeObservation, named: readonly string[]): readonly Found[] {
+function disksWipedWithSystemDisk(seen: NodeObservation, named: readonly string[]): readonly ResolvedTarget[] {
   const volumes = volumesOf(seen).filter(({ id, phase }) => SYSTEM_VOLUMES.includes(id) && phase !== 'undeclared');
   const paths = new Set(volumes.flatMap(({ disk }) => (disk === undefined || named.includes(disk) ? [] : disk)));
   return [...paths].map((path) => {
-    const found = findOne(seen, path);
+    const found = resolveTargetName(seen, path);
     const ids = volumes.filter(({ disk }) => disk === path).map(({ id }) => id);
     return {
       ...found,
@@ -76,7 +76,7 @@ function volumesOf({ node, facts }: NodeObservation): readonly ObservedVolume[] 
   });
 }
 
-interface Found {
+interface ResolvedTarget {
   readonly volume?: string;
   readonly disk?: string;
   readonly systemDisk?: true;
@@ -84,7 +84,7 @@ interface Found {
   readonly confirm: string;
 }
 
-function findOne(seen: NodeObservation, name: string): Found {
+function resolveTargetName(seen: NodeObservation, name: string): ResolvedTarget {
   const disks = valueOf(seen.facts.disks) ?? [];
   const systemPath = valueOf(seen.facts.systemDisk)?.devPath;
   const disk = disks.find(

@@ -19,12 +19,12 @@ import { planVmPreparation } from '../vms/index.ts';
 import { planSystemVolumeWipe } from '../volumes/index.ts';
 import { planReset } from './plan-reset.ts';
 import {
-  afterAll,
+  addAfterExistingSteps,
   isForgotten,
   wipeTargets,
   planUnreachableMachine,
   checkReachableAfterWipe,
-  stateOf,
+  classifyMachine,
   type Teardown,
 } from './plan-teardown.ts';
 import { removeRebuildMarks } from './steps/await-machine.ts';
@@ -38,9 +38,9 @@ export interface ClusterTeardown extends Teardown {
 /** Plans the wipes of the cluster's machines. Adds no step if none has cluster data left. */
 export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   const { cluster } = draft.input;
-  refuseKept(draft, work.keep);
+  refuseKeptControlPlanes(draft, work.keep);
   const nodes = cluster.nodes.filter(({ name }) => !work.keep.includes(name));
-  const states = new Map(nodes.map((node) => [node, stateOf(draft, node, work)]));
+  const states = new Map(nodes.map((node) => [node, classifyMachine(draft, node, work)]));
   const unseen = nodes.filter((node) => states.get(node) === 'unseen');
   // A worker does not open its API while no control plane runs, so waiting would not help.
   const hasPlanes = nodes.some((node) => node.role === 'controlplane' && states.get(node) !== 'empty');
@@ -49,9 +49,9 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
       isSilent(draft, node) &&
       (work.off || !hasPlanes || (ownVm(draft, node) === undefined && isForgotten(draft, node.name))),
   );
-  draft.findings.push(...left.map(notWiped));
+  draft.findings.push(...left.map(notWipedFinding));
   for (const node of unseen.filter((one) => !left.includes(one)))
-    planUnreachableMachine(draft, node, work, otherwiseText(node, work));
+    planUnreachableMachine(draft, node, work, skipMachineHint(node, work));
   const used = nodes.filter((node) => states.get(node) === 'used');
   const halfWiped = nodes.filter((node) => states.get(node) === 'half-wiped');
   if (draft.steps.length + used.length + halfWiped.length > 0) {
@@ -63,9 +63,9 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   if (used.length > 0) planUnmarking(draft);
   for (const [index, wave] of wavesOf(used).entries()) {
     const args = { givesUpQuorum: true, ...(index === 2 && { isLast: true }) };
-    afterAll(draft, () => wave.forEach((node) => planWipe(draft, node, work)), args);
+    addAfterExistingSteps(draft, () => wave.forEach((node) => planWipe(draft, node, work)), args);
   }
-  afterAll(draft, () => halfWiped.forEach(({ name }) => planSystemVolumeWipe(draft, name)));
+  addAfterExistingSteps(draft, () => halfWiped.forEach(({ name }) => planSystemVolumeWipe(draft, name)));
 }
 
 function planUnmarking(draft: Draft): void {
@@ -87,7 +87,7 @@ function isSilent({ inventory }: Draft, { name }: NodeSpec): boolean {
   return inventory.binding(name).seen.reached.kind === 'unreachable';
 }
 
-function otherwiseText({ name, role }: NodeSpec, { isRebuilt }: Teardown): string {
+function skipMachineHint({ name, role }: NodeSpec, { isRebuilt }: Teardown): string {
   const forget = `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`;
   return isRebuilt && role === 'worker' ? `\`--keep ${shellWord(name)}\` preserves its data. ${forget}` : forget;
 }
@@ -136,7 +136,7 @@ function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teard
   planVmWipe(draft, node, machine, { ...work, hasLeft: true, waitsFor: draft.steps.slice(-1).map(({ id }) => id) });
 }
 
-function refuseKept({ input: { cluster }, inventory }: Draft, keep: readonly string[]): void {
+function refuseKeptControlPlanes({ input: { cluster }, inventory }: Draft, keep: readonly string[]): void {
   for (const name of keep)
     if (inventory.binding(name).spec.role === 'controlplane')
       throw new IchorError('invalid-input', `${name} is a control plane, and only workers can be kept`, {
@@ -162,7 +162,7 @@ function refuseUnlisted(draft: Draft): void {
   }
 }
 
-function notWiped(node: NodeSpec): Finding {
+function notWipedFinding(node: NodeSpec): Finding {
   return findingAboutNode(node, {
     ...byRule('not-wiped'),
     message: `${node.name} does not answer: this run does not wipe it`,

@@ -11,13 +11,13 @@ import { planSystemVolumeWipe } from '../volumes/index.ts';
 import { planLeaving, planRemove } from './plan-remove.ts';
 import { planReset } from './plan-reset.ts';
 import {
-  afterAll,
+  addAfterExistingSteps,
   isForgotten,
   wipeTargets,
   planDeadOrSilent,
   planUnreachableMachine,
   checkReachableAfterWipe,
-  stateOf,
+  classifyMachine,
   type Teardown,
 } from './plan-teardown.ts';
 import { isSettled } from './steps/await-machine.ts';
@@ -32,7 +32,7 @@ export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): 
 
 /** Plans the wipe of a node that is being rebuilt. Adds no step if the machine has no cluster data left. */
 function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
-  const state = stateOf(draft, node, work);
+  const state = classifyMachine(draft, node, work);
   if (state === 'empty') return;
   refuseLastCopy(draft, node, 'rebuild');
   if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
@@ -45,7 +45,7 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
 function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { name } = node;
   const { seen, vm } = draft.inventory.binding(name);
-  const [state, machine] = [stateOf(draft, node, work), ownVm(draft, node)];
+  const [state, machine] = [classifyMachine(draft, node, work), ownVm(draft, node)];
   if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
   const isSilent = seen.reached.kind === 'unreachable';
   // Wait for a running VM to answer, since it may have pods to drain.
@@ -78,8 +78,8 @@ function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
     });
   planVmPreparation(draft, node.name, 'replace');
   if (isTarget(binding))
-    afterAll(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
-  afterAll(draft, () => planVmWipe(draft, node, machine, { isRebuilt: true, hasLeft: isTarget(binding) }));
+    addAfterExistingSteps(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
+  addAfterExistingSteps(draft, () => planVmWipe(draft, node, machine, { isRebuilt: true, hasLeft: isTarget(binding) }));
 }
 
 function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {

@@ -27,17 +27,21 @@ type Obstacle = { readonly why: string; readonly hint: string } | undefined;
 /** Returns errors if the machine is sure not to come back, and warnings for conditions that Ichor cannot verify. */
 export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Finding[] {
   const { node } = wiping;
-  const checks = [notDirect, notFound, ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos])];
+  const checks = [
+    checkDirectConnection,
+    checkDiscoverable,
+    ...(wiping.isVm ? [] : [fetchesConfig, nothingToBoot, newerTalos]),
+  ];
   const errors = checks
     .flatMap((check) => check(wiping) ?? [])
     .map(({ why, hint }) => findingAboutNode(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
-  const bootWarning = wiping.isVm ? undefined : unseenMedium(wiping);
+  const bootWarning = wiping.isVm ? undefined : checkBootMedium(wiping);
   if (bootWarning === undefined) return errors;
   const message = `${node.name} ${bootWarning.why}`;
   return [...errors, findingAboutNode(node, { ...byRule('way-back-unseen'), message, hint: bootWarning.hint })];
 }
 
-function notDirect({ seen: { reached } }: WipeContext): Obstacle {
+function checkDirectConnection({ seen: { reached } }: WipeContext): Obstacle {
   if (reached.kind !== 'secure' || reached.via === undefined) return undefined;
   return {
     why: `is reachable only through ${reached.via}, but maintenance mode needs a direct connection`,
@@ -46,7 +50,7 @@ function notDirect({ seen: { reached } }: WipeContext): Obstacle {
 }
 
 /** Checks that the machine can be found after its static address is erased with its config. */
-function notFound({ cluster, node, seen }: WipeContext): Obstacle {
+function checkDiscoverable({ cluster, node, seen }: WipeContext): Obstacle {
   const ip = wantedIp(node);
   const holdsAddress =
     node.address.kind === 'reserved' ||
@@ -92,7 +96,7 @@ function newerTalos({ node, seen, wholeDisk, isRebuilt }: WipeContext): Obstacle
   };
 }
 
-function unseenMedium({ node, wholeDisk }: WipeContext): Obstacle {
+function checkBootMedium({ node, wholeDisk }: WipeContext): Obstacle {
   const media = otherMedia(node);
   if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
   return {

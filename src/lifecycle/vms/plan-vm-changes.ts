@@ -17,12 +17,12 @@ import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { recoveryArguments } from '../core/step/node-back.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import type { Step } from '../core/step/step.ts';
-import { argumentsOf } from './plan-vm-teardown.ts';
+import { vmStepArguments } from './plan-vm-teardown.ts';
 import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
 import { whyNoRoom } from './vm-hosts.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 
-interface Subject {
+interface NodeWithVm {
   readonly node: NodeSpec;
   readonly seen: NodeObservation;
   readonly machine: FoundMachine;
@@ -47,7 +47,7 @@ export function planVmChanges(draft: Draft): readonly Finding[] {
   });
 }
 
-function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
+function planAdoption(draft: Draft, subject: NodeWithVm): readonly Finding[] {
   const { node, machine } = subject;
   const vm = `VM ${machine.vmid} on ${machine.host}`;
   const loss = `Ichor takes over ${vm} for ${node.name}: Ichor will change the VM to match the cluster file, and delete it on request`;
@@ -56,7 +56,7 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
     const waitingFor = `${vm} to get Ichor's mark`;
     adoptVm.add(draft, {
       node: node.name,
-      args: argumentsOf(machine),
+      args: vmStepArguments(machine),
       because,
       impact: 'live',
       waitingFor,
@@ -81,7 +81,7 @@ function planAdoption(draft: Draft, subject: Subject): readonly Finding[] {
   ];
 }
 
-function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
+function planHardware(draft: Draft, subject: NodeWithVm): readonly Finding[] {
   const { node, machine, seen } = subject;
   const isMoving =
     machine.differences.length > 0 &&
@@ -100,7 +100,11 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
   // A stopped VM gets its changes from the step that starts it.
   if (!machine.isRunning) return [];
   if (of('live').length > 0)
-    changeVm.add(draft, { ...sketchOf(draft, subject, of('live')), impact: 'live', estimateMs: ESTIMATES_MS.apply });
+    changeVm.add(draft, {
+      ...vmChangeSketch(draft, subject, of('live')),
+      impact: 'live',
+      estimateMs: ESTIMATES_MS.apply,
+    });
   if (isMoving && of('network').length > 0) {
     draft.barred.add(node.name);
     const message = `${node.name} would change its address and its bridge or VLAN at once, so neither change could be tested alone`;
@@ -113,13 +117,13 @@ function planHardware(draft: Draft, subject: Subject): readonly Finding[] {
 }
 
 /** An unreachable node is changed at once, since a killed trial may have left its card on the wrong network. */
-function planNetwork(draft: Draft, subject: Subject, differences: readonly HardwareDifference[]): void {
+function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly HardwareDifference[]): void {
   if (differences.length === 0) return;
   const { cluster, observation } = draft.input;
   const { node, seen } = subject;
   const isServing = seen.reached.kind === 'secure';
-  const held = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
-  if (held !== undefined) return reportUnchanged(draft, node, differences, held);
+  const whyDelayed = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
+  if (whyDelayed !== undefined) return reportUnchanged(draft, node, differences, whyDelayed);
   const loss = `${node.name} tries another network: if the new settings are wrong, the only control plane is unreachable for 2 minutes`;
   if (isServing && isOnlyControlPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
     return reportUnchanged(
@@ -128,7 +132,7 @@ function planNetwork(draft: Draft, subject: Subject, differences: readonly Hardw
       differences,
       `it may cut off the only control plane: ${confirmText([`interrupt:${node.name}`])}`,
     );
-  const sketch = sketchOf(draft, subject, differences);
+  const sketch = vmChangeSketch(draft, subject, differences);
   const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
   changeVmNetwork.add(draft, {
     ...sketch,
@@ -138,19 +142,19 @@ function planNetwork(draft: Draft, subject: Subject, differences: readonly Hardw
   });
 }
 
-function planResize(draft: Draft, subject: Subject, differences: readonly HardwareDifference[]): void {
+function planResize(draft: Draft, subject: NodeWithVm, differences: readonly HardwareDifference[]): void {
   if (differences.length === 0) return;
   const { cluster, observation } = draft.input;
   const { node, seen } = subject;
   const isServing = seen.reached.kind !== 'maintenance';
-  const held =
+  const whyDelayed =
     whyNoRoom(cluster, observation, node) ??
     (isServing && seen.reached.kind !== 'secure'
       ? waitingReason(`until ${node.name} answers, or its VM is stopped`)
       : undefined) ??
     (isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined);
-  if (held !== undefined) return reportUnchanged(draft, node, differences, held);
-  const sketch = sketchOf(draft, subject, differences);
+  if (whyDelayed !== undefined) return reportUnchanged(draft, node, differences, whyDelayed);
+  const sketch = vmChangeSketch(draft, subject, differences);
   if (
     isServing &&
     !offerConsent(
@@ -178,15 +182,15 @@ function planResize(draft: Draft, subject: Subject, differences: readonly Hardwa
 type ChangeSketch = Omit<Parameters<typeof changeVm.add>[1], 'estimateMs'>;
 
 /** Steps on one VM run sequentially, because each changes the Proxmox config digest that the next must send. */
-function sketchOf(
+function vmChangeSketch(
   { steps }: Draft,
-  { node, machine }: Subject,
+  { node, machine }: NodeWithVm,
   differences: readonly HardwareDifference[],
 ): ChangeSketch {
   return {
     node: node.name,
     args: {
-      ...argumentsOf(machine),
+      ...vmStepArguments(machine),
       keys: [...new Set(differences.map(({ key }) => key))],
       changes: differences.map(({ key, from, to }) => `${key}: ${from} -> ${to}`),
     },

@@ -35,12 +35,12 @@ export function planVmPreparation(
   const machine = vmOf(draft, node, purpose === 'delete' ? 'vm' : 'disk');
   if (machine === undefined) return undefined;
   prepareVm.add(draft, {
-    ...sketchOf(
+    ...vmStepSketch(
       node,
       { because: 'the later steps must be known to work before anything is erased', ...work },
       'the checks on Proxmox',
     ),
-    args: { ...argumentsOf(machine, {}), purpose },
+    args: { ...vmStepArguments(machine, {}), purpose },
   });
   return `prepare-vm/${node}`;
 }
@@ -49,8 +49,8 @@ export function planVmStop(draft: Draft, node: string, work: VmWork = {}): strin
   const machine = vmOf(draft, node);
   if (machine?.isRunning !== true) return undefined;
   stopVm.add(draft, {
-    ...sketchOf(node, work, `VM ${machine.vmid} to stop`),
-    args: argumentsOf(machine, work),
+    ...vmStepSketch(node, work, `VM ${machine.vmid} to stop`),
+    args: vmStepArguments(machine, work),
     impact: 'reboot',
   });
   return `stop-vm/${node}`;
@@ -66,9 +66,9 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
     requestConsent(draft, { action: 'erase', subject: `${node}/${disk.key}`, node, loss, hint, need: 'required' });
   }
   deleteVm.add(draft, {
-    ...sketchOf(node, work, `VM ${machine.vmid} to be deleted`),
+    ...vmStepSketch(node, work, `VM ${machine.vmid} to be deleted`),
     args: {
-      ...argumentsOf(machine, work),
+      ...vmStepArguments(machine, work),
       destroys: [`VM ${machine.vmid} with its system disk`, ...lostVolumes(draft, node, work)],
       confirm: node,
       lostDisks: work.lostDisks,
@@ -89,9 +89,9 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
     });
   refuseUnclearInstall(draft, node, machine, system);
   replaceSystemDisk.add(draft, {
-    ...sketchOf(node, work, `VM ${machine.vmid} to run with a new system disk`),
+    ...vmStepSketch(node, work, `VM ${machine.vmid} to run with a new system disk`),
     args: {
-      ...argumentsOf(machine, work),
+      ...vmStepArguments(machine, work),
       system: system.volume,
       destroys: [`its system disk (${diskText(system)})`, ...lostVolumes(draft, node, work)],
       confirm: node,
@@ -125,7 +125,7 @@ function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: F
   );
 }
 
-export function argumentsOf(machine: FoundMachine, { givesUpQuorum, hasLeft }: VmWork = {}): VmArguments {
+export function vmStepArguments(machine: FoundMachine, { givesUpQuorum, hasLeft }: VmWork = {}): VmArguments {
   return {
     ...plannedVm(machine),
     host: machine.host ?? '',
@@ -141,7 +141,7 @@ function vmOf({ inventory }: Draft, node: string, loses?: 'vm' | 'disk'): FoundM
   return machine;
 }
 
-function sketchOf(
+function vmStepSketch(
   node: string,
   { because = 'you requested it', waitsFor = [] }: VmWork,
   waitingFor: string,

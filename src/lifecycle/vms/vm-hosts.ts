@@ -14,7 +14,7 @@ const GIB = 2 ** 30;
 const DEFAULT_RESERVE = 2 * GIB;
 
 /** The memory demand of a VM that will be created or resized. */
-interface Claim {
+interface MemoryDemand {
   readonly node: NodeSpec;
   readonly host: string;
   readonly load: HostLoad;
@@ -22,19 +22,19 @@ interface Claim {
   readonly moreBytes: number;
 }
 
-function claimsOf({ nodes }: Cluster, observation: Observation): readonly Claim[] {
+function memoryDemands({ nodes }: Cluster, observation: Observation): readonly MemoryDemand[] {
   return nodes.flatMap((node) => {
     const seen = node.proxmox?.api && nodeIn(observation, node.name);
     const machine = seen && valueOf(seen.facts.virtualMachine);
     if (machine?.load === undefined || machine.host === undefined) return [];
     const { host, load, vmid } = machine;
-    const held = load.guests.find((guest) => guest.vmid === vmid)?.memoryBytes ?? 0;
-    return { node, host, load, moreBytes: Number(node.proxmox?.memoryBytes ?? 0) - held };
+    const currentBytes = load.guests.find((guest) => guest.vmid === vmid)?.memoryBytes ?? 0;
+    return { node, host, load, moreBytes: Number(node.proxmox?.memoryBytes ?? 0) - currentBytes };
   });
 }
 
 /** Describes the host's memory shortage if all these claims are granted; undefined if they fit. */
-function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string | undefined {
+function shortage({ node, host, load }: MemoryDemand, claims: readonly MemoryDemand[]): string | undefined {
   const onSameHost = claims.filter(
     (claim) => claim.host === host && claim.node.proxmox?.api?.host === node.proxmox?.api?.host,
   );
@@ -48,7 +48,7 @@ function shortage({ node, host, load }: Claim, claims: readonly Claim[]): string
 
 /** Why the node's VM may not grow now: other VMs must shrink first, or it would violate the file's `hostReserve`. */
 export function whyNoRoom(cluster: Cluster, observation: Observation, node: NodeSpec): string | undefined {
-  const claims = claimsOf(cluster, observation);
+  const claims = memoryDemands(cluster, observation);
   const own = claims.find((claim) => claim.node === node && claim.moreBytes > 0);
   if (own === undefined) return undefined;
   const finalShortage = shortage(own, claims);
@@ -65,7 +65,7 @@ export function whyNoRoom(cluster: Cluster, observation: Observation, node: Node
 }
 
 export function hostFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
-  const claims = claimsOf(cluster, observation);
+  const claims = memoryDemands(cluster, observation);
   const short = claims.flatMap((claim) => {
     const why = claim.moreBytes > 0 ? shortage(claim, claims) : undefined;
     return why === undefined ? [] : { ...claim, why, isRefused: claim.node.proxmox?.hostReserveBytes !== undefined };

@@ -18,7 +18,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { defaultsKeptOff } from '../config/index.ts';
-import { factDigests, planned, type Draft } from '../core/step/draft.ts';
+import { factDigests, plannedStepIds, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import {
@@ -43,20 +43,20 @@ export function planVolumes(draft: Draft): readonly Finding[] {
     if (observed === undefined || draft.barred.has(node.name) || node.platform === 'container') return [];
     const declared = declaredVolumes(rendered.get(node.name)?.config ?? '');
     const work: VolumeWork = { draft, node, observed };
-    if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planArriving(work, declared);
+    if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planNewNodeVolumes(work, declared);
     // A node that must wait still gets its findings, but its steps are discarded.
     const isHeld = whyChangeMustWait(cluster, observation, node.name) !== undefined;
-    return planRunning(isHeld ? { ...work, draft: { ...draft, steps: [] } } : work, declared);
+    return planRunningNodeVolumes(isHeld ? { ...work, draft: { ...draft, steps: [] } } : work, declared);
   });
 }
 
 /** A new node's config already declares its volumes, so only wait for them. */
-function planArriving(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
+function planNewNodeVolumes(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   for (const volume of declared) planReady(work, { volume });
   return [];
 }
 
-function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
+function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVolume[]): readonly Finding[] {
   const { observed, node } = work;
   const talos = valueOf(observed.facts.talos) ?? node.talos;
   const config = valueOf(observed.facts.config);
@@ -64,20 +64,22 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
   const due = declared.filter(({ document }) => !later.includes(document));
   const needs = volumeNeeds(ownerOf(work, talos), observed, due);
   const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
-  const lackingSpace = needs.flatMap((need) => withoutRoom(need, observed));
+  const lackingSpace = needs.flatMap((need) => findSpaceShortage(need, observed));
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
   const foreign = foreignDocuments(volumes);
-  const held = [
+  const withheldDocuments = [
     ...foreign,
     ...[...recreated, ...lackingSpace.map(({ need }) => need)].map(({ volume }) => volume.document),
   ];
   const isNotCreated = (document: string): boolean =>
     needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
   const wanted = work.draft.input.rendered.get(node.name)?.config ?? '';
-  const keys = keyRisks(observed, wanted).filter(({ document }) => !held.includes(document) && !isNotCreated(document));
+  const keys = keyRisks(observed, wanted).filter(
+    ({ document }) => !withheldDocuments.includes(document) && !isNotCreated(document),
+  );
   const unencrypted = unencryptedSystemVolumes(observed, wanted);
   const keeps = [
-    ...held,
+    ...withheldDocuments,
     ...later,
     ...keys.map(({ document }) => document),
     // Talos may refuse an unencrypted volume at the next boot once its config asks for encryption.
@@ -108,10 +110,10 @@ function planRunning(work: VolumeWork, declared: readonly DeclaredVolume[]): rea
     ),
     ...keys.map((risk) => keyFinding(node, risk)),
     ...unencrypted.map((id) => unencryptedFinding(node, id)),
-    ...needs.flatMap((need) => (recreated.includes(need) ? [] : onOtherDisk(work, need))),
+    ...needs.flatMap((need) => (recreated.includes(need) ? [] : otherDiskFindings(work, need))),
     ...formatFindings(node, observed),
-    ...growing(work, needs),
-    ...leaving(work, declared, foreign),
+    ...growingVolumeFindings(work, needs),
+    ...undeclaredVolumeFindings(work, declared, foreign),
   ];
 }
 
@@ -124,7 +126,7 @@ function foreignDocuments(differences: readonly ConfigDifference[]): readonly st
 }
 
 /** Detects a new volume that does not fit, so that its document is not sent. */
-function withoutRoom(
+function findSpaceShortage(
   need: VolumeNeed,
   observed: NodeObservation,
 ): readonly { readonly need: VolumeNeed; readonly why: string }[] {
@@ -162,7 +164,7 @@ export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNee
     args: volumeArguments(need),
     because: volumeWaitReason(need, observed),
     facts: observed.facts.volumes.kind === 'read' ? factDigests(draft, observed, ['volumes']) : [],
-    waitsFor: planned(draft, [
+    waitsFor: plannedStepIds(draft, [
       `wait-configured/${node.name}`,
       `apply-volumes/${node.name}`,
       // Wait for the upgrade, since some volumes need the new image. Encrypted volumes are slow to create, so `volumesAroundReboots` orders
@@ -189,7 +191,10 @@ function phaseText({ phase }: ObservedVolume): string {
   return phase === 'undeclared' ? 'not yet in its running config' : phase;
 }
 
-function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDisk }: VolumeNeed): readonly Finding[] {
+function otherDiskFindings(
+  { node }: VolumeWork,
+  { volume, present, disk, isOnOtherDisk }: VolumeNeed,
+): readonly Finding[] {
   if (isOnOtherDisk !== true) return [];
   return [
     findingAboutNode(node, {
@@ -200,7 +205,7 @@ function onOtherDisk({ node }: VolumeWork, { volume, present, disk, isOnOtherDis
   ];
 }
 
-function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
+function growingVolumeFindings({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly Finding[] {
   return needs.flatMap(({ change }) =>
     change?.kind === 'grow'
       ? [findingAboutNode(node, { ...byRule('volume-grows'), message: `${node.name}: ${change.text}` })]
@@ -208,7 +213,7 @@ function growing({ node }: VolumeWork, needs: readonly VolumeNeed[]): readonly F
   );
 }
 
-function leaving(
+function undeclaredVolumeFindings(
   { node, observed }: VolumeWork,
   declared: readonly DeclaredVolume[],
   foreign: readonly string[],

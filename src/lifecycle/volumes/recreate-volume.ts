@@ -1,6 +1,6 @@
 /** Plans the step that recreates a volume, on request or because it cannot be changed in place. */
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
-import { whyNotUp } from '../../observe/facts/holds.ts';
+import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { defaultsKeptOff } from '../config/index.ts';
@@ -23,19 +23,24 @@ export function ownerOf({ draft, node }: VolumeWork, talos: string): VolumeOwner
   return { role: node.role, talos, isAlone };
 }
 
-export interface Remake {
+export interface RecreateOptions {
   readonly talos: string;
   /** Forces a wipe even if the volume matches its declaration. A `declared` volume gets a new partition; a `left` one is only deleted. */
   readonly wipes?: 'declared' | 'left';
 }
 
-export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos, wipes }: Remake): void {
+export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos, wipes }: RecreateOptions): void {
   const { draft, node, observed } = work;
   const { present, change, volume } = need;
   if (present === undefined || change?.kind !== 'destroys') return;
   const isNode = volume.kind === 'system';
   // Earlier steps may bring the cluster up, so leave this step to the next round.
-  if (isNode && draft.steps.length > 0 && whyNotUp(draft.input.cluster, draft.input.observation) !== undefined) return;
+  if (
+    isNode &&
+    draft.steps.length > 0 &&
+    whyClusterNotReady(draft.input.cluster, draft.input.observation) !== undefined
+  )
+    return;
   const noRoom =
     wipes === 'left'
       ? undefined
@@ -54,7 +59,7 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
       // Require consent for this exact volume. The node's name alone would confirm the loss of everything on the node.
       confirm: `${node.name}/${volume.id}`,
       // Offer no manual procedure if there is no room, since it would also lose the data for nothing.
-      procedure: noRoom === undefined ? change.procedure.map((line) => filledIn(line, observed, present)) : [],
+      procedure: noRoom === undefined ? change.procedure.map((line) => fillPlaceholders(line, observed, present)) : [],
       role: node.role,
       ...(wipes === undefined || present.partition === undefined ? {} : { partition: present.partition }),
       ...(wipes === 'left' ? { isLeft: true } : {}),
@@ -84,7 +89,7 @@ function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | unde
 function whyByHand(
   work: VolumeWork,
   { volume }: VolumeNeed,
-  { talos, wipes }: { readonly talos: string; readonly wipes: Remake['wipes'] },
+  { talos, wipes }: { readonly talos: string; readonly wipes: RecreateOptions['wipes'] },
 ): string | undefined {
   if (volume.type === 'disk') return 'it uses a whole disk, which must be wiped by hand';
   if (volume.kind !== 'system') return undefined;
@@ -94,10 +99,10 @@ function whyByHand(
     return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
   if (ownerOf(work, talos).isAlone === true) return 'it is the only control plane, so no other node has a copy of etcd';
   const { cluster, observation } = work.draft.input;
-  return whyNotUp(cluster, observation);
+  return whyClusterNotReady(cluster, observation);
 }
 
-function filledIn(line: string, { reached }: NodeObservation, { location, disk }: ObservedVolume): string {
+function fillPlaceholders(line: string, { reached }: NodeObservation, { location, disk }: ObservedVolume): string {
   const address = 'address' in reached ? reached.address : 'NODE';
   return line
     .replaceAll('-n NODE', `-n ${address}`)

@@ -30,7 +30,7 @@ export function volumeFindings(cluster: Cluster, installing: InstallingNode): re
   if (observed.reached.kind !== 'maintenance') return [];
   const target = installTarget(config, observed, disks);
   return [
-    ...installedAlready(node, observed, target),
+    ...existingInstallFindings(node, observed, target),
     ...(target === undefined ? [] : sizeFindings(cluster, node, target)),
     ...budgetFindings(node, disks, target),
     ...declaredVolumes(node)
@@ -67,7 +67,7 @@ function installTarget(
   return disks.find(({ devPath }) => devPath === system?.devPath);
 }
 
-function installedAlready(
+function existingInstallFindings(
   node: NodeSpec,
   observed: NodeObservation,
   target: ObservedDisk | undefined,

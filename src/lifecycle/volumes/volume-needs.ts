@@ -32,9 +32,9 @@ export function volumeNeeds(
   const volumes = valueOf(observed.facts.volumes) ?? [];
   return declared.map((volume): VolumeNeed => {
     const present = volumes.find(({ id }) => id === volume.id);
-    const disks = disksOf(volume, observed);
+    const disks = matchingDisks(volume, observed);
     const [disk] = disks?.length === 1 ? disks : [];
-    const change = present === undefined ? undefined : changeOf(present, wantedOf(volume), node);
+    const change = present === undefined ? undefined : requiredChange(present, toWantedVolume(volume), node);
     return {
       volume,
       ...(present === undefined ? {} : { present }),
@@ -104,18 +104,18 @@ export function whyNotAsDeclared(
   present: ObservedVolume,
   wanted: WantedVolume,
 ): Extract<VolumeChange, { readonly kind: 'destroys' }> | undefined {
-  const [change] = planVolumeChanges([presentOf(present)], [wanted], { role: 'worker', talos: 'v1.13.0' });
+  const [change] = planVolumeChanges([toPresentVolume(present)], [wanted], { role: 'worker', talos: 'v1.13.0' });
   return change?.kind === 'destroys' ? change : undefined;
 }
 
-function changeOf(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
+function requiredChange(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
   // A volume that has no partition yet can still be created as declared.
   if (present.sizeBytes === undefined || present.disk === undefined) return undefined;
-  return planVolumeChanges([presentOf(present)], [wanted], node)[0];
+  return planVolumeChanges([toPresentVolume(present)], [wanted], node)[0];
 }
 
 /** The disks that match a volume's selector on this machine; undefined if unknown. Talos uses the first matching disk with enough space. */
-function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
+function matchingDisks({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);
   if (kind === 'system' && match === undefined) return system == null ? undefined : [system.devPath];
@@ -136,7 +136,7 @@ function disksOf({ match, kind }: DeclaredVolume, { facts }: NodeObservation): r
   }
 }
 
-function wantedOf(volume: DeclaredVolume): WantedVolume {
+function toWantedVolume(volume: DeclaredVolume): WantedVolume {
   return {
     id: volume.id,
     grow: volume.grow,
@@ -147,7 +147,7 @@ function wantedOf(volume: DeclaredVolume): WantedVolume {
   };
 }
 
-function presentOf(volume: ObservedVolume): PresentVolume {
+function toPresentVolume(volume: ObservedVolume): PresentVolume {
   return {
     id: volume.id,
     sizeBytes: volume.sizeBytes ? BigInt(volume.sizeBytes) : undefined,

@@ -10,7 +10,7 @@ import { openNode, specOf } from '../core/step/change-node.ts';
 import { findWipeTarget, planWipe, type WipeTarget } from './plan-wipe.ts';
 
 /** `volume` is a name such as `data`, `u-data` or `EPHEMERAL`. */
-export function wipe({ node, volume }: { readonly node: string; readonly volume: string }): Operation<Found> {
+export function wipe({ node, volume }: { readonly node: string; readonly volume: string }): Operation<WipeFacts> {
   return {
     command: 'ichor wipe',
     node,
@@ -29,7 +29,7 @@ export function wipe({ node, volume }: { readonly node: string; readonly volume:
   };
 }
 
-interface Found {
+interface WipeFacts {
   readonly target: WipeTarget;
   readonly isEmpty: boolean;
 }

@@ -53,19 +53,19 @@ export interface BootDecider {
 /** How long an unknown machine is kept waiting, so that the user can add it to the cluster file. It then boots from its disk. */
 const HOLD_MS = 10 * 60_000;
 /** A machine's hold timer restarts after it has been silent for this long. */
-const FORGET_MS = 60 * 60_000;
+const HOLD_RESET_MS = 60 * 60_000;
 
 export function createBootDecider(options: BootDeciderOptions): BootDecider {
   /** The time at which each held machine started waiting. */
-  const held = new ExpiringMap<number>(FORGET_MS);
-  const textOf = createScriptWriter(options.server);
+  const waitStartTimes = new ExpiringMap<number>(HOLD_RESET_MS);
+  const renderScript = createScriptWriter(options.server);
   const [lead, offlineLead] = [identifyScript(options.server), identifyScript(options.server, true)];
 
-  function heldSince(machine: BootingMachine): number {
+  function waitingSince(machine: BootingMachine): number {
     const key = machine.mac ?? machine.uuid ?? '';
     const now = options.now();
-    const since = held.get(key, now) ?? now;
-    held.set(key, since, now);
+    const since = waitStartTimes.get(key, now) ?? now;
+    waitStartTimes.set(key, since, now);
     return since;
   }
 
@@ -74,7 +74,7 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       const found = options.directory().find(client);
       if (found.kind === 'unknown' && options.unknown === 'ignore') return { kind: 'ignore', why: found.why };
       const order: BootInstruction =
-        found.kind === 'node' ? orderFor(options, found.node) : { gives: 'hold', why: found.why };
+        found.kind === 'node' ? bootInstructionFor(options, found.node) : { gives: 'hold', why: found.why };
       const { gives, why } = order;
       if (gives === 'disk') return { kind: 'disk', why };
       const image = 'target' in order ? signedImage(order.target, client) : undefined;
@@ -90,9 +90,9 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       const found = options.directory().find(machine);
       const profile = options.profileFor?.(found.kind === 'node' ? withListedMac(labels, found.node, machine) : labels);
       if (found.kind === 'node') {
-        const order = resolveDeferredImage(options, found.node, orderFor(options, found.node), profile);
+        const order = resolveDeferredImage(options, found.node, bootInstructionFor(options, found.node), profile);
         const { gives, why } = order;
-        return { gives, node: found.node.name, why, text: textOf(order, profile) };
+        return { gives, node: found.node.name, why, text: renderScript(order, profile) };
       }
       const { why } = found;
       if (profile !== undefined) {
@@ -105,7 +105,7 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
       }
       // A router or a USB stick sent this unknown machine here.
       if (options.unknown === 'ignore') return { gives: 'disk', why, text: diskScript(why) };
-      if (options.now() - heldSince(machine) >= HOLD_MS)
+      if (options.now() - waitingSince(machine) >= HOLD_MS)
         return { gives: 'disk', why: `${why}, and the wait has timed out`, text: diskScript(why) };
       return { gives: 'hold', why, text: holdScript(why, options.server) };
     },
@@ -113,7 +113,7 @@ export function createBootDecider(options: BootDeciderOptions): BootDecider {
   };
 }
 
-function orderFor(options: BootDeciderOptions, node: BootNode): BootInstruction {
+function bootInstructionFor(options: BootDeciderOptions, node: BootNode): BootInstruction {
   const { name, target, isPersistent = false } = node;
   const disk = options.diskOf(name);
   if (disk === 'wipe') return { gives: 'wipe', target, args: [WIPE_ARGUMENT], why: `${name} will be reinstalled` };

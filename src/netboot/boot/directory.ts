@@ -45,14 +45,14 @@ export function createBootDirectory(nodes: readonly BootNode[], file: string): B
       if (otherNode !== undefined)
         return { kind: 'unknown', why: `it has NICs of both ${node?.name} and ${otherNode.name}` };
       if (node === undefined) return { kind: 'unknown', why: `it is not in ${file}` };
-      const mismatch = contradiction(node, { uuid, serial });
+      const mismatch = findIdentityMismatch(node, { uuid, serial });
       return mismatch === undefined ? { kind: 'node', node } : { kind: 'unknown', why: mismatch };
     },
   };
 }
 
 /** Detects a moved NIC or a mistyped MAC, so that the wrong machine does not become this node. */
-function contradiction(
+function findIdentityMismatch(
   { name, ...node }: BootNode,
   { uuid, serial }: { readonly uuid: string | undefined; readonly serial: string | undefined },
 ): string | undefined {

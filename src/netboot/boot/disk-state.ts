@@ -23,21 +23,21 @@ export interface DiskStateStore {
   /** The installed images of a node that always boots from the network, once observed. */
   imagesOf(node: string): DiskImages | undefined;
   /** The address that each node had when any of the servers served it Talos. Every server must poll these addresses. */
-  starts(): ReadonlyMap<string, Start>;
+  starts(): ReadonlyMap<string, BootStart>;
   /** Each setter resolves once the record is stored. */
   set(node: string, state: DiskState): Promise<void>;
   order(node: string, state: DiskState): Promise<void>;
   setImages(node: string, images: DiskImages): Promise<void>;
   setStart(node: string, address: string): Promise<void>;
   /** Records that the machine has fetched the image that wipes its disk. */
-  wiped(node: string): Promise<void>;
-  wipesOf(node: string): number;
+  recordWipe(node: string): Promise<void>;
+  wipeCount(node: string): number;
   /** Returns the node's pending one-time boot request. It overrides the disk state until it is served, cancelled or expires. */
   singleBootOf(node: string): SingleBoot | undefined;
   orderSingleBoot(node: string, state: DiskState, until: number): Promise<void>;
   endSingleBoot(node: string): Promise<void>;
   /** Acknowledges pending one-time boot orders, so that the commands know a server has read them. */
-  takeSingleBoots(): Promise<void>;
+  acknowledgeSingleBoots(): Promise<void>;
   /** Reloads the records, including those written by other servers. */
   refresh(): Promise<void>;
 }
@@ -49,7 +49,7 @@ export interface SingleBoot {
   readonly isTaken: boolean;
 }
 
-export interface Start {
+export interface BootStart {
   readonly address: string;
   readonly time: number;
 }
@@ -69,13 +69,17 @@ const record = z.discriminatedUnion('kind', [
 ]);
 
 type DiskStateRecord = z.infer<typeof record>;
-type Fact = DiskStateRecord extends infer One ? (One extends unknown ? Omit<One, keyof typeof about> : never) : never;
+type RecordPayload = DiskStateRecord extends infer One
+  ? One extends unknown
+    ? Omit<One, keyof typeof about>
+    : never
+  : never;
 
 interface NodeBootState {
   readonly state?: DiskState;
   readonly isOrdered?: boolean;
   readonly images?: DiskImages;
-  readonly start?: Start;
+  readonly start?: BootStart;
   readonly single?: SingleBoot | undefined;
   readonly wipes?: number;
 }
@@ -100,7 +104,7 @@ class JournalDiskStateStore implements DiskStateStore {
   #nodes = new Map<string, NodeBootState>();
   #seq = 0;
   /** Records written by this server that no read has returned yet. They are already in effect. */
-  readonly #unseen = new Map<string, DiskStateRecord>();
+  readonly #unconfirmedRecords = new Map<string, DiskStateRecord>();
   #reads = 0;
   #newestRead = 0;
 
@@ -117,24 +121,24 @@ class JournalDiskStateStore implements DiskStateStore {
 
   readonly imagesOf = (node: string): DiskImages | undefined => this.#nodes.get(node)?.images;
 
-  starts(): ReadonlyMap<string, Start> {
+  starts(): ReadonlyMap<string, BootStart> {
     return new Map([...this.#nodes].flatMap(([node, { start }]) => (start === undefined ? [] : [[node, start]])));
   }
 
   async set(node: string, state: DiskState): Promise<void> {
-    if ((this.#nodes.get(node)?.state ?? 'from-network') !== state) await this.#keep(node, { kind: state });
+    if ((this.#nodes.get(node)?.state ?? 'from-network') !== state) await this.#appendRecord(node, { kind: state });
   }
 
   async order(node: string, state: DiskState): Promise<void> {
     const isUnchanged = this.stateOf(node) === state && this.isOrdered(node) && this.singleBootOf(node) === undefined;
-    if (!isUnchanged) await this.#keep(node, { kind: state, isOrdered: true });
+    if (!isUnchanged) await this.#appendRecord(node, { kind: state, isOrdered: true });
   }
 
-  wiped(node: string): Promise<void> {
-    return this.#keep(node, { kind: 'from-network', isOrdered: true, isWiped: true });
+  recordWipe(node: string): Promise<void> {
+    return this.#appendRecord(node, { kind: 'from-network', isOrdered: true, isWiped: true });
   }
 
-  wipesOf(node: string): number {
+  wipeCount(node: string): number {
     return this.#nodes.get(node)?.wipes ?? 0;
   }
 
@@ -145,27 +149,27 @@ class JournalDiskStateStore implements DiskStateStore {
   }
 
   orderSingleBoot(node: string, state: DiskState, until: number): Promise<void> {
-    return this.#keep(node, { kind: 'single-boot', state, until });
+    return this.#appendRecord(node, { kind: 'single-boot', state, until });
   }
 
   async endSingleBoot(node: string): Promise<void> {
-    if (this.singleBootOf(node) !== undefined) await this.#keep(node, { kind: 'single-boot-ended' });
+    if (this.singleBootOf(node) !== undefined) await this.#appendRecord(node, { kind: 'single-boot-ended' });
   }
 
-  async takeSingleBoots(): Promise<void> {
+  async acknowledgeSingleBoots(): Promise<void> {
     for (const node of this.#nodes.keys()) {
       const single = this.singleBootOf(node);
-      if (single?.isTaken === false) await this.#keep(node, { kind: 'single-boot-taken', until: single.until });
+      if (single?.isTaken === false) await this.#appendRecord(node, { kind: 'single-boot-taken', until: single.until });
     }
   }
 
   async setImages(node: string, images: DiskImages): Promise<void> {
     if (JSON.stringify(this.imagesOf(node)) !== JSON.stringify(images))
-      await this.#keep(node, { kind: 'disk-image', images });
+      await this.#appendRecord(node, { kind: 'disk-image', images });
   }
 
   async setStart(node: string, address: string): Promise<void> {
-    await this.#keep(node, { kind: 'started', address });
+    await this.#appendRecord(node, { kind: 'started', address });
   }
 
   async refresh(): Promise<void> {
@@ -178,26 +182,26 @@ class JournalDiskStateStore implements DiskStateStore {
     this.#nodes = new Map();
     for (const found of records) {
       const { success, data } = record.safeParse(found);
-      if (success && data.cluster === cluster.id) this.#take(data);
-      if (this.#unseen.size > 0) this.#unseen.delete(JSON.stringify(found));
+      if (success && data.cluster === cluster.id) this.#applyRecord(data);
+      if (this.#unconfirmedRecords.size > 0) this.#unconfirmedRecords.delete(JSON.stringify(found));
     }
-    for (const own of this.#unseen.values()) this.#take(own);
+    for (const own of this.#unconfirmedRecords.values()) this.#applyRecord(own);
   }
 
-  async #keep(node: string, fact: Fact): Promise<void> {
+  async #appendRecord(node: string, fact: RecordPayload): Promise<void> {
     const { journal, cluster, now } = this.#options;
     const kept = { ...fact, node, cluster: cluster.id, time: Math.round(now()) };
     // Apply the record before writing it, so that a machine that asks meanwhile gets the new answer.
-    this.#take(kept);
+    this.#applyRecord(kept);
     this.#seq += 1;
     const whole = { v: 1, runId: RUN_ID, seq: this.#seq, ...kept };
-    this.#unseen.set(JSON.stringify(whole), kept);
+    this.#unconfirmedRecords.set(JSON.stringify(whole), kept);
     const readsBefore = await journal.append(cluster.name, whole).then(() => this.#reads);
     // Only a read that is still in flight can miss the record.
-    if (readsBefore === this.#newestRead) this.#unseen.delete(JSON.stringify(whole));
+    if (readsBefore === this.#newestRead) this.#unconfirmedRecords.delete(JSON.stringify(whole));
   }
 
-  #take(kept: DiskStateRecord): void {
+  #applyRecord(kept: DiskStateRecord): void {
     const known = this.#nodes.get(kept.node) ?? {};
     this.#nodes.set(kept.node, { ...known, ...changesFromRecord(kept, known) });
   }

@@ -1,5 +1,5 @@
 /** Boot server events, printed as text lines or NDJSON. They contain no secrets. */
-import type { DescribedMachine } from '../http/boot-listener.ts';
+import type { MachineSelfReport } from '../http/boot-listener.ts';
 
 export type NetbootEvent = { readonly v: 1; readonly time: number } & NetbootFact;
 
@@ -25,7 +25,7 @@ export type NetbootFact =
   | (Subject & {
       readonly kind: 'script';
       readonly gives: 'talos' | 'wipe' | 'disk' | 'hold';
-      readonly machine: DescribedMachine;
+      readonly machine: MachineSelfReport;
       readonly why: string;
     })
   | (Subject & { readonly kind: 'fetched'; readonly file: string; readonly sizeBytes: number; readonly ms: number })

@@ -35,7 +35,7 @@ export function createBootOrderer(options: Omit<DiskStateStoreOptions, 'now'>, c
       const state = diskStates.singleBootOf(node)?.state;
       return {
         order: (['talos', 'wipe', 'disk'] as const).find((boot) => STATES[boot] === state),
-        wipes: diskStates.wipesOf(node),
+        wipes: diskStates.wipeCount(node),
       };
     },
   };

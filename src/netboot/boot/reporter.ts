@@ -22,7 +22,7 @@ export class Reporter {
   readonly #options: ReporterOptions;
   /** Machines by IP address. */
   readonly #machines = new ExpiringMap<BootingMachine>(Infinity);
-  readonly #held = new ExpiringMap<true>(REPEAT_MS);
+  readonly #recentReports = new ExpiringMap<true>(REPEAT_MS);
 
   constructor(options: ReporterOptions) {
     this.#options = options;
@@ -61,18 +61,18 @@ export class Reporter {
   }
 
   tftp(event: TftpEvent): void {
-    const file = quotable(event.file);
-    const who = this.#at(event.address);
+    const file = sanitizeClientText(event.file);
+    const who = this.#machineAt(event.address);
     if (event.kind === 'sent')
       return this.#report({ kind: 'fetched', ...who, file, sizeBytes: event.sizeBytes, ms: Math.round(event.ms) });
     if (event.kind === 'broken' && event.isProbe) return undefined;
-    return this.#report({ kind: 'not-fetched', ...who, file, why: quotable(event.why) });
+    return this.#report({ kind: 'not-fetched', ...who, file, why: sanitizeClientText(event.why) });
   }
 
   http(event: BootListenerEvent): void {
     if (event.kind === 'script') return this.#script(event);
-    const file = quotable(event.file);
-    const who = this.#at(event.address);
+    const file = sanitizeClientText(event.file);
+    const who = this.#machineAt(event.address);
     if (event.kind === 'file')
       return this.#report({ kind: 'fetched', ...who, file, sizeBytes: event.sentBytes, ms: Math.round(event.ms) });
     const why = event.kind === 'broken' ? event.why : 'there is no such file';
@@ -90,7 +90,7 @@ export class Reporter {
     this.#options.emit({ v: 1, time: Math.round(this.#options.now()), ...fact });
   }
 
-  #at(address: string): Subject {
+  #machineAt(address: string): Subject {
     return this.#subject(this.#machines.get(address, this.#options.now()) ?? {}, address);
   }
 
@@ -106,14 +106,14 @@ export class Reporter {
   /** True unless this key was reported within `REPEAT_MS`. */
   #shouldReport(key: string): boolean {
     const now = this.#options.now();
-    if (this.#held.get(key, now) === true) return false;
-    this.#held.set(key, true, now);
+    if (this.#recentReports.get(key, now) === true) return false;
+    this.#recentReports.set(key, true, now);
     return true;
   }
 }
 
 /** Sanitises file names and TFTP error texts from the client, so that they cannot inject a log line or fake a suggested command. */
-function quotable(text: string): string {
+function sanitizeClientText(text: string): string {
   return visibleText(text.slice(0, 500)).replaceAll('`', '?');
 }
 

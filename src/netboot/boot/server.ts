@@ -99,7 +99,7 @@ export async function startBootServer(deps: BootServerOptions): Promise<RunningB
       ...(deps.sockets !== undefined && { sockets: deps.sockets }),
       emit(event) {
         if (event.kind === 'answer' && event.answer.client?.mac !== undefined)
-          scripts.startsAnew(event.answer.client.mac);
+          scripts.recordNewBoot(event.answer.client.mac);
         reporter.dhcp(event);
       },
     });
@@ -124,7 +124,7 @@ function createFinder({ images, binaries, otherFile }: BootServerOptions): FindF
     images().get(path) ?? served.get(path.replace(/^ipxe\//, '').replace(/\.0$/, '')) ?? otherFile?.(path);
 }
 
-interface Listening<Event> {
+interface ListenerDeps<Event> {
   readonly decider: BootDecider;
   readonly findFile: FindFile;
   readonly emit: (event: Event) => void;
@@ -132,7 +132,7 @@ interface Listening<Event> {
 
 async function listenHttp(
   { server, clock, sockets, onTalos, onWipe, problems, catchUp }: BootServerOptions,
-  { decider, findFile, scripts, emit }: Listening<BootListenerEvent> & { readonly scripts: ServedScripts },
+  { decider, findFile, scripts, emit }: ListenerDeps<BootListenerEvent> & { readonly scripts: ServedScripts },
 ): Promise<{ close(): void }> {
   /** Nodes with a pending wipe, by IP address. */
   const wiping = new Map<string, string>();
@@ -184,7 +184,7 @@ async function listenHttp(
 
 async function listenTftp(
   { server, clock, sockets }: BootServerOptions,
-  { decider, findFile, emit }: Listening<TftpEvent>,
+  { decider, findFile, emit }: ListenerDeps<TftpEvent>,
 ): Promise<TftpServer> {
   try {
     return await startTftpServer({

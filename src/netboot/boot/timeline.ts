@@ -77,7 +77,11 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
   if (node !== undefined && mac !== undefined) timelines.delete(mac);
   const entry = { step, time, ...(detail !== undefined && { detail }) };
   timelines.delete(key);
-  timelines.set(key, { ...earlier, ...defined(about), steps: isFirst ? [entry] : [...(earlier.steps ?? []), entry] });
+  timelines.set(key, {
+    ...earlier,
+    ...withoutUndefined(about),
+    steps: isFirst ? [entry] : [...(earlier.steps ?? []), entry],
+  });
   if (node !== undefined) return;
   const unknown = [...timelines].filter(([, one]) => one.node === undefined);
   if (unknown.length > MAX_UNKNOWN_MACHINES) timelines.delete(unknown[0]?.[0] ?? '');
@@ -152,7 +156,7 @@ function subjectOf(event: TimelineEvent): Pick<BootRecord, 'node' | 'mac' | 'add
   };
 }
 
-function defined<T extends object>(value: T): Partial<T> {
+function withoutUndefined<T extends object>(value: T): Partial<T> {
   return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as Partial<T>;
 }
 
@@ -173,8 +177,8 @@ const STEP_TIMEOUTS_MS: Partial<Record<BootStep, number>> = {
 /** The step at which the machine is stuck, if any. */
 function stuckAt({ steps }: Timeline, now: number): BootStep | undefined {
   const last = steps.at(-1);
-  const longest = last === undefined || last.detail === NOT_ANSWERED ? undefined : STEP_TIMEOUTS_MS[last.step];
-  return last !== undefined && longest !== undefined && now - last.time > longest ? last.step : undefined;
+  const timeoutMs = last === undefined || last.detail === NOT_ANSWERED ? undefined : STEP_TIMEOUTS_MS[last.step];
+  return last !== undefined && timeoutMs !== undefined && now - last.time > timeoutMs ? last.step : undefined;
 }
 
 export interface StuckMachine {
@@ -184,7 +188,7 @@ export interface StuckMachine {
   readonly symptom?: string;
 }
 
-const STUCK: Partial<Record<BootStep, Omit<StuckMachine, 'step'>>> = {
+const STUCK_REASONS: Partial<Record<BootStep, Omit<StuckMachine, 'step'>>> = {
   asked: { why: 'it was told what to boot, but has fetched nothing', symptom: 'PXE-4' },
   'has-address': { why: 'it has an address, but has fetched nothing', symptom: 'PXE-4' },
   'has-ipxe': { why: 'it has loaded iPXE, but has not requested its boot script', symptom: 'PXE-9' },
@@ -198,6 +202,6 @@ const STUCK: Partial<Record<BootStep, Omit<StuckMachine, 'step'>>> = {
 
 export function stuckMachine(timeline: Timeline, now: number): StuckMachine | undefined {
   const step = stuckAt(timeline, now);
-  const found = step === undefined ? undefined : STUCK[step];
+  const found = step === undefined ? undefined : STUCK_REASONS[step];
   return step === undefined || found === undefined ? undefined : { step, ...found };
 }

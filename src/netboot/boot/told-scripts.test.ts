@@ -9,6 +9,6 @@ test('repeated requests for the same script are reported once per boot', () => {
 
   expect([ask(0), ask(1), ask(2)]).toEqual([true, false, false]);
   expect([ask(3, { why: 'cp-1 is installed' }), ask(4, { address: '10.0.4.51' })]).toEqual([true, true]);
-  scripts.startsAnew(mac);
+  scripts.recordNewBoot(mac);
   expect([ask(5), ask(6), ask(60_006)]).toEqual([true, false, true]);
 });

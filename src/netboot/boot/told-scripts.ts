@@ -21,7 +21,7 @@ export class ServedScripts {
   readonly #last = new ExpiringMap<ServedScript>(Infinity);
 
   /** Call on a DHCP request, which marks a new boot. */
-  startsAnew(mac: string): void {
+  recordNewBoot(mac: string): void {
     const last = this.#last.get(mac, 0);
     if (last !== undefined) last.until = 0;
   }

@@ -1,7 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { answerDhcp, type Answer, type BootPlan, type DhcpQuery, type PastReply } from './answer.ts';
-import { MESSAGE_TYPE, OPTION, parseDhcpMessage, serializeDhcpMessage, textOf, type DhcpMessage } from './message.ts';
+import {
+  MESSAGE_TYPE,
+  OPTION,
+  parseDhcpMessage,
+  serializeDhcpMessage,
+  decodeTextOption,
+  type DhcpMessage,
+} from './message.ts';
 
 const FIRMWARE: Readonly<Record<string, string>> = JSON.parse(
   readFileSync(new URL('../../../test/fixtures/dhcp/firmware.json', import.meta.url), 'utf8'),
@@ -40,8 +47,8 @@ describe('the reply to a boot request', () => {
 
     expect(message).toMatchObject({ op: 2, xid: sent(name).xid, yiaddr: '0.0.0.0', siaddr: '10.0.4.2', file });
     expect(message.chaddr).toEqual(sent(name).chaddr);
-    expect(textOf(message.options.get(OPTION.bootFile))).toBe(file);
-    expect(textOf(message.options.get(OPTION.vendorClass))).toBe(vendorClass);
+    expect(decodeTextOption(message.options.get(OPTION.bootFile))).toBe(file);
+    expect(decodeTextOption(message.options.get(OPTION.vendorClass))).toBe(vendorClass);
     expect(message.options.get(OPTION.messageType)).toEqual(Uint8Array.of(MESSAGE_TYPE.offer));
     expect(message.options.get(OPTION.serverIdentifier)).toEqual(Uint8Array.of(10, 0, 4, 2));
     expect(message.options.get(OPTION.uuid)).toEqual(sent(name).options.get(OPTION.uuid));

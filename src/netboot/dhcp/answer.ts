@@ -67,7 +67,7 @@ export type Answer =
 
 /** Requesting the same file this many times within a minute indicates a boot loop. */
 const MAX_BOOT_ATTEMPTS = 3;
-export const LOOP_MS = 60_000;
+export const BOOT_LOOP_WINDOW_MS = 60_000;
 
 export function answerDhcp(query: DhcpQuery): Answer {
   const { message, port, planFor } = query;
@@ -78,11 +78,11 @@ export function answerDhcp(query: DhcpQuery): Answer {
   const { client } = reading;
   const type = messageTypeOf(message);
   // A DHCPREQUEST on port 67 is meant for the server that offered the address, so a proxy ignores it.
-  const isAsked =
+  const needsBootReply =
     type === MESSAGE_TYPE.discover ||
     (query.givesAddresses === true && type === MESSAGE_TYPE.request) ||
     (port === 4011 && (type === MESSAGE_TYPE.request || type === MESSAGE_TYPE.inform));
-  if (!isAsked) return { kind: 'ordinary' };
+  if (!needsBootReply) return { kind: 'ordinary' };
   const plan = planFor(client);
   if (plan.kind === 'ignore') return { kind: 'silent', mac: client.mac, client, why: plan.why };
   const { file, note } = chooseFile(query, client, plan);
@@ -96,21 +96,21 @@ export function answerDhcp(query: DhcpQuery): Answer {
   };
 }
 
-interface Choice {
+interface BootFileChoice {
   readonly file: string;
   /** The reason to log instead of the boot plan's `why`. */
   readonly note?: string;
 }
 
 /** Picks the first file that has not caused a boot loop, or the disk if all have. */
-function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): Choice {
+function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): BootFileChoice {
   const { message, port, givesAddresses, server, pastReplies, now } = query;
   if (plan.kind === 'disk') return { file: localBootFile(server, client) };
-  const recent = pastReplies.filter(({ time }) => now - time < LOOP_MS);
+  const recent = pastReplies.filter(({ time }) => now - time < BOOT_LOOP_WINDOW_MS);
   // A follow-up request in the same boot gets the same answer as the first.
   const last = recent.at(-1);
-  const isSecond = port === 4011 || (givesAddresses === true && messageTypeOf(message) === MESSAGE_TYPE.request);
-  if (isSecond && last !== undefined) return { file: last.file };
+  const isFollowUp = port === 4011 || (givesAddresses === true && messageTypeOf(message) === MESSAGE_TYPE.request);
+  if (isFollowUp && last !== undefined) return { file: last.file };
   const files = plan.kind === 'image' ? [imageAt(server, client, plan.path)] : filesFor(server, client);
   const times = (file: string): number => new Set(recent.filter((one) => one.file === file).map(({ xid }) => xid)).size;
   // This request comes from our freshly loaded iPXE. Offer the script again, since the earlier failures were in a different iPXE build.

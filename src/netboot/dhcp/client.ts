@@ -1,6 +1,6 @@
 /** A machine that wants to boot from the network, as its DHCP message describes it. */
 import { firmwareOf, nameOfType, type ClientFirmware } from '../firmware.ts';
-import { macOf, OPTION, textOf, type DhcpMessage } from './message.ts';
+import { macOf, OPTION, decodeTextOption, type DhcpMessage } from './message.ts';
 
 export interface BootClient {
   readonly mac: string;
@@ -29,7 +29,7 @@ const FEATURE_HTTP = 0x13;
 
 export function readBootClient(message: DhcpMessage): ClientReading {
   const { options } = message;
-  const vendorClass = textOf(options.get(OPTION.vendorClass));
+  const vendorClass = decodeTextOption(options.get(OPTION.vendorClass));
   const protocol = vendorClass.startsWith('PXEClient') ? 'pxe' : vendorClass.startsWith('HTTPClient') ? 'http' : '';
   if (protocol === '') return { kind: 'ordinary' };
   const mac = macOf(message);
@@ -42,8 +42,8 @@ export function readBootClient(message: DhcpMessage): ClientReading {
   const firmware = firmwareOf(number);
   if (firmware === undefined)
     return { kind: 'foreign', mac, why: `${nameOfType(number)}: Talos does not support this firmware` };
-  const uuid = uuidOf(options.get(OPTION.uuid));
-  const ipxe = ipxeOf(message);
+  const uuid = parseUuidOption(options.get(OPTION.uuid));
+  const ipxe = detectIpxe(message);
   return {
     kind: 'client',
     client: { mac, firmware, protocol, ...(uuid !== undefined && { uuid }), ...(ipxe !== undefined && { ipxe }) },
@@ -54,7 +54,7 @@ export function readBootClient(message: DhcpMessage): ClientReading {
  * Detects iPXE by the user class, bare or with a length byte (RFC 3004), or by option 175, since Mellanox ROMs send no class. A ROM that lists
  * no features is assumed to support HTTP, as nearly all do.
  */
-function ipxeOf({ options }: DhcpMessage): IpxeClient | undefined {
+function detectIpxe({ options }: DhcpMessage): IpxeClient | undefined {
   const userClass = Buffer.from(options.get(OPTION.userClass) ?? []).toString('latin1');
   const own = options.get(OPTION.ipxe);
   if (own === undefined && userClass !== 'iPXE' && userClass !== '\x04iPXE') return undefined;
@@ -72,7 +72,7 @@ function subOptions(bytes: Uint8Array = new Uint8Array()): ReadonlySet<number> {
  * Parses the UUID option: type 0, then 16 bytes in SMBIOS order (the first three groups are little-endian). Some firmware omits the option, or
  * fills it with 0x00 or 0xff.
  */
-export function uuidOf(bytes: Uint8Array | undefined): string | undefined {
+export function parseUuidOption(bytes: Uint8Array | undefined): string | undefined {
   if (bytes?.length !== 17 || bytes[0] !== 0) return undefined;
   const raw = Buffer.from(bytes.subarray(1));
   if (raw.every((byte) => byte === 0) || raw.every((byte) => byte === 0xff)) return undefined;

@@ -72,23 +72,23 @@ export function answerLeaseRequest(query: LeaseQuery): LeaseAnswer {
   const { message, book } = query;
   const mac = macOf(message);
   if (message.op !== 1 || mac === undefined) return SILENT;
-  const asked = addressText(message.options.get(OPTION.requestedAddress));
+  const requestedIp = addressText(message.options.get(OPTION.requestedAddress));
   switch (messageTypeOf(message)) {
     case MESSAGE_TYPE.discover: {
-      const address = book.offer(mac, asked);
+      const address = book.offer(mac, requestedIp);
       if (address === undefined) return { kind: 'silent', problem: `no address is left for ${mac}` };
       return reply(query, MESSAGE_TYPE.offer, address);
     }
     case MESSAGE_TYPE.request:
-      return answerRequest(query, mac, asked);
+      return answerRequest(query, mac, requestedIp);
     case MESSAGE_TYPE.inform:
       return reply(query, MESSAGE_TYPE.ack, undefined);
     case MESSAGE_TYPE.decline:
-      if (asked === undefined) return SILENT;
-      book.decline(mac, asked);
+      if (requestedIp === undefined) return SILENT;
+      book.decline(mac, requestedIp);
       return {
         kind: 'silent',
-        problem: `${mac} found that ${asked} is used by another machine: a different address will be offered`,
+        problem: `${mac} found that ${requestedIp} is used by another machine: a different address will be offered`,
       };
     case MESSAGE_TYPE.release:
       book.forget(mac);
@@ -98,22 +98,22 @@ export function answerLeaseRequest(query: LeaseQuery): LeaseAnswer {
   }
 }
 
-function answerRequest(query: LeaseQuery, mac: string, asked: string | undefined): LeaseAnswer {
+function answerRequest(query: LeaseQuery, mac: string, requestedIp: string | undefined): LeaseAnswer {
   const { message, server, book, network } = query;
-  const chosen = addressText(message.options.get(OPTION.serverIdentifier));
-  if (chosen !== undefined && chosen !== server.address) {
+  const chosenServerIp = addressText(message.options.get(OPTION.serverIdentifier));
+  if (chosenServerIp !== undefined && chosenServerIp !== server.address) {
     book.forget(mac);
     return SILENT;
   }
   const isRenewal = message.ciaddr !== NO_ADDRESS;
-  const address = isRenewal ? message.ciaddr : asked;
+  const address = isRenewal ? message.ciaddr : requestedIp;
   if (address === undefined) return SILENT;
   // Ignore a direct renewal from another subnet whose gateway is unknown: a reply would remove the client's default gateway. The client retries
   // through the DHCP relay before the lease ends.
   if (isRenewal && gatewayFor(message, network) === undefined && !isInside(server.address, network.subnet))
     return SILENT;
   // Ignore an unknown client that requests its previous address: it may have leased that address from another server.
-  if (chosen === undefined && !isRenewal && !book.isKnown(mac)) return SILENT;
+  if (chosenServerIp === undefined && !isRenewal && !book.isKnown(mac)) return SILENT;
   if (!book.take(mac, address)) return refuse(query);
   return { ...reply(query, MESSAGE_TYPE.ack, address), leased: { mac, address } };
 }

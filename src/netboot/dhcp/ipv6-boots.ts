@@ -6,7 +6,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import ipaddr from 'ipaddr.js';
-import { uuidOf } from './client.ts';
+import { parseUuidOption } from './client.ts';
 
 export interface Ipv6Boot {
   readonly protocol: 'PXE' | 'HTTP';
@@ -52,7 +52,7 @@ export function readIpv6Boot(bytes: Buffer, sender: string): Ipv6Boot | undefine
   if (protocol === undefined || bytes.includes('iPXE')) return undefined;
   const id = options.get(OPTION.clientId) ?? Buffer.alloc(0);
   // A DUID of type 4 is the UUID; those of types 1 and 3 end with the MAC.
-  const uuid = id[1] === 4 ? uuidOf(Buffer.concat([Buffer.of(0), id.subarray(2)])) : undefined;
+  const uuid = id[1] === 4 ? parseUuidOption(Buffer.concat([Buffer.of(0), id.subarray(2)])) : undefined;
   const mac =
     macIn(sender) ?? ((id[1] === 1 || id[1] === 3) && id.length >= 10 ? macText([...id.subarray(-6)]) : undefined);
   return { protocol, ...(mac !== undefined && { mac }), ...(uuid !== undefined && { uuid }) };

@@ -34,27 +34,27 @@ const DECLINED_MS = 10 * 60_000;
 interface Lease {
   readonly address: string;
   readonly until: number;
-  readonly isTaken: boolean;
+  readonly isConfirmed: boolean;
 }
 
 export class LeaseBook {
   readonly #options: LeaseBookOptions;
   /** Leases by MAC, not by client id: firmware, iPXE and Talos on one machine send three different ids. */
   readonly #leases = new Map<string, Lease>();
-  readonly #declined = new Map<string, number>();
+  readonly #declinedUntil = new Map<string, number>();
 
   constructor(options: LeaseBookOptions) {
     this.#options = options;
     for (const [mac, address] of options.kept ?? [])
-      this.#leases.set(mac, { address, until: options.now() + LEASE_MS, isTaken: true });
+      this.#leases.set(mac, { address, until: options.now() + LEASE_MS, isConfirmed: true });
   }
 
   /** Offers an address, preferring the machine's previous one. Undefined if none is free. */
   offer(mac: string, wanted?: string): string | undefined {
     const address = this.#choose(mac, wanted);
-    const held = this.#leases.get(mac);
-    if (address !== undefined && !(held?.address === address && held.isTaken))
-      this.#leases.set(mac, { address, until: this.#options.now() + OFFER_MS, isTaken: false });
+    const currentLease = this.#leases.get(mac);
+    if (address !== undefined && !(currentLease?.address === address && currentLease.isConfirmed))
+      this.#leases.set(mac, { address, until: this.#options.now() + OFFER_MS, isConfirmed: false });
     return address;
   }
 
@@ -62,13 +62,13 @@ export class LeaseBook {
   take(mac: string, address: string): boolean {
     if (this.#choose(mac, address) !== address) return false;
     const before = this.#leases.get(mac);
-    this.#leases.set(mac, { address, until: this.#options.now() + LEASE_MS, isTaken: true });
-    if (before?.address !== address || !before.isTaken) this.#options.onLease(mac, address);
+    this.#leases.set(mac, { address, until: this.#options.now() + LEASE_MS, isConfirmed: true });
+    if (before?.address !== address || !before.isConfirmed) this.#options.onLease(mac, address);
     return true;
   }
 
   isKnown(mac: string): boolean {
-    return this.#options.plan().reserved.has(mac) || this.#leases.get(mac)?.isTaken === true;
+    return this.#options.plan().reserved.has(mac) || this.#leases.get(mac)?.isConfirmed === true;
   }
 
   /** Drops the lease when the machine releases it or accepts another server's offer. */
@@ -78,7 +78,7 @@ export class LeaseBook {
 
   decline(mac: string, address: string): void {
     this.#leases.delete(mac);
-    this.#declined.set(address, this.#options.now() + DECLINED_MS);
+    this.#declinedUntil.set(address, this.#options.now() + DECLINED_MS);
   }
 
   #choose(mac: string, wanted: string | undefined): string | undefined {
@@ -89,7 +89,7 @@ export class LeaseBook {
     const others = new Set([...reserved.values()].map(({ address }) => address));
     for (const [holder, { address, until }] of this.#leases) if (holder !== mac && until > now) others.add(address);
     const isFree = (address: string): boolean =>
-      !others.has(address) && !taken.has(address) && (this.#declined.get(address) ?? 0) <= now;
+      !others.has(address) && !taken.has(address) && (this.#declinedUntil.get(address) ?? 0) <= now;
     const isInRange = (address: string): boolean => ipv4ToNumber(address) >= from && ipv4ToNumber(address) <= to;
     for (const address of [this.#leases.get(mac)?.address, wanted])
       if (address !== undefined && isInRange(address) && isFree(address)) return address;

@@ -67,16 +67,17 @@ export const BROADCAST_FLAG = 0x80_00;
 const MAGIC = 0x63_82_53_63;
 const OPTIONS_AT = 240;
 /** Minimum message size in bytes. Old clients and relays drop shorter messages (RFC 1542 §2.1). */
-const SHORTEST = 300;
+const MIN_MESSAGE_BYTES = 300;
 /** Maximum message size, far above what firmware and relays send. */
-const LONGEST = 4_096;
+const MAX_MESSAGE_BYTES = 4_096;
 const PAD = 0;
 const END = 255;
 
 /** Returns undefined if the bytes are not a DHCP message. A truncated last option is dropped. */
 export function parseDhcpMessage(bytes: Uint8Array): DhcpMessage | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  if (buffer.length < OPTIONS_AT || buffer.length > LONGEST || buffer.readUInt32BE(236) !== MAGIC) return undefined;
+  if (buffer.length < OPTIONS_AT || buffer.length > MAX_MESSAGE_BYTES || buffer.readUInt32BE(236) !== MAGIC)
+    return undefined;
   const options = new Map<number, Uint8Array>();
   readOptions(buffer.subarray(OPTIONS_AT), options);
   // The two text fields may hold further options (RFC 2132 §9.3).
@@ -93,13 +94,13 @@ export function parseDhcpMessage(bytes: Uint8Array): DhcpMessage | undefined {
     xid: buffer.readUInt32BE(4),
     secs: buffer.readUInt16BE(8),
     flags: buffer.readUInt16BE(10),
-    ciaddr: addressOf(buffer, 12),
-    yiaddr: addressOf(buffer, 16),
-    siaddr: addressOf(buffer, 20),
-    giaddr: addressOf(buffer, 24),
+    ciaddr: readIpv4(buffer, 12),
+    yiaddr: readIpv4(buffer, 16),
+    siaddr: readIpv4(buffer, 20),
+    giaddr: readIpv4(buffer, 24),
     chaddr: new Uint8Array(buffer.subarray(28, 28 + Math.min(16, buffer.readUInt8(2)))),
-    sname: isNameTaken ? '' : textOf(buffer.subarray(44, 108)),
-    file: isFileTaken ? '' : textOf(buffer.subarray(108, 236)),
+    sname: isNameTaken ? '' : decodeTextOption(buffer.subarray(44, 108)),
+    file: isFileTaken ? '' : decodeTextOption(buffer.subarray(108, 236)),
     options,
   };
 }
@@ -127,7 +128,7 @@ export function serializeDhcpMessage(message: DhcpMessage): Uint8Array {
   head.writeUInt32BE(MAGIC, 236);
   const options = [...message.options].flatMap(([code, value]) => writeOption(code, value));
   const length = OPTIONS_AT + options.reduce((sum, part) => sum + part.length, 0) + 1;
-  return Buffer.concat([head, ...options, Buffer.of(END), Buffer.alloc(Math.max(0, SHORTEST - length))]);
+  return Buffer.concat([head, ...options, Buffer.of(END), Buffer.alloc(Math.max(0, MIN_MESSAGE_BYTES - length))]);
 }
 
 export function messageTypeOf({ options }: Pick<DhcpMessage, 'options'>): number | undefined {
@@ -141,7 +142,7 @@ export function macOf({ hardwareType, chaddr }: Pick<DhcpMessage, 'hardwareType'
 }
 
 /** Decodes a text option, which may or may not end with a zero byte. */
-export function textOf(bytes: Uint8Array | undefined): string {
+export function decodeTextOption(bytes: Uint8Array | undefined): string {
   const text = Buffer.from(bytes ?? []).toString('latin1');
   const end = text.indexOf('\0');
   return end < 0 ? text : text.slice(0, end);
@@ -183,6 +184,6 @@ function writeOption(code: number, value: Uint8Array): readonly Uint8Array[] {
   return parts;
 }
 
-function addressOf(buffer: Buffer, at: number): string {
+function readIpv4(buffer: Buffer, at: number): string {
   return buffer.subarray(at, at + 4).join('.');
 }

@@ -12,7 +12,7 @@ import {
   OPTION,
   parseDhcpMessage,
   serializeDhcpMessage,
-  textOf,
+  decodeTextOption,
   type DhcpMessage,
 } from './message.ts';
 
@@ -42,9 +42,9 @@ export interface ProbeOptions {
 }
 
 /** How long to wait for offers normally. Some DHCP servers spend three seconds checking whether an address is free. */
-const USUAL_MS = 4_000;
+const MIN_PROBE_MS = 4_000;
 /** The maximum wait for an offer. It matches iPXE, whose attempts wait 1, 2, 4 and 8 seconds (config/dhcp.h). */
-export const LONGEST_PROBE_MS = 15_000;
+export const MAX_PROBE_MS = 15_000;
 const POLL_MS = 500;
 
 /** Client architectures (option 93). Routers offer a different boot file for each. */
@@ -62,16 +62,16 @@ export async function findDhcpServers(options: ProbeOptions): Promise<readonly F
   try {
     const listener = await open(sockets, undefined);
     listener.on('message', (bytes) => {
-      const server = serverIn(parseDhcpMessage(bytes), xids);
-      if (server !== undefined) found.set(server.address, merged(found.get(server.address), server));
+      const server = serverFromReply(parseDhcpMessage(bytes), xids);
+      if (server !== undefined) found.set(server.address, mergeReplies(found.get(server.address), server));
     });
     const sender = await open(sockets, address);
     sender.setBroadcast(true);
-    for (let ms = 0, isOffered = false; ms < (isOffered ? USUAL_MS : LONGEST_PROBE_MS); ms += POLL_MS) {
+    for (let ms = 0, isOffered = false; ms < (isOffered ? MIN_PROBE_MS : MAX_PROBE_MS); ms += POLL_MS) {
       // Check before sleeping, so that the server has time to send a second reply.
       isOffered = [...found.values()].some((one) => one.givesAddresses && one.address !== besides);
-      if (!isOffered && ms === USUAL_MS) options.onSilence?.();
-      if (!isOffered && ms % USUAL_MS === 0)
+      if (!isOffered && ms === MIN_PROBE_MS) options.onSilence?.();
+      if (!isOffered && ms % MIN_PROBE_MS === 0)
         for (const [xid, type] of xids)
           sender.send(serializeDhcpMessage(discoverMessage(mac, xid, type)), 67, '255.255.255.255');
       await sleep(clock, POLL_MS, signal);
@@ -118,12 +118,16 @@ function discoverMessage(mac: string, xid: number, type: number): DhcpMessage {
   };
 }
 
-function serverIn(message: DhcpMessage | undefined, xids: ReadonlyMap<number, number>): FoundDhcpServer | undefined {
+function serverFromReply(
+  message: DhcpMessage | undefined,
+  xids: ReadonlyMap<number, number>,
+): FoundDhcpServer | undefined {
   if (message?.op !== 2 || !xids.has(message.xid) || messageTypeOf(message) !== MESSAGE_TYPE.offer) return undefined;
   const { options, file, siaddr, yiaddr } = message;
   const address = addressText(options.get(OPTION.serverIdentifier)) ?? siaddr;
-  const isBootServer = textOf(options.get(OPTION.vendorClass)) === 'PXEClient';
-  const bootFile = visibleText(textOf(options.get(OPTION.bootFile)) || file) || (isBootServer ? 'a boot menu' : '');
+  const isBootServer = decodeTextOption(options.get(OPTION.vendorClass)) === 'PXEClient';
+  const bootFile =
+    visibleText(decodeTextOption(options.get(OPTION.bootFile)) || file) || (isBootServer ? 'a boot menu' : '');
   return {
     address,
     givesAddresses: yiaddr !== NO_ADDRESS,
@@ -134,7 +138,7 @@ function serverIn(message: DhcpMessage | undefined, xids: ReadonlyMap<number, nu
 }
 
 /** Merges two replies from one server. Some servers send the address and the boot file in separate replies. */
-function merged(before: FoundDhcpServer | undefined, now: FoundDhcpServer): FoundDhcpServer {
+function mergeReplies(before: FoundDhcpServer | undefined, now: FoundDhcpServer): FoundDhcpServer {
   const both = now.biosFile === undefined ? { ...before, ...now } : { ...now, ...before };
   return { ...both, givesAddresses: now.givesAddresses || before?.givesAddresses === true };
 }

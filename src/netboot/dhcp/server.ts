@@ -9,7 +9,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import {
   answerDhcp,
   chosenServer,
-  LOOP_MS,
+  BOOT_LOOP_WINDOW_MS,
   type Answer,
   type BootPlan,
   type BootServer,
@@ -83,7 +83,7 @@ class DhcpCore implements DhcpServer {
   hearsBroadcasts = true;
   readonly #options: DhcpServerOptions;
   readonly #sockets: Socket[] = [];
-  readonly #pastReplies = new ExpiringMap<readonly PastReply[]>(LOOP_MS);
+  readonly #pastReplies = new ExpiringMap<readonly PastReply[]>(BOOT_LOOP_WINDOW_MS);
   readonly #secondServers = new ExpiringMap<true>(WARN_AGAIN_MS);
   #broadcastReply: ((reply: Uint8Array) => void) | undefined;
 

@@ -1,7 +1,7 @@
 /** Diagnoses why machines cannot reach a boot server, from evidence gathered on the server's computer. Pure. */
 import { isInside } from '../../spec/ip.ts';
 import { stuckMachine, type Timelines } from '../boot/timeline.ts';
-import { LONGEST_PROBE_MS, type FoundDhcpServer } from '../dhcp/probe.ts';
+import { MAX_PROBE_MS, type FoundDhcpServer } from '../dhcp/probe.ts';
 import { problemOfOffer } from './other-offers.ts';
 import { describeRemote, type RemoteNetwork } from './remote-networks.ts';
 
@@ -59,7 +59,7 @@ export interface NetbootCheck {
 export function judgeNetboot(evidence: NetbootEvidence): readonly NetbootCheck[] {
   return [
     ...judgeServer(evidence),
-    ...(isCutOff(evidence)
+    ...(isIsolatedContainer(evidence)
       ? [
           {
             state: 'wrong',
@@ -80,7 +80,7 @@ export function judgeNetboot(evidence: NetbootEvidence): readonly NetbootCheck[]
 const CONTAINER_NETWORKS = ['172.16.0.0/12', '10.88.0.0/15'];
 
 /** Whether this is a container that broadcasts cannot reach. A reply from the network's DHCP server proves that they do arrive. */
-function isCutOff({ isContained, offers = [], address }: NetbootEvidence): boolean {
+function isIsolatedContainer({ isContained, offers = [], address }: NetbootEvidence): boolean {
   const isBehindNat = isContained && CONTAINER_NETWORKS.some((network) => isInside(address, network));
   return isBehindNat && !offers.some((one) => one.givesAddresses && one.address !== address);
 }
@@ -141,9 +141,9 @@ function judgeAddresses(
   { address, hasLocalNodes, isContained }: NetbootEvidence,
   offers: readonly FoundDhcpServer[],
 ): readonly NetbootCheck[] {
-  const giving = offers.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);
-  const message = `Addresses come from ${giving.join(' and ')}`;
-  if (giving.length > 1 && giving.includes(address))
+  const leasingServers = offers.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);
+  const message = `Addresses come from ${leasingServers.join(' and ')}`;
+  if (leasingServers.length > 1 && leasingServers.includes(address))
     return [
       {
         state: 'wrong',
@@ -151,13 +151,13 @@ function judgeAddresses(
         hint: 'Switch one of the DHCP servers off. `ichor serve netboot` assigns addresses only with --addresses.',
       },
     ];
-  if (giving.length > 0) return [{ state: 'right', message }];
+  if (leasingServers.length > 0) return [{ state: 'right', message }];
   // Nodes behind a relay get their addresses in their own network.
   if (!hasLocalNodes) return [];
   return [
     {
       state: 'wrong',
-      message: `No DHCP server assigns addresses on this network: none has answered within ${LONGEST_PROBE_MS / 1000} s`,
+      message: `No DHCP server assigns addresses on this network: none has answered within ${MAX_PROBE_MS / 1000} s`,
       hint: `Switch on the router’s DHCP server, or check that this computer is in the machines’ network.${isContained ? ' A container needs `--network host`.' : ''}`,
       symptom: 'PXE-1',
     },
@@ -167,9 +167,9 @@ function judgeAddresses(
 /** Checks remote networks. A DHCP relay cannot be tested from here, so the only evidence is a request from a machine behind the relay. */
 function judgeRemote({ remote, timelines, address }: NetbootEvidence): readonly NetbootCheck[] {
   return remote.map((one): NetbootCheck => {
-    const heard = one.nodes.find((node) => timelines.has(node));
+    const seenNode = one.nodes.find((node) => timelines.has(node));
     const where = `${describeRemote(one)}, outside this server’s network`;
-    if (heard !== undefined) return { state: 'right', message: `${where}; ${heard} has reached the server` };
+    if (seenNode !== undefined) return { state: 'right', message: `${where}; ${seenNode} has reached the server` };
     return {
       state: 'unknown',
       message: `${where}, and no machine from there has reached the server yet`,
@@ -180,12 +180,12 @@ function judgeRemote({ remote, timelines, address }: NetbootEvidence): readonly 
 }
 
 /** Boot records older than this are ignored, since they may not reflect the server's current setup. */
-const RECENT_MS = 30 * 60_000;
+const MAX_RECORD_AGE_MS = 30 * 60_000;
 
 function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootCheck[] {
   return [...timelines].flatMap(([name, timeline]): readonly NetbootCheck[] => {
     const last = timeline.steps.at(-1);
-    if (last === undefined || now - last.time > RECENT_MS) return [];
+    if (last === undefined || now - last.time > MAX_RECORD_AGE_MS) return [];
     if (last.step === 'waits' && timeline.node === undefined)
       return [
         {
@@ -219,19 +219,19 @@ function judgeFirewall({ closed, isRoot }: NetbootEvidence): readonly NetbootChe
 
 function judgeFetched({ fetched }: NetbootEvidence): readonly NetbootCheck[] {
   const broken = fetched.flatMap(({ url, problem }) => (problem === undefined ? [] : [{ url, problem }]));
-  const there = fetched.length - broken.length;
+  const successCount = fetched.length - broken.length;
   return [
     ...broken.map(({ url, problem }): NetbootCheck => ({
       state: 'wrong',
       message: `${url}: ${problem}`,
       symptom: url.startsWith('tftp:') ? 'PXE-5' : 'PXE-10',
     })),
-    ...(there === 0
+    ...(successCount === 0
       ? []
       : [
           {
             state: 'right',
-            message: `${there} files were fetched over TFTP and HTTP, as a machine would fetch them`,
+            message: `${successCount} files were fetched over TFTP and HTTP, as a machine would fetch them`,
           } as const,
         ]),
   ];

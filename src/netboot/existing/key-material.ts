@@ -79,14 +79,14 @@ function decode(bytes: Buffer): string {
 }
 
 const ZIP_ENTRY = Buffer.from('PK\x03\x04', 'latin1');
-const MOST_ZIP_ENTRIES = 1_000;
+const MAX_ZIP_ENTRIES = 1_000;
 
 /** Yields the content itself, then its decompressed gzip or zip entries. */
 function* unpack(content: Buffer): Generator<Buffer> {
   yield content;
   if (content.toString('hex', 0, 2) === '1f8b') yield inflateStart(gunzipSync, content);
   if (!content.subarray(0, 4).equals(ZIP_ENTRY)) return;
-  for (let at = 0, count = 0; at >= 0 && at + 30 < content.length && count < MOST_ZIP_ENTRIES; count += 1) {
+  for (let at = 0, count = 0; at >= 0 && at + 30 < content.length && count < MAX_ZIP_ENTRIES; count += 1) {
     const start = at + 30 + content.readUInt16LE(at + 26) + content.readUInt16LE(at + 28);
     yield inflateStart(inflateRawSync, content.subarray(start));
     at = content.indexOf(ZIP_ENTRY, at + 4);

@@ -35,21 +35,21 @@ export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTr
   const profiles = new Map<string, Omit<MatchboxBoot, 'group'>>();
   for (const [path, text] of files) {
     const [folder = '', name = ''] = path.split('/');
-    const value = parsed(text);
+    const value = parseJsonObject(text);
     const id = name.replace(/\.json$/, '');
     if (value === undefined) problems.push(`${path} is not valid JSON: matchbox skips it, and so does this server`);
-    else if (folder === 'groups') groups.push(groupOf(id, value));
-    else if (folder === 'profiles') profiles.set(id, profileOf(path, value, problems));
+    else if (folder === 'groups') groups.push(parseGroup(id, value));
+    else if (folder === 'profiles') profiles.set(id, parseProfile(path, value, problems));
   }
   // Groups with more selectors come first. Ties are sorted by selector text, descending.
   const sorted = groups.toSorted(
     (one, other) => other.selector.length - one.selector.length || (selectorText(one) < selectorText(other) ? 1 : -1),
   );
-  problems.push(...deadGroups(sorted, profiles));
+  problems.push(...findGroupProblems(sorted, profiles));
   return {
     problems,
     find(labels) {
-      const plain = normalized(labels);
+      const plain = normalizeLabels(labels);
       const group = sorted.find(({ selector }) => selector.every(([key, value]) => plain.get(key) === value));
       const profile = group === undefined ? undefined : profiles.get(group.profile);
       return group === undefined || profile === undefined || profile.kernel === ''
@@ -59,7 +59,7 @@ export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTr
   };
 }
 
-function groupOf(id: string, value: Readonly<Record<string, unknown>>): Group {
+function parseGroup(id: string, value: Readonly<Record<string, unknown>>): Group {
   const selector = isRecord(value['selector']) ? Object.entries(value['selector']) : [];
   const pairs = selector.map(
     ([key, wanted]) => [key, key === 'mac' ? (parseMac(scalar(wanted)) ?? scalar(wanted)) : scalar(wanted)] as const,
@@ -71,7 +71,7 @@ function groupOf(id: string, value: Readonly<Record<string, unknown>>): Group {
   };
 }
 
-function profileOf(
+function parseProfile(
   path: string,
   value: Readonly<Record<string, unknown>>,
   problems: string[],
@@ -99,7 +99,7 @@ function profileOf(
 /** Labels that matchbox' own script sends; a selector may also use others, which users add to the URL. */
 const LABELS: ReadonlySet<string> = new Set(['uuid', 'mac', 'domain', 'hostname', 'serial', 'arch']);
 
-function deadGroups(groups: readonly Group[], profiles: ReadonlyMap<string, unknown>): readonly string[] {
+function findGroupProblems(groups: readonly Group[], profiles: ReadonlyMap<string, unknown>): readonly string[] {
   const seen = new Map<string, string>();
   return groups.flatMap((group) => {
     const place = `groups/${group.id}.json`;
@@ -121,7 +121,7 @@ function deadGroups(groups: readonly Group[], profiles: ReadonlyMap<string, unkn
   });
 }
 
-function normalized(labels: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+function normalizeLabels(labels: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const mac = parseMac(labels.get('mac') ?? '');
   return new Map([
     ...[...labels].filter(([key]) => key !== 'mac'),
@@ -138,7 +138,7 @@ function selectorText({ selector }: Group): string {
   return selector.map(([key, value]) => `${key}=${value}`).join(',');
 }
 
-function parsed(text: string): Readonly<Record<string, unknown>> | undefined {
+function parseJsonObject(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value = parseJsonFile(text, '', '');
     return isRecord(value) ? value : undefined;

@@ -4,9 +4,12 @@ import { join, relative, sep } from 'node:path';
 import type { ServedFile } from '../http/served-file.ts';
 import { findKeyMaterial, SEARCHED_BYTES } from './key-material.ts';
 
-export type PublicFile = { readonly kind: 'file'; readonly file: ServedFile } | { readonly kind: 'missing' } | Withheld;
+export type PublicFile =
+  | { readonly kind: 'file'; readonly file: ServedFile }
+  | { readonly kind: 'missing' }
+  | WithheldFile;
 
-export interface Withheld {
+export interface WithheldFile {
   readonly kind: 'keys' | 'hidden' | 'link';
   /** The path relative to the folder. */
   readonly path: string;
@@ -17,7 +20,7 @@ export interface Withheld {
 export class PublicFolder {
   readonly #folder: string;
   /** Scan results by real path. A file is scanned again when it changes. */
-  readonly #searched = new Map<string, { readonly stamp: string; readonly found: string | undefined }>();
+  readonly #scanResults = new Map<string, { readonly stamp: string; readonly found: string | undefined }>();
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -26,14 +29,14 @@ export class PublicFolder {
   /** Checks the file's current content. An unreadable file counts as missing. */
   find(path: string): PublicFile {
     try {
-      return this.#judge(path);
+      return this.#classifyFile(path);
     } catch {
       return { kind: 'missing' };
     }
   }
 
   /** Everything that is withheld, in the order of the paths. A withheld folder is one entry. */
-  withheld(under = ''): readonly Withheld[] {
+  withheld(under = ''): readonly WithheldFile[] {
     return entriesOf(join(this.#folder, under)).flatMap((entry) => {
       const path = under === '' ? entry.name : `${under}/${entry.name}`;
       const found = this.find(path);
@@ -42,7 +45,7 @@ export class PublicFolder {
     });
   }
 
-  #judge(path: string): PublicFile {
+  #classifyFile(path: string): PublicFile {
     const real = realpathSync(join(this.#folder, path));
     const parts = relative(realpathSync(this.#folder), real).split(sep);
     if (parts[0] === '..') return { kind: 'link', path, why: 'is a link that leads out of the folder' };
@@ -52,9 +55,9 @@ export class PublicFolder {
     if (!stats.isFile()) return { kind: 'missing' };
     const { ino, size, mtimeMs, ctimeMs } = stats;
     const stamp = `${ino} ${size} ${mtimeMs} ${ctimeMs}`;
-    const before = this.#searched.get(real);
+    const before = this.#scanResults.get(real);
     const found = before?.stamp === stamp ? before.found : findKeyMaterial(readStart(real, size));
-    this.#searched.set(real, { stamp, found });
+    this.#scanResults.set(real, { stamp, found });
     if (found !== undefined) return { kind: 'keys', path, why: `looks like ${found}` };
     return { kind: 'file', file: { path: real, sizeBytes: size, tag: `${size}-${Math.round(mtimeMs)}` } };
   }

@@ -23,24 +23,24 @@ export interface BootListenerOptions {
 }
 
 export type BootListenerEvent = { readonly address: string } & (
-  | { readonly kind: 'script'; readonly machine: DescribedMachine; readonly script: Omit<BootScript, 'text'> }
+  | { readonly kind: 'script'; readonly machine: MachineSelfReport; readonly script: Omit<BootScript, 'text'> }
   | { readonly kind: 'file'; readonly file: string; readonly sentBytes: number; readonly ms: number }
   | { readonly kind: 'broken'; readonly file: string; readonly why: string }
   | { readonly kind: 'missing'; readonly file: string }
 );
 
-export interface DescribedMachine extends BootingMachine {
+export interface MachineSelfReport extends BootingMachine {
   readonly maker?: string;
   readonly product?: string;
 }
 
 /** Firmware keeps a connection while it unpacks what it has fetched; Node's five seconds would cut it off. */
 const KEEP_ALIVE_MS = 65_000;
-const LONGEST_VALUE = 64;
+const MAX_VALUE_LENGTH = 64;
 const MAX_NICS = 16;
 /** Paths of the first script. The last two support USB sticks and DHCP servers set up for matchbox or `ichor export netboot`. */
 const LEAD_SCRIPTS: ReadonlySet<string> = new Set(['/boot.ipxe', '/boot.ipxe.0', '/ipxe/boot.ipxe']);
-const BROKEN_BY_CLIENT: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
+const CLIENT_DISCONNECT_CODES: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE']);
 
 export interface BootListener {
   /** The caller must call `listen`. */
@@ -50,10 +50,10 @@ export interface BootListener {
 }
 
 export function createBootListener(options: BootListenerOptions): BootListener {
-  const held = new FileCache(options.clock);
-  const answering = { ...options, held };
+  const fileCache = new FileCache(options.clock);
+  const context = { ...options, fileCache };
   const server = createServer((request, response) => {
-    answer(answering, request, response).catch((reason: unknown) => {
+    answer(context, request, response).catch((reason: unknown) => {
       // One machine's error, such as an overlong kernel command line, must not stop the server.
       options.emit({ kind: 'broken', address: addressOf(request), file: shortPath(request), why: messageOf(reason) });
       sendText(request, response, 'The server could not handle this request; see its log.\n', 500);
@@ -63,7 +63,7 @@ export function createBootListener(options: BootListenerOptions): BootListener {
   return {
     server,
     close() {
-      held.close();
+      fileCache.close();
       server.closeAllConnections();
       server.close();
     },
@@ -71,7 +71,7 @@ export function createBootListener(options: BootListenerOptions): BootListener {
 }
 
 interface ListenerContext extends BootListenerOptions {
-  readonly held: FileCache;
+  readonly fileCache: FileCache;
 }
 
 async function answer(options: ListenerContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -89,20 +89,21 @@ async function answer(options: ListenerContext, request: IncomingMessage, respon
   // Used by `ichor doctor netboot`. Only local clients may ask, because the response contains file paths.
   if (path === '/problems' && request.socket.remoteAddress === request.socket.localAddress)
     return sendText(request, response, (options.problems?.() ?? []).map((line) => `${visibleText(line)}\n`).join(''));
-  const name = decoded(path);
+  const name = decodePath(path);
   const file = name === undefined ? undefined : options.findFile(name);
   if (file === undefined) {
     options.emit({ kind: 'missing', address, file: shortPath(request) });
     return sendText(request, response, 'There is no such file.\n', 404);
   }
   const start = monotonic(wallClock);
-  sendFile(request, response, file, options.held).then(
+  sendFile(request, response, file, options.fileCache).then(
     (sentBytes) => {
       if (sentBytes > 0)
         options.emit({ kind: 'file', address, file: path, sentBytes, ms: monotonic(wallClock) - start });
     },
     (reason: unknown) => {
-      const isByClient = reason instanceof Error && 'code' in reason && BROKEN_BY_CLIENT.has(String(reason.code));
+      const isByClient =
+        reason instanceof Error && 'code' in reason && CLIENT_DISCONNECT_CODES.has(String(reason.code));
       options.emit({
         kind: 'broken',
         address,
@@ -133,7 +134,7 @@ function sendText({ method }: IncomingMessage, response: ServerResponse, text: s
   response.end(method === 'HEAD' ? undefined : text);
 }
 
-function decoded(path: string): string | undefined {
+function decodePath(path: string): string | undefined {
   try {
     return servedPath(decodeURIComponent(path));
   } catch {
@@ -147,7 +148,7 @@ async function scriptFor(
   address: string,
 ): Promise<string> {
   const fields = new URLSearchParams(query);
-  const machine = describedMachine(fields);
+  const machine = parseSelfReport(fields);
   // If a label is repeated, the first value wins, as in matchbox.
   const ask = (): BootScript => decider.scriptFor(machine, new Map([...fields].toReversed()));
   let script = ask();
@@ -161,10 +162,10 @@ async function scriptFor(
 }
 
 /** Sanitizes a machine's self-description for display: truncated, printable ASCII, and no backticks that could fake a suggested command. */
-function describedMachine(fields: URLSearchParams): DescribedMachine {
+function parseSelfReport(fields: URLSearchParams): MachineSelfReport {
   const parameter = (name: string): string | undefined => {
     const value = (fields.get(name) ?? '')
-      .slice(0, LONGEST_VALUE)
+      .slice(0, MAX_VALUE_LENGTH)
       .replaceAll(/[^\x20-\x7e]|`/g, '?')
       .trim();
     return value === '' ? undefined : value;

@@ -7,13 +7,13 @@ import type { Clock, Random } from '../../base/system.ts';
 import type { ConfigServerEvent, ConfigServerFact } from './event.ts';
 import { jsonAnswer, textAnswer, type Answer, type ConfigRequest } from './exchange.ts';
 import { Grants, type Grant } from './grants.ts';
-import { machineFrom, type AskingMachine } from './machine.ts';
+import { machineFrom, type RequestingMachine } from './machine.ts';
 import { DeviceRequests, REQUEST_LIFETIME_MS, type DeviceRequest } from './requests.ts';
 import { isArmed, isGivenTo, applyDeliveryEvent, type DeliveryState, type DeliveryStates } from './delivery-state.ts';
 
 /** The cluster file, as it is at the moment of the request. */
 export interface ConfigSource {
-  find(machine: AskingMachine): Promise<FoundNode>;
+  find(machine: RequestingMachine): Promise<FoundNode>;
   /** Renders the complete machine config. Rejects if the config has errors. */
   render(node: string): Promise<string>;
 }
@@ -49,7 +49,7 @@ export interface ConfigServerOptions {
 }
 
 export interface ConfigServer {
-  answer(asked: ConfigRequest): Promise<Answer>;
+  answer(httpRequest: ConfigRequest): Promise<Answer>;
   /** Approves the machine that shows this code, either for its config or for maintenance mode. Returns false if the code is unknown. */
   approve(userCode: string, verdict: 'config' | 'maintenance'): boolean;
   /** Arms the node for `ms`: the next machine that identifies as this node gets the config, once. */
@@ -69,7 +69,7 @@ const REFRESH_MS = 1_000;
 export function createConfigServer(options: ConfigServerOptions): ConfigServer {
   const core = new ConfigServerCore(options);
   return {
-    answer: (asked) => core.answer(asked),
+    answer: (httpRequest) => core.answer(httpRequest),
     approve: (userCode, verdict) => core.approve(userCode, verdict),
     arm: (node, ms) => core.arm(node, ms),
     installed: (node) => core.installed(node),
@@ -92,14 +92,14 @@ class ConfigServerCore {
     this.#deliveries = options.deliveries ?? new Map();
   }
 
-  async answer(asked: ConfigRequest): Promise<Answer> {
-    switch (`${asked.method} ${asked.path}`) {
+  async answer(httpRequest: ConfigRequest): Promise<Answer> {
+    switch (`${httpRequest.method} ${httpRequest.path}`) {
       case 'POST /device/code':
-        return this.#begin(asked);
+        return this.#begin(httpRequest);
       case 'POST /token':
-        return this.#poll(asked);
+        return this.#poll(httpRequest);
       case 'GET /config':
-        return this.#serve(asked);
+        return this.#serve(httpRequest);
       case 'GET /device':
         return textAnswer(200, 'Type the code into the terminal in which `ichor serve config` runs.\n');
       default:
@@ -136,13 +136,13 @@ class ConfigServerCore {
     if (delivery !== undefined && delivery.isInstalled !== true) await this.#emit({ kind: 'installed', node });
   }
 
-  #begin(asked: ConfigRequest): Answer {
-    const request = this.#requests.begin(machineFrom(asked), this.#now());
+  #begin(httpRequest: ConfigRequest): Answer {
+    const request = this.#requests.begin(machineFrom(httpRequest), this.#now());
     if (request === undefined) return textAnswer(503, 'Too many concurrent requests.\n');
     return jsonAnswer(200, {
       device_code: request.deviceCode,
       user_code: request.userCode,
-      verification_uri: `${asked.origin}/device`,
+      verification_uri: `${httpRequest.origin}/device`,
       expires_in: REQUEST_LIFETIME_MS / 1000,
       interval: INTERVAL_S,
     });
@@ -158,14 +158,14 @@ class ConfigServerCore {
     }
     this.#requests.end(request);
     const { machine, node, by } = decision;
-    const token = this.#grants.give(decision, this.#now());
+    const token = this.#grants.issueToken(decision, this.#now());
     await this.#emit(
       node === undefined ? { kind: 'to-maintenance', machine } : { kind: 'approved', machine, node, by },
     );
     return jsonAnswer(200, { access_token: token, token_type: 'Bearer' });
   }
 
-  async #decide({ machine, verdict }: DeviceRequest): Promise<Grant | Waiting> {
+  async #decide({ machine, verdict }: DeviceRequest): Promise<Grant | WaitReason> {
     if (verdict === 'maintenance') return { machine, config: this.#options.maintenance, by: 'code' };
     const { source } = this.#options;
     try {
@@ -184,7 +184,7 @@ class ConfigServerCore {
   }
 
   /** The reason why a known machine needs manual approval, if any. */
-  #whyNeedsApproval(machine: AskingMachine, { node, macs }: KnownNode): string | undefined {
+  #whyNeedsApproval(machine: RequestingMachine, { node, macs }: KnownNode): string | undefined {
     const { neighbour, neighbourError } = machine;
     const delivery = this.#deliveries.get(node);
     if (delivery?.isInstalled === true) return `${node} is already installed`;
@@ -198,12 +198,12 @@ class ConfigServerCore {
     return undefined;
   }
 
-  #mayAskAgain(delivery: DeliveryState, machine: AskingMachine): boolean {
+  #mayAskAgain(delivery: DeliveryState, machine: RequestingMachine): boolean {
     return this.#options.tracksInstalls === true && isGivenTo(delivery, machine);
   }
 
   /** Reports why the machine is waiting, unless the reason is unchanged. */
-  async #reportWaiting(request: DeviceRequest, waiting: Waiting): Promise<void> {
+  async #reportWaiting(request: DeviceRequest, waiting: WaitReason): Promise<void> {
     if (request.reportedReason === waiting.why) return;
     request.reportedReason = waiting.why;
     await this.#emit({ kind: 'waiting', machine: request.machine, ...waiting });
@@ -216,7 +216,7 @@ class ConfigServerCore {
     }
     const grant = this.#grants.take(bearer, this.#now());
     if (!(await this.refresh()) && grant !== undefined) return this.#postpone(bearer, grant);
-    if (grant === undefined || this.#isSpent(grant))
+    if (grant === undefined || this.#isGrantVoid(grant))
       return this.#reject(address, 'its token is already used, has expired, or was issued by an earlier server');
     return this.#send(bearer, grant);
   }
@@ -239,7 +239,7 @@ class ConfigServerCore {
   }
 
   /** Whether the grant is void. If two machines claim the same node, only the first gets the config. */
-  #isSpent({ by, node = '', machine }: Grant): boolean {
+  #isGrantVoid({ by, node = '', machine }: Grant): boolean {
     const delivery = this.#deliveries.get(node);
     if (by === 'code' || delivery === undefined) return false;
     return delivery.isInstalled === true || (delivery.servedAt !== undefined && !this.#mayAskAgain(delivery, machine));
@@ -280,7 +280,7 @@ class ConfigServerCore {
   }
 }
 
-interface Waiting {
+interface WaitReason {
   readonly node?: string;
   readonly why: string;
 }

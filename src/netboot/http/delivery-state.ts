@@ -3,7 +3,7 @@
  * armed and served.
  */
 import type { ConfigServerFact } from './event.ts';
-import { isSameMachine, type ComparedMachine } from './machine.ts';
+import { isSameMachine, type PartialMachineIdentity } from './machine.ts';
 
 export interface DeliveryState {
   /** The end of the window in which the config is served without approval. Absent if the node was never armed. */
@@ -11,7 +11,7 @@ export interface DeliveryState {
   /** When sending the config last began. If the server died meanwhile, the config may not have arrived. */
   readonly servedAt?: number;
   /** The machine that got the config. */
-  readonly servedTo?: ComparedMachine;
+  readonly servedTo?: PartialMachineIdentity;
   /** True once the node was observed running from its disk. Its config is then no longer served. */
   readonly isInstalled?: true;
 }
@@ -24,7 +24,7 @@ export interface DeliveryEvent {
   readonly time: number;
   readonly node?: string | undefined;
   readonly until?: number | undefined;
-  readonly machine?: ComparedMachine | undefined;
+  readonly machine?: PartialMachineIdentity | undefined;
   readonly by?: 'window' | 'code' | undefined;
 }
 
@@ -62,6 +62,6 @@ export function isArmed(delivery: DeliveryState | undefined, now: number): boole
 }
 
 /** True if this machine already received the config. A machine that restarts before installation loses its config and requests it again. */
-export function isGivenTo({ servedTo }: DeliveryState, machine: ComparedMachine): boolean {
+export function isGivenTo({ servedTo }: DeliveryState, machine: PartialMachineIdentity): boolean {
   return servedTo !== undefined && isSameMachine(servedTo, machine);
 }

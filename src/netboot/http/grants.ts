@@ -1,10 +1,10 @@
 /** Stores grants. A grant lets the machine that holds its token download one config, once. */
 import type { Random } from '../../base/system.ts';
-import { isSameMachine, type AskingMachine } from './machine.ts';
+import { isSameMachine, type RequestingMachine } from './machine.ts';
 import { secretText } from './requests.ts';
 
 export interface Grant {
-  readonly machine: AskingMachine;
+  readonly machine: RequestingMachine;
   readonly config: string;
   /** The node whose config is granted. Absent if the machine only gets the document that puts it in maintenance mode. */
   readonly node?: string;
@@ -16,7 +16,7 @@ export interface Grant {
 const LIFETIME_MS = 5 * 60_000;
 
 export class Grants {
-  readonly #held = new Map<string, Grant & { readonly expiresAt: number }>();
+  readonly #grantsByToken = new Map<string, Grant & { readonly expiresAt: number }>();
   readonly #random: Random;
 
   constructor(random: Random) {
@@ -24,9 +24,9 @@ export class Grants {
   }
 
   /** Returns the token. An earlier token of the same machine becomes invalid. */
-  give(grant: Grant, now: number): string {
-    for (const [token, { expiresAt, machine }] of this.#held)
-      if (expiresAt <= now || isSameMachine(machine, grant.machine)) this.#held.delete(token);
+  issueToken(grant: Grant, now: number): string {
+    for (const [token, { expiresAt, machine }] of this.#grantsByToken)
+      if (expiresAt <= now || isSameMachine(machine, grant.machine)) this.#grantsByToken.delete(token);
     const token = secretText(this.#random);
     this.putBack(token, grant, now);
     return token;
@@ -34,13 +34,13 @@ export class Grants {
 
   /** Removes and returns the grant, so that the token works only once. */
   take(token: string, now: number): Grant | undefined {
-    const grant = this.#held.get(token);
-    this.#held.delete(token);
+    const grant = this.#grantsByToken.get(token);
+    this.#grantsByToken.delete(token);
     return grant !== undefined && grant.expiresAt > now ? grant : undefined;
   }
 
   /** Restores a grant that was taken but could not be used. */
   putBack(token: string, grant: Grant, now: number): void {
-    this.#held.set(token, { ...grant, expiresAt: now + LIFETIME_MS });
+    this.#grantsByToken.set(token, { ...grant, expiresAt: now + LIFETIME_MS });
   }
 }

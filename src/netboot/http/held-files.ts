@@ -17,7 +17,7 @@ export interface CachedFileHandle {
 const PIECE_BYTES = 32 * 2 ** 20;
 /** Room for the images of three versions. */
 const MAX_CACHE_BYTES = 512 * 2 ** 20;
-const KEEP_MS = 60_000;
+const EVICTION_DELAY_MS = 60_000;
 
 export class FileCache {
   readonly #clock: Pick<Clock, 'setTimer'>;
@@ -31,18 +31,18 @@ export class FileCache {
   take(file: ServedFile): CachedFileHandle | undefined {
     const key = `${file.tag} ${file.sizeBytes} ${file.path}`;
     const known = this.#files.get(key);
-    const held = [...this.#files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (known === undefined && held + file.sizeBytes > MAX_CACHE_BYTES) return undefined;
+    const cachedBytes = [...this.#files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    if (known === undefined && cachedBytes + file.sizeBytes > MAX_CACHE_BYTES) return undefined;
     const taken = known ?? new CachedFile(file);
     this.#files.set(key, taken);
     taken.users += 1;
-    taken.cancelEnd?.();
+    taken.cancelEviction?.();
     return {
       read: (from, to) => taken.read(from, to),
       release: () => {
         taken.users -= 1;
         if (taken.users > 0) return;
-        taken.cancelEnd = this.#clock.setTimer(KEEP_MS, () => this.#drop(key, taken));
+        taken.cancelEviction = this.#clock.setTimer(EVICTION_DELAY_MS, () => this.#drop(key, taken));
       },
     };
   }
@@ -52,7 +52,7 @@ export class FileCache {
   }
 
   #drop(key: string, file: CachedFile): void {
-    file.cancelEnd?.();
+    file.cancelEviction?.();
     this.#files.delete(key);
     file.close();
   }
@@ -60,7 +60,7 @@ export class FileCache {
 
 class CachedFile {
   users = 0;
-  cancelEnd: (() => void) | undefined;
+  cancelEviction: (() => void) | undefined;
   readonly sizeBytes: number;
   readonly #path: string;
   readonly #pieces: (Buffer | Promise<Buffer>)[] = [];

@@ -8,7 +8,7 @@ import { applyDeliveryEvent, type DeliveryStates } from './delivery-state.ts';
 const RUN_ID = 'config-server';
 
 /** Only events that grant or deliver a config are stored. Storing mere requests would let anybody fill the disk. */
-const KEPT = [
+const STORED_EVENT_KINDS = [
   'armed',
   'approved',
   'sending',
@@ -20,7 +20,7 @@ const KEPT = [
 const record = z.object({
   cluster: z.string(),
   time: z.number(),
-  kind: z.enum(KEPT),
+  kind: z.enum(STORED_EVENT_KINDS),
   node: z.string(),
   until: z.number().optional(),
   by: z.enum(['window', 'code']).optional(),
@@ -49,7 +49,7 @@ export async function openServerJournal(
   cluster: { readonly name: string; readonly id: string },
 ): Promise<ServerJournal> {
   /** Events that are still being written, which a concurrent `latest` could miss. */
-  const own = new Set<ConfigServerEvent>();
+  const pendingEvents = new Set<ConfigServerEvent>();
   let seq = 0;
   async function latest(): Promise<DeliveryStates> {
     const records = await journal.read(cluster.name, RUN_ID);
@@ -59,22 +59,22 @@ export async function openServerJournal(
       const { success, data } = record.safeParse(found);
       if (success && data.cluster === cluster.id) deliveries = applyDeliveryEvent(deliveries, data);
     }
-    for (const event of own) deliveries = applyDeliveryEvent(deliveries, event);
+    for (const event of pendingEvents) deliveries = applyDeliveryEvent(deliveries, event);
     return deliveries;
   }
   return {
     deliveries: await latest(),
     latest,
     async keep(event) {
-      if (!KEPT.some((kind) => kind === event.kind)) return;
-      own.add(event);
+      if (!STORED_EVENT_KINDS.some((kind) => kind === event.kind)) return;
+      pendingEvents.add(event);
       seq += 1;
       const kept = { ...event, runId: RUN_ID, seq, cluster: cluster.id };
       try {
         await journal.append(cluster.name, kept);
       } finally {
         // Even after a failed write, the journal retains the event in order.
-        own.delete(event);
+        pendingEvents.delete(event);
       }
     },
   };

@@ -38,7 +38,7 @@ export function inlineConfig(text: string): string {
 /** The header size of a single-block Zstandard frame. */
 const HEAD_BYTES = 12;
 /** The longest block of RFC 8878 §3.1.1.2.4. */
-const LONGEST_BLOCK = 128 * 1024;
+const MAX_BLOCK_BYTES = 128 * 1024;
 
 /** Writes one frame of uncompressed blocks (RFC 8878 §3.1.1). Node only has zstd since 22.15, and a certificate barely compresses. */
 function zstandardFrame(content: Uint8Array): Uint8Array {
@@ -46,9 +46,9 @@ function zstandardFrame(content: Uint8Array): Uint8Array {
   const header = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0xa0, 0, 0, 0, 0]);
   header.writeUInt32LE(content.length, 5);
   const parts: Uint8Array[] = [header];
-  for (let from = 0; from === 0 || from < content.length; from += LONGEST_BLOCK) {
-    const block = content.subarray(from, from + LONGEST_BLOCK);
-    const isLast = from + LONGEST_BLOCK >= content.length;
+  for (let from = 0; from === 0 || from < content.length; from += MAX_BLOCK_BYTES) {
+    const block = content.subarray(from, from + MAX_BLOCK_BYTES);
+    const isLast = from + MAX_BLOCK_BYTES >= content.length;
     const head = Buffer.alloc(3);
     head.writeUIntLE((block.length << 3) | (isLast ? 1 : 0), 0, 3);
     parts.push(head, block);

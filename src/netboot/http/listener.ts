@@ -16,7 +16,7 @@ export interface ListenerOptions {
 }
 
 /** The size limit for a request's form body. Talos sends only a few hundred bytes. */
-const LONGEST_FORM = 8_192;
+const MAX_FORM_BYTES = 8_192;
 
 /** Creates the server. The caller must call `listen`. */
 export function createConfigListener(options: ListenerOptions): Server {
@@ -45,7 +45,7 @@ async function handleRequest(
   const address = (request.socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   const path = (request.url ?? '').split('?')[0] ?? '';
   const bearer = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
-  const asked: ConfigRequest = {
+  const configRequest: ConfigRequest = {
     method: request.method ?? '',
     path,
     origin: `${tls === undefined ? 'http' : 'https'}://${request.headers.host ?? ''}`,
@@ -55,7 +55,7 @@ async function handleRequest(
     // Look up the MAC only for the first request, which identifies the machine. The lookup may have to run a program.
     ...(path === '/device/code' && (await lookUpNeighbour(neighbourOf, address))),
   };
-  await send(await server.answer(asked), response);
+  await send(await server.answer(configRequest), response);
 }
 
 async function lookUpNeighbour(
@@ -74,7 +74,7 @@ async function readForm(request: IncomingMessage): Promise<URLSearchParams | und
   let length = 0;
   for await (const chunk of request) {
     length += chunk.length;
-    if (length > LONGEST_FORM) return undefined;
+    if (length > MAX_FORM_BYTES) return undefined;
     chunks.push(Buffer.from(chunk));
   }
   return new URLSearchParams(Buffer.concat(chunks).toString('utf8'));

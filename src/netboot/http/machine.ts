@@ -1,7 +1,7 @@
 /** A machine that requests its config: its claimed identity, which anybody could fake, and the facts that the server observes. */
 import type { ConfigRequest } from './exchange.ts';
 
-export interface AskingMachine {
+export interface RequestingMachine {
   readonly uuid?: string;
   /** The MAC of Talos' first link, which may not be the link that sent the request. */
   readonly mac?: string;
@@ -18,11 +18,11 @@ export interface AskingMachine {
 export const IDENTITY_VARIABLES = ['uuid', 'mac', 'serial'] as const;
 
 /** Values are shown to the user, so they are truncated. Real ones are shorter than this. */
-const LONGEST_VALUE = 64;
+const MAX_VALUE_LENGTH = 64;
 
-export function machineFrom({ form, address, neighbour, neighbourError }: ConfigRequest): AskingMachine {
+export function machineFrom({ form, address, neighbour, neighbourError }: ConfigRequest): RequestingMachine {
   const field = (name: (typeof IDENTITY_VARIABLES)[number]): string | undefined => {
-    const value = (form.get(name) ?? '').slice(0, LONGEST_VALUE).replaceAll(/[^\x20-\x7e]|`/g, '?');
+    const value = (form.get(name) ?? '').slice(0, MAX_VALUE_LENGTH).replaceAll(/[^\x20-\x7e]|`/g, '?');
     return value === '' ? undefined : value;
   };
   const uuid = field('uuid')?.toLowerCase();
@@ -39,13 +39,13 @@ export function machineFrom({ form, address, neighbour, neighbourError }: Config
 }
 
 /** A partial identity. Absent and undefined fields are equivalent. */
-export type ComparedMachine = { readonly [Key in keyof AskingMachine]?: AskingMachine[Key] | undefined };
+export type PartialMachineIdentity = { readonly [Key in keyof RequestingMachine]?: RequestingMachine[Key] | undefined };
 
 /**
  * Whether two requests come from the same machine, for example before and after a reboot. DHCP may have changed its IP address, so the MACs
  * seen by ARP are compared. Behind a router there is no MAC, and the IP address is used.
  */
-export function isSameMachine(one: ComparedMachine, other: ComparedMachine): boolean {
+export function isSameMachine(one: PartialMachineIdentity, other: PartialMachineIdentity): boolean {
   const isCardSeen = one.neighbour !== undefined && other.neighbour !== undefined;
   return (
     one.uuid === other.uuid &&

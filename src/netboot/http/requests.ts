@@ -3,12 +3,12 @@
  * persisted, since Talos restarts the flow by itself.
  */
 import type { Random } from '../../base/system.ts';
-import { isSameMachine, type AskingMachine } from './machine.ts';
+import { isSameMachine, type RequestingMachine } from './machine.ts';
 
 export interface DeviceRequest {
   readonly deviceCode: string;
   readonly userCode: string;
-  readonly machine: AskingMachine;
+  readonly machine: RequestingMachine;
   readonly expiresAt: number;
   /** The decision of the person who typed the code. */
   verdict?: 'config' | 'maintenance';
@@ -33,7 +33,7 @@ export class DeviceRequests {
   }
 
   /** Opens a request, replacing any earlier one from the same machine. Undefined if too many are open. */
-  begin(machine: AskingMachine, now: number): DeviceRequest | undefined {
+  begin(machine: RequestingMachine, now: number): DeviceRequest | undefined {
     for (const request of this.#open.values())
       if (request.expiresAt <= now || isSameMachine(request.machine, machine)) this.#open.delete(request.deviceCode);
     if (this.#open.size >= MAX_OPEN_REQUESTS) return undefined;

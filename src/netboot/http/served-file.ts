@@ -26,7 +26,7 @@ export async function sendFile(
   { method, headers, url = '' }: Pick<IncomingMessage, 'method' | 'headers' | 'url'>,
   response: ServerResponse,
   file: ServedFile,
-  held: FileCache,
+  fileCache: FileCache,
 ): Promise<number> {
   const { path, sizeBytes, tag } = file;
   const etag = `"${tag}"`;
@@ -49,14 +49,14 @@ export async function sendFile(
     return 0;
   }
   const counted = to === sizeBytes - 1 ? length : 0;
-  const taken = held.take(file);
+  const cacheHandle = fileCache.take(file);
   try {
     const content =
-      taken?.read(from, to) ?? createReadStream(path, { start: from, end: to, highWaterMark: CHUNK_BYTES });
+      cacheHandle?.read(from, to) ?? createReadStream(path, { start: from, end: to, highWaterMark: CHUNK_BYTES });
     await pipeline(content, response);
     return counted;
   } finally {
-    taken?.release();
+    cacheHandle?.release();
   }
 }
 

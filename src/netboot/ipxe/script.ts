@@ -15,10 +15,10 @@ const LOCAL_BOOT = 'sanboot --no-describe --drive 0x80 || exit 1';
 const GET_ADDRESS = 'ifconf -c dhcp || goto failed';
 
 /** iPXE lists only the NICs that it has a driver for. `snponly.efi` and `undionly.kpxe` see just the boot NIC. */
-const CARDS = Array.from({ length: 8 }, (_, index) => `net${index}`);
+const NIC_NAMES = Array.from({ length: 8 }, (_, index) => `net${index}`);
 
 /** Enough retries, ten seconds apart, to outlast a reboot of the server's computer. */
-const MOST_TRIES = 18;
+const MAX_ATTEMPTS = 18;
 
 export interface ScriptNotes {
   readonly madeBy?: string;
@@ -47,7 +47,7 @@ export function machineScript(
           `initrd --name initramfs.xz ${server}/${files.initramfs} || goto failed`,
         ]),
     'boot || goto disk',
-    ...tryAgain(`${node}: Talos could not be fetched from ${server}`, `${server}/ipxe/boot.ipxe`),
+    ...retryScriptLines(`${node}: Talos could not be fetched from ${server}`, `${server}/ipxe/boot.ipxe`),
   ]);
 }
 
@@ -55,12 +55,12 @@ export function machineScript(
  * The end of a script, with the labels `failed` and `disk`. A retry starts at the first script, so that a restarted server can identify the
  * machine and decide again. If that server is down, DHCP may name a second one. The retry count is an iPXE setting, so it survives chaining.
  */
-function tryAgain(what: string, firstScript: string): readonly string[] {
+function retryScriptLines(what: string, firstScript: string): readonly string[] {
   return [
     ':failed',
     `echo ${what}`,
     'inc tries',
-    `iseq \${tries} ${MOST_TRIES} && goto disk ||`,
+    `iseq \${tries} ${MAX_ATTEMPTS} && goto disk ||`,
     'prompt --timeout 10000 Trying again in 10 seconds. Press any key to boot from the disk instead. && goto disk ||',
     `chain --replace --autofree ${firstScript} ||`,
     'ifconf -c dhcp netX && isset ${proxydhcp/filename} && chain --replace --autofree ${proxydhcp/filename} || goto failed',
@@ -86,7 +86,7 @@ export function leadScript(server: string): string {
     '#!ipxe',
     `# Chains each machine to its own script; ${MADE_BY}.`,
     `chain --replace --autofree ${server}/ipxe/\${netX/mac:hexhyp}.ipxe || chain --replace --autofree ${server}/ipxe/\${uuid}.ipxe ||`,
-    ...CARDS.map(
+    ...NIC_NAMES.map(
       (card) => `isset \${${card}/mac} && chain --replace --autofree ${server}/ipxe/\${${card}/mac:hexhyp}.ipxe ||`,
     ),
     `echo No script at ${server} matches this machine ($\{netX/mac}, $\{uuid}); booting from the disk`,
@@ -101,7 +101,7 @@ export function leadScript(server: string): string {
 export function identifyScript(server: string, isOffline = false): string {
   const about = [
     'mac=${netX/mac:hexhyp}',
-    `macs=${CARDS.map((card) => `\${${card}/mac:hexhyp}`).join(',')}`,
+    `macs=${NIC_NAMES.map((card) => `\${${card}/mac:hexhyp}`).join(',')}`,
     'uuid=${uuid}',
     'serial=${serial:uristring}',
     'maker=${manufacturer:uristring}',
@@ -115,7 +115,7 @@ export function identifyScript(server: string, isOffline = false): string {
     '#!ipxe',
     ...(isOffline ? [GET_ADDRESS] : []),
     `chain --replace --autofree ${server}/ipxe?${about.join('&')} || goto failed`,
-    ...tryAgain(`${server} sent no boot script`, `${server}/boot.ipxe`),
+    ...retryScriptLines(`${server} sent no boot script`, `${server}/boot.ipxe`),
   ]);
 }
 
@@ -132,7 +132,7 @@ export function profileScript(
     `kernel ${[kernel, ...args, ...more].join(' ')} || goto failed`,
     ...initrd.map((file) => `initrd ${file} || goto failed`),
     'boot || goto disk',
-    ...tryAgain(`Talos could not be fetched from ${server}`, `${server}/boot.ipxe`),
+    ...retryScriptLines(`Talos could not be fetched from ${server}`, `${server}/boot.ipxe`),
   ]);
 }
 
@@ -148,7 +148,7 @@ export function holdScript(why: string, server: string): string {
     'echo MAC ${netX/mac}, UUID ${uuid}, serial number ${serial}',
     'prompt --timeout 10000 Press any key to boot from the disk instead. && goto disk ||',
     `chain --replace --autofree ${server}/boot.ipxe || goto failed`,
-    ...tryAgain(`${server} does not answer`, `${server}/boot.ipxe`),
+    ...retryScriptLines(`${server} does not answer`, `${server}/boot.ipxe`),
   ]);
 }
 

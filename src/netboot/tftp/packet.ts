@@ -18,7 +18,7 @@ const OPCODE = { read: 1, write: 2, data: 3, ack: 4, error: 5, optionAck: 6 } as
 /** Opcode and block number in front of each block. */
 export const DATA_HEADER = 4;
 /** The size limit for a read request. No firmware sends a longer one. */
-const LONGEST_REQUEST = 1_024;
+const MAX_REQUEST_BYTES = 1_024;
 
 /** Returns undefined for malformed packets and for types that only a client receives. */
 export function parseTftpPacket(bytes: Uint8Array): TftpPacket | undefined {
@@ -49,7 +49,7 @@ export function acknowledgedBlock(bytes: Uint8Array): number | undefined {
 }
 
 function parseRead(buffer: Buffer): TftpPacket | undefined {
-  if (buffer.length > LONGEST_REQUEST) return undefined;
+  if (buffer.length > MAX_REQUEST_BYTES) return undefined;
   const words = buffer.toString('latin1', 2).split('\0');
   const [file = '', mode] = words;
   if (file === '' || mode === undefined) return undefined;

@@ -14,7 +14,7 @@ import {
   TFTP_ERROR,
   writeDataHeader,
 } from './packet.ts';
-import { negotiate, Transfer, type ToSend } from './transfer.ts';
+import { negotiate, Transfer, type PacketsToSend } from './transfer.ts';
 
 export type TftpEvent = { readonly address: string; readonly file: string } & (
   | { readonly kind: 'sent'; readonly sizeBytes: number; readonly ms: number }
@@ -131,12 +131,12 @@ class TftpCore {
 
   async #open(
     key: string,
-    { file, options: asked }: { readonly file: string; readonly options: ReadonlyMap<string, string> },
+    { file, options: requestedOptions }: { readonly file: string; readonly options: ReadonlyMap<string, string> },
     from: RemoteInfo,
   ): Promise<boolean> {
     const { clock, address, find } = this.#options;
     const path = servedPath(file);
-    const content = path === undefined ? undefined : await find(path, asked);
+    const content = path === undefined ? undefined : await find(path, requestedOptions);
     if (content === undefined) return false;
     const socket = createSocket('udp4');
     try {
@@ -148,8 +148,8 @@ class TftpCore {
       throw reason;
     }
     const now = monotonic(clock);
-    const agreed = negotiate(asked, content.sizeBytes);
-    const transfer = new Transfer(agreed, content.sizeBytes, now);
+    const negotiatedOptions = negotiate(requestedOptions, content.sizeBytes);
+    const transfer = new Transfer(negotiatedOptions, content.sizeBytes, now);
     const running: ActiveTransfer = {
       transfer,
       content,
@@ -160,7 +160,7 @@ class TftpCore {
     };
     this.#running.set(key, running);
     socket.on('message', (bytes) => this.#answer(key, running, bytes));
-    socket.on('error', (reason) => this.#break(key, running, messageOf(reason)));
+    socket.on('error', (reason) => this.#abortTransfer(key, running, messageOf(reason)));
     this.#send(key, running, transfer.start());
     this.#keepTicking();
     return true;
@@ -170,7 +170,7 @@ class TftpCore {
     const block = acknowledgedBlock(bytes);
     if (block === undefined) {
       const packet = parseTftpPacket(bytes);
-      if (packet?.kind === 'error') this.#break(key, running, packet.message || `error ${packet.code}`, true);
+      if (packet?.kind === 'error') this.#abortTransfer(key, running, packet.message || `error ${packet.code}`, true);
       return;
     }
     const { transfer, file, address, content, startedAt } = running;
@@ -181,7 +181,7 @@ class TftpCore {
     this.#options.emit({ kind: 'sent', address, file, sizeBytes: content.sizeBytes, ms: now - startedAt });
   }
 
-  #send(key: string, running: ActiveTransfer, what: ToSend | undefined): void {
+  #send(key: string, running: ActiveTransfer, what: PacketsToSend | undefined): void {
     try {
       if (what === 'options') running.socket.send(optionAckPacket(running.transfer.options.accepted));
       else if (what !== undefined)
@@ -189,11 +189,11 @@ class TftpCore {
     } catch (reason) {
       // The disk failed, or the file was cut off.
       running.socket.send(errorPacket(TFTP_ERROR.undefined, CANNOT_BE_READ));
-      this.#break(key, running, messageOf(reason));
+      this.#abortTransfer(key, running, messageOf(reason));
     }
   }
 
-  #break(key: string, running: ActiveTransfer, why: string, isByClient = false): void {
+  #abortTransfer(key: string, running: ActiveTransfer, why: string, isByClient = false): void {
     if (!this.#running.has(key)) return;
     const { file, address, transfer } = running;
     this.#end(key, running);
@@ -216,7 +216,7 @@ class TftpCore {
       for (const [key, running] of this.#running) {
         if (running === undefined) continue;
         this.#send(key, running, running.transfer.tick(now));
-        if (running.transfer.state === 'silent') this.#break(key, running, 'the client stopped responding');
+        if (running.transfer.state === 'silent') this.#abortTransfer(key, running, 'the client stopped responding');
       }
       if (this.#running.size > 0) this.#keepTicking();
     });

@@ -8,7 +8,7 @@ import { servedPath } from '../served-path.ts';
 import { fileContent, textContent } from './content.ts';
 import { parseTftpPacket } from './packet.ts';
 import { startTftpServer, type TftpEvent, type TftpServer } from './server.ts';
-import { negotiate, Transfer, type ToSend } from './transfer.ts';
+import { negotiate, Transfer, type PacketsToSend } from './transfer.ts';
 
 const asked = (options: Readonly<Record<string, string>>): ReadonlyMap<string, string> =>
   new Map(Object.entries(options));
@@ -43,7 +43,7 @@ describe('a transfer', () => {
     let time = 0;
     let has = 0;
     const transfer = new Transfer(negotiate(asked(options), sizeBytes), sizeBytes, time);
-    const receive = (what: ToSend | undefined): void => {
+    const receive = (what: PacketsToSend | undefined): void => {
       if (what === undefined) return;
       if (what === 'options') {
         if (!isLost()) receive(transfer.acknowledge(0, time));

@@ -13,33 +13,38 @@ export interface TransferOptions {
 }
 
 /** A 1500-byte Ethernet frame minus IP, UDP and TFTP headers. Larger blocks would be fragmented, and old ROMs cannot reassemble them. */
-const LARGEST_BLOCK = 1_468;
-const LARGEST_WINDOW = 64;
+const MAX_BLOCK_BYTES = 1_468;
+const MAX_WINDOW_BLOCKS = 64;
 
 /** An option with an invalid value is ignored like an unknown one (RFC 2347). */
-export function negotiate(asked: ReadonlyMap<string, string>, sizeBytes: number): TransferOptions {
+export function negotiate(requestedOptions: ReadonlyMap<string, string>, sizeBytes: number): TransferOptions {
   const accepted = new Map<string, string>();
-  const take = (name: string, least: number, most: number, largest = most): number | undefined => {
-    const text = asked.get(name) ?? '';
+  const negotiateOption = (
+    name: string,
+    minValid: number,
+    maxValid: number,
+    maxGranted = maxValid,
+  ): number | undefined => {
+    const text = requestedOptions.get(name) ?? '';
     const value = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN;
-    if (!(value >= least && value <= most)) return undefined;
-    const given = Math.min(value, largest);
+    if (!(value >= minValid && value <= maxValid)) return undefined;
+    const given = Math.min(value, maxGranted);
     accepted.set(name, String(given));
     return given;
   };
-  const blockSize = take('blksize', 8, 65_464, LARGEST_BLOCK) ?? 512;
-  const windowSize = take('windowsize', 1, 65_535, LARGEST_WINDOW) ?? 1;
-  const timeoutMs = (take('timeout', 1, 255) ?? 1) * 1_000;
-  if (asked.has('tsize')) accepted.set('tsize', String(sizeBytes));
+  const blockSize = negotiateOption('blksize', 8, 65_464, MAX_BLOCK_BYTES) ?? 512;
+  const windowSize = negotiateOption('windowsize', 1, 65_535, MAX_WINDOW_BLOCKS) ?? 1;
+  const timeoutMs = (negotiateOption('timeout', 1, 255) ?? 1) * 1_000;
+  if (requestedOptions.has('tsize')) accepted.set('tsize', String(sizeBytes));
   return { blockSize, windowSize, timeoutMs, accepted };
 }
 
 /** A range of blocks, numbered from 1 without wrapping, or `options` for the option acknowledgement. */
-export type ToSend = 'options' | { readonly from: number; readonly to: number };
+export type PacketsToSend = 'options' | { readonly from: number; readonly to: number };
 
 export type TransferState = 'open' | 'done' | 'silent';
 
-const MOST_TRIES = 5;
+const MAX_ATTEMPTS = 5;
 
 export class Transfer {
   readonly options: TransferOptions;
@@ -60,12 +65,12 @@ export class Transfer {
     this.#deadline = now + options.timeoutMs;
   }
 
-  start(): ToSend {
+  start(): PacketsToSend {
     return this.#acked < 0 ? 'options' : this.#window();
   }
 
   /** Handles an ACK and returns what to send next, if anything. `wire` is the block number modulo 65536. */
-  acknowledge(wire: number, now: number): ToSend | undefined {
+  acknowledge(wire: number, now: number): PacketsToSend | undefined {
     if (this.state !== 'open') return undefined;
     if (this.#acked < 0) {
       if (wire !== 0) return undefined;
@@ -82,10 +87,10 @@ export class Transfer {
   }
 
   /** Retransmits after a timeout. */
-  tick(now: number): ToSend | undefined {
+  tick(now: number): PacketsToSend | undefined {
     if (this.state !== 'open' || now < this.#deadline) return undefined;
     this.#tries += 1;
-    if (this.#tries >= MOST_TRIES) {
+    if (this.#tries >= MAX_ATTEMPTS) {
       this.state = 'silent';
       return undefined;
     }
@@ -93,7 +98,7 @@ export class Transfer {
     return this.start();
   }
 
-  #proceed(block: number, now: number): ToSend | undefined {
+  #proceed(block: number, now: number): PacketsToSend | undefined {
     this.#acked = block;
     this.#tries = 0;
     this.#repeated = false;
@@ -103,7 +108,7 @@ export class Transfer {
     return undefined;
   }
 
-  #window(): ToSend {
+  #window(): PacketsToSend {
     const from = this.#acked + 1;
     this.#sent = Math.min(this.lastBlock, this.#acked + this.options.windowSize);
     return { from, to: this.#sent };

@@ -18,7 +18,7 @@ import { ProxyError } from '../../base/proxy-routes.ts';
 /** Timeout for a machine's first answer, on the injected clock. */
 export const FIRST_ANSWER_MS = 3_000;
 
-export type Unreached = Reached & { readonly kind: 'foreign' | 'mistaken' | 'unreachable' };
+export type FailedContact = Reached & { readonly kind: 'foreign' | 'mistaken' | 'unreachable' };
 
 export type ConnectResult =
   | {
@@ -33,7 +33,7 @@ export type ConnectResult =
       readonly status: MachineStatus | undefined;
       readonly links: readonly ObservedLink[];
     }
-  | { readonly kind: 'closed'; readonly reached: Unreached };
+  | { readonly kind: 'closed'; readonly reached: FailedContact };
 
 export interface ConnectRequest {
   readonly connector: TalosConnector;
@@ -95,7 +95,7 @@ async function identifyMachine(session: TalosNodeSession, signal: AbortSignal): 
   };
 }
 
-function classifyConnectFailure(address: string, reason: unknown): Unreached {
+function classifyConnectFailure(address: string, reason: unknown): FailedContact {
   // One side rejects the other's certificate, so the machine has another cluster's config.
   if (isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused'))
     return { kind: 'foreign', address, why: messageOf(reason) };

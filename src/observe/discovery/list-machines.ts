@@ -22,7 +22,7 @@ export interface MachineScanRequest {
   readonly vip?: string;
 }
 
-type Connected = ConnectResult & { readonly kind: 'met' };
+type ConnectedMachine = ConnectResult & { readonly kind: 'met' };
 
 /** The caller closes the returned sessions. */
 export async function scanForMachines(
@@ -45,7 +45,7 @@ export async function scanForMachines(
 }
 
 /** The member addresses that a machine knows through discovery. Empty if discovery is off. */
-async function addressesOfMembers({ session }: Connected, signal: AbortSignal): Promise<readonly string[]> {
+async function addressesOfMembers({ session }: ConnectedMachine, signal: AbortSignal): Promise<readonly string[]> {
   const members = await readAll(session, memberKind, { signal, timeoutMs: FIRST_ANSWER_MS }).catch(() => []);
   signal.throwIfAborted();
   return members.flatMap(({ addresses }) => addresses);
@@ -56,7 +56,7 @@ async function withoutVips(
   connections: readonly ConnectResult[],
   signal: AbortSignal,
 ): Promise<readonly ConnectResult[]> {
-  const byMachine = new Map<string, readonly Connected[]>();
+  const byMachine = new Map<string, readonly ConnectedMachine[]>();
   for (const connection of connections.filter(isConnectedSecurely))
     byMachine.set(machineKey(connection), [...(byMachine.get(machineKey(connection)) ?? []), connection]);
   const dropped = new Set<ConnectResult>();
@@ -74,11 +74,11 @@ async function withoutVips(
   return connections.filter((connection) => !dropped.has(connection));
 }
 
-function isConnectedSecurely(connection: ConnectResult): connection is Connected {
+function isConnectedSecurely(connection: ConnectResult): connection is ConnectedMachine {
   return connection.kind === 'met' && connection.mode === 'secure';
 }
 
-function machineKey({ identity }: Connected): string {
+function machineKey({ identity }: ConnectedMachine): string {
   return [...identity.macs, identity.uuid, identity.serial].join(' ');
 }
 

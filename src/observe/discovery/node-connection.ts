@@ -2,9 +2,9 @@
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { MachineStatus } from '../../talos-api/resources/machine-status.ts';
 import type { MachineIdentity, ObservedLink, Reached } from '../facts/observation.ts';
-import type { Unreached } from './connect.ts';
+import type { FailedContact } from './connect.ts';
 
-export type NodeConnection = OpenConnection | { readonly kind: 'closed'; readonly reached: Unreached };
+export type NodeConnection = OpenConnection | { readonly kind: 'closed'; readonly reached: FailedContact };
 
 export interface OpenConnection {
   readonly kind: 'open';
@@ -20,15 +20,15 @@ export interface OpenConnection {
 const RANKS = ['secure', 'maintenance', 'mistaken', 'foreign', 'unreachable'] as const;
 
 /** The most useful of several connections. Ties go to the first. */
-export function bestOf(connections: readonly NodeConnection[]): NodeConnection | undefined {
+export function bestConnection(connections: readonly NodeConnection[]): NodeConnection | undefined {
   // Among unreachable results, prefer one with a hint.
   const rank = ({ reached }: NodeConnection): number =>
     RANKS.indexOf(reached.kind) - (reached.kind === 'unreachable' && reached.hint !== undefined ? 0.5 : 0);
   return connections.toSorted((left, right) => rank(left) - rank(right))[0];
 }
 
-export type Closed = NodeConnection & { readonly kind: 'closed' };
+export type ClosedConnection = NodeConnection & { readonly kind: 'closed' };
 
-export function closed(reached: Unreached): Closed {
+export function closedConnection(reached: FailedContact): ClosedConnection {
   return { kind: 'closed', reached };
 }

@@ -14,13 +14,19 @@ import {
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind, type MachineStatus } from '../../talos-api/resources/machine-status.ts';
 import { compareIdentity, type IdentityVerdict } from '../facts/identity.ts';
-import { bestOf, closed, type Closed, type NodeConnection, type OpenConnection } from './node-connection.ts';
+import {
+  bestConnection,
+  closedConnection,
+  type ClosedConnection,
+  type NodeConnection,
+  type OpenConnection,
+} from './node-connection.ts';
 import {
   FIRST_ANSWER_MS,
   connectToMachine,
   connectViaControlPlane,
   type ConnectResult,
-  type Unreached,
+  type FailedContact,
 } from './connect.ts';
 import type { MachineIdentity, ObservedLink, PortState } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
@@ -70,18 +76,18 @@ interface RecentContact {
 export class NodeSessions {
   readonly #options: NodeSessionsOptions;
   readonly #search: Search;
-  readonly #kept = new Map<string, KeptSession>();
+  readonly #keptSessions = new Map<string, KeptSession>();
   readonly #lastAddress = new Map<string, string>();
   /** Nodes that were configured when they last answered. */
   readonly #ranConfig = new Set<string>();
   readonly #lostSince = new Map<string, number>();
   readonly #recentContacts = new Map<string, RecentContact>();
   /** Addresses that did not answer at the last try, and the kind of failure. */
-  readonly #unreachableAddresses = new Map<string, Closed>();
+  readonly #unreachableAddresses = new Map<string, ClosedConnection>();
   /** The last probed state of the Talos port, by address. */
   readonly #ports = new Map<string, PortState>();
   readonly #absences = new AbsenceLog();
-  #admitted: readonly MachineSpec[] = [];
+  #admittedMachines: readonly MachineSpec[] = [];
   #isClosed = false;
 
   constructor(sessionOptions: NodeSessionsOptions) {
@@ -89,23 +95,23 @@ export class NodeSessions {
     this.#search = new Search({
       ...sessionOptions,
       connect: (address, signal) => this.#connectToMachine(address, address, signal),
-      reached: () => [...this.#kept.values()].flatMap((kept) => (kept.mode === 'secure' ? kept.address : [])),
+      reached: () => [...this.#keptSessions.values()].flatMap((kept) => (kept.mode === 'secure' ? kept.address : [])),
       adopt: (attempts) => this.#adopt(attempts),
     });
   }
 
   /** Makes machines that are not in the cluster file reachable like its nodes. */
   admit(machines: readonly MachineSpec[]): void {
-    this.#admitted = machines;
+    this.#admittedMachines = machines;
   }
 
   machines(): readonly MachineSpec[] {
-    return [...this.#options.cluster.nodes, ...this.#admitted];
+    return [...this.#options.cluster.nodes, ...this.#admittedMachines];
   }
 
   async reach(name: string, effort: Effort, signal: AbortSignal): Promise<NodeConnection> {
     const node = this.#node(name);
-    const kept = this.#kept.get(name);
+    const kept = this.#keptSessions.get(name);
     // A thorough attempt drops a connection that goes through a control plane, to retry the direct route.
     if (kept?.via !== undefined && effort === 'thorough') this.release(name);
     else if (kept) {
@@ -115,23 +121,23 @@ export class NodeSessions {
     }
     const candidates = this.#candidates(node);
     const connections = await this.#tryAll(node, candidates, signal);
-    const best = bestOf(connections);
+    const best = bestConnection(connections);
     if (best?.kind === 'open') return best;
     const elsewhere = await this.#findElsewhere(node, effort, signal);
     const all = [...connections, ...elsewhere];
     // Ignore another machine at an address that this node has not moved to yet.
     const isOther = ({ reached }: NodeConnection): boolean =>
       reached.kind === 'mistaken' && this.#ranConfig.has(name) && reached.address !== this.#lastAddress.get(name);
-    const found = bestOf(all.filter((one) => !isOther(one))) ?? closed(NOWHERE);
+    const found = bestConnection(all.filter((one) => !isOther(one))) ?? closedConnection(NOWHERE);
     if (found.kind === 'open') return found;
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
     this.#absences.note(name, ports, monotonic(this.#options.clock));
-    return this.#withAbsence(name, this.#withUnclaimed(node, found));
+    return this.#withAbsence(name, this.#withUnmatchedMachineHint(node, found));
   }
 
   /** Tries only the known addresses of a node. Undefined if it has none. */
   async reachWithoutSearch(name: string, signal: AbortSignal): Promise<NodeConnection | undefined> {
-    return bestOf(await this.#tryAll(this.#node(name), this.placesOf(name), signal));
+    return bestConnection(await this.#tryAll(this.#node(name), this.placesOf(name), signal));
   }
 
   /** Retries with longer deadlines, for an address that timed out although its port is open. */
@@ -141,17 +147,17 @@ export class NodeSessions {
     return connection;
   }
 
-  #withAbsence(name: string, connection: Closed): Closed {
+  #withAbsence(name: string, connection: ClosedConnection): ClosedConnection {
     const { reached } = connection;
     const away = this.#absences.of(name);
-    return reached.kind !== 'unreachable' || away.length === 0 ? connection : closed({ ...reached, away });
+    return reached.kind !== 'unreachable' || away.length === 0 ? connection : closedConnection({ ...reached, away });
   }
 
   /**
    * Adds a hint about machines in maintenance mode that match no node. One of them may be the missing node, if its MAC is misspelt or another
    * network card answered.
    */
-  #withUnclaimed(wanted: MachineSpec, connection: Closed): Closed {
+  #withUnmatchedMachineHint(wanted: MachineSpec, connection: ClosedConnection): ClosedConnection {
     const { reached } = connection;
     if (reached.kind !== 'unreachable' || reached.hint !== undefined) return connection;
     const { nodes } = this.#options.cluster;
@@ -167,12 +173,12 @@ export class NodeSessions {
     );
     const verdict = near && compareIdentity(wanted, near.identity);
     if (verdict?.kind === 'other')
-      return closed({
+      return closedConnection({
         ...reached,
         hint: `The machine in maintenance at ${near?.address} has this node's MAC, but ${verdict.why}. Correct that in the file.`,
       });
     const listed = unclaimed.map(({ address, identity: { macs } }) => `${address} (MAC ${macs.join(', ')})`);
-    return closed({
+    return closedConnection({
       ...reached,
       hint: `A machine in maintenance mode matches no node in the cluster file: ${listed.join('; ')}. Check the identity of this node.`,
     });
@@ -191,12 +197,12 @@ export class NodeSessions {
     const via = { node: helper.node, host: helper.address, port: TALOS_API_PORT };
     const attempt = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
     if (attempt.kind === 'closed') return undefined;
-    if (this.#judge(node, 'secure', address, attempt.identity).kind === 'other') {
+    if (this.#verifyIdentity(node, 'secure', address, attempt.identity).kind === 'other') {
       attempt.session.close();
       return undefined;
     }
     const kept: KeptSession = { ...attempt, via: helper.node };
-    this.#kept.set(name, kept);
+    this.#keptSessions.set(name, kept);
     return this.#open(kept, attempt.status, attempt.links);
   }
 
@@ -222,7 +228,7 @@ export class NodeSessions {
 
   /** The open session to a node, if the node is configured and reached directly. */
   secureSessionOf(name: string): TalosNodeSession | undefined {
-    const kept = this.#kept.get(name);
+    const kept = this.#keptSessions.get(name);
     return kept?.mode === 'secure' && kept.via === undefined ? kept.session : undefined;
   }
 
@@ -250,24 +256,24 @@ export class NodeSessions {
 
   /** Closes the node's session, so that the next `reach` reconnects. Needed before an apply takes effect. */
   release(name: string): void {
-    this.#kept.get(name)?.session.close();
-    this.#kept.delete(name);
+    this.#keptSessions.get(name)?.session.close();
+    this.#keptSessions.delete(name);
     this.#recentContacts.delete(name);
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const name of this.#kept.keys()) this.release(name);
+    for (const name of this.#keptSessions.keys()) this.release(name);
   }
 
   #mayAdopt(name: string): boolean {
-    const isKnown = this.#lastAddress.has(name) || this.#kept.has(name);
+    const isKnown = this.#lastAddress.has(name) || this.#keptSessions.has(name);
     return !this.#isClosed && !isKnown && this.#options.fingerprints?.has(name) !== true;
   }
 
   #findProxyNode(name: string): { readonly node: string; readonly address: string } | undefined {
     for (const plane of controlPlanes({ nodes: this.machines() })) {
-      const kept = this.#kept.get(plane.name);
+      const kept = this.#keptSessions.get(plane.name);
       if (plane.name !== name && kept?.mode === 'secure' && kept.via === undefined)
         return { node: plane.name, address: kept.address };
     }
@@ -276,7 +282,7 @@ export class NodeSessions {
 
   #node(name: string): MachineSpec {
     const isNamed = (candidate: MachineSpec): boolean => candidate.name === name;
-    const node = this.#options.cluster.nodes.find(isNamed) ?? this.#admitted.find(isNamed);
+    const node = this.#options.cluster.nodes.find(isNamed) ?? this.#admittedMachines.find(isNamed);
     if (node) return node;
     throw new IchorError('not-found', `the file has no node ${name}`);
   }
@@ -308,7 +314,7 @@ export class NodeSessions {
     signal: AbortSignal,
   ): Promise<readonly NodeConnection[]> {
     const connections = await Promise.all(addresses.map((address) => this.#tryAddress(node, address, signal)));
-    const best = bestOf(connections);
+    const best = bestConnection(connections);
     for (const connection of connections) {
       if (connection.kind === 'open' && connection !== best) connection.session.close();
     }
@@ -319,8 +325,8 @@ export class NodeSessions {
   #keep(name: string, connection: OpenConnection): void {
     const { reached, session, identity, talos } = connection;
     // A concurrent search may have stored another session.
-    if (this.#kept.get(name)?.session !== session) this.release(name);
-    this.#kept.set(name, { mode: reached.kind, address: reached.address, session, identity, talos });
+    if (this.#keptSessions.get(name)?.session !== session) this.release(name);
+    this.#keptSessions.set(name, { mode: reached.kind, address: reached.address, session, identity, talos });
     this.#lastAddress.set(name, reached.address);
     if (reached.kind === 'secure') this.#ranConfig.add(name);
     else this.#ranConfig.delete(name);
@@ -359,17 +365,17 @@ export class NodeSessions {
       signal.throwIfAborted();
       this.#ports.set(address, state);
       // An error from when the port was still open is stale.
-      if (state !== 'open') return isSilence(before) ? before : closed({ ...PORT_CLOSED, tried: [address] });
+      if (state !== 'open') return isSilence(before) ? before : closedConnection({ ...PORT_CLOSED, tried: [address] });
     }
     const attempt = await this.#connectToMachine(node.name, address, signal, isPatient);
     if (attempt.kind === 'closed' && attempt.reached.kind === 'unreachable')
       this.#unreachableAddresses.set(address, attempt);
     else this.#unreachableAddresses.delete(address);
     if (attempt.kind === 'closed') return attempt;
-    const verdict = this.#judge(node, attempt.mode, address, attempt.identity);
+    const verdict = this.#verifyIdentity(node, attempt.mode, address, attempt.identity);
     if (verdict.kind !== 'other') return this.#open(attempt, attempt.status, attempt.links);
     attempt.session.close();
-    return closed({ kind: 'mistaken', address, why: verdict.why });
+    return closedConnection({ kind: 'mistaken', address, why: verdict.why });
   }
 
   #connectToMachine(name: string, address: string, signal: AbortSignal, isPatient = false): Promise<ConnectResult> {
@@ -385,7 +391,7 @@ export class NodeSessions {
    * Checks that the machine is this node. A machine in maintenance mode must match by identity, pinned key or configured address, since the
    * config that it will receive contains the cluster's keys.
    */
-  #judge(
+  #verifyIdentity(
     node: MachineSpec,
     mode: 'maintenance' | 'secure',
     address: string,
@@ -420,7 +426,7 @@ export class NodeSessions {
   async #findElsewhere(node: MachineSpec, effort: Effort, signal: AbortSignal): Promise<readonly NodeConnection[]> {
     const isAwaited = effort === 'quick' && this.#mayComeBack(node.name);
     const scanResults = isAwaited ? this.#search.known() : await this.#search.scan(effort, signal);
-    const adopted = this.#kept.get(node.name);
+    const adopted = this.#keptSessions.get(node.name);
     if (adopted !== undefined) {
       const connection = await this.#probe(node.name, adopted, signal);
       if (connection !== undefined) return [connection];
@@ -447,7 +453,7 @@ export class NodeSessions {
   }
 }
 
-const NOWHERE: Unreached = {
+const NOWHERE: FailedContact = {
   kind: 'unreachable',
   tried: [],
   code: 'not-found',
@@ -456,6 +462,6 @@ const NOWHERE: Unreached = {
 
 const PORT_CLOSED = { kind: 'unreachable', code: 'unreachable', why: 'not reachable' } as const;
 
-function isSilence({ reached }: Closed): boolean {
+function isSilence({ reached }: ClosedConnection): boolean {
   return reached.kind === 'unreachable' && (reached.code === 'unreachable' || reached.code === 'deadline');
 }

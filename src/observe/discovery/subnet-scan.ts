@@ -53,11 +53,11 @@ export function knownAddresses({ nodes, network, endpoint }: Cluster): readonly 
 export function searchRanges(subnet: string | undefined, known: readonly string[]): readonly string[] {
   if (subnet === undefined || !ipaddr.IPv4.isValidCIDR(subnet)) return [];
   if (isScannable(subnet)) return [subnet];
-  const first = numberOf(ipaddr.IPv4.networkAddressFromCIDR(subnet));
+  const first = ipv4ToNumber(ipaddr.IPv4.networkAddressFromCIDR(subnet));
   const count = 2 ** (32 - ipaddr.IPv4.parseCIDR(subnet)[1]) / MAX_SCANNED_ADDRESSES;
   const inside = known
     .filter((ip) => isInside(ip, subnet))
-    .map((ip) => Math.floor((numberOf(ipaddr.IPv4.parse(ip)) - first) / MAX_SCANNED_ADDRESSES));
+    .map((ip) => Math.floor((ipv4ToNumber(ipaddr.IPv4.parse(ip)) - first) / MAX_SCANNED_ADDRESSES));
   // Without a known address, any choice of blocks would be a guess.
   if (inside.length === 0 && count > MAX_BLOCKS) return [];
   const starts = inside.length > 0 ? [...new Set(inside)] : [0];
@@ -67,7 +67,7 @@ export function searchRanges(subnet: string | undefined, known: readonly string[
   return [...new Set(outwards.flat())]
     .filter((block) => block >= 0 && block < count)
     .slice(0, MAX_BLOCKS)
-    .map((block) => `${textOf(first + block * MAX_SCANNED_ADDRESSES)}/22`);
+    .map((block) => `${numberToIpv4(first + block * MAX_SCANNED_ADDRESSES)}/22`);
 }
 
 export function hostsOf(subnet: string): readonly string[] {
@@ -84,15 +84,15 @@ export function hostsOf(subnet: string): readonly string[] {
   }
   const [address, prefix] = ipaddr.IPv4.parseCIDR(subnet);
   const size = 2 ** (32 - prefix);
-  const first = numberOf(ipaddr.IPv4.networkAddressFromCIDR(`${address.toString()}/${prefix}`));
-  if (size <= 2) return Array.from({ length: size }, (_, index) => textOf(first + index));
-  return Array.from({ length: size - 2 }, (_, index) => textOf(first + 1 + index));
+  const first = ipv4ToNumber(ipaddr.IPv4.networkAddressFromCIDR(`${address.toString()}/${prefix}`));
+  if (size <= 2) return Array.from({ length: size }, (_, index) => numberToIpv4(first + index));
+  return Array.from({ length: size - 2 }, (_, index) => numberToIpv4(first + 1 + index));
 }
 
-function numberOf(address: ipaddr.IPv4): number {
+function ipv4ToNumber(address: ipaddr.IPv4): number {
   return address.octets.reduce((sum, octet) => sum * 256 + octet, 0);
 }
 
-function textOf(value: number): string {
+function numberToIpv4(value: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(value / 2 ** shift) % 256).join('.');
 }

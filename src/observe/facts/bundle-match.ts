@@ -19,9 +19,9 @@ import { read, unread } from './observation.ts';
 export const bundleMatchFact: FactReaders<'bundleMatch'> = {
   async bundleMatch({ session, mode, options, bundle, wantedConfig }) {
     if (bundle === undefined) return unread('the cluster has no secrets bundle yet');
-    const held = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
-    if (held === undefined) return unread('it has no config');
-    const configs = [...new Set([held.active.text, (held.persistent ?? held.active).text])];
+    const nodeConfigs = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
+    if (nodeConfigs === undefined) return unread('it has no config');
+    const configs = [...new Set([nodeConfigs.active.text, (nodeConfigs.persistent ?? nodeConfigs.active).text])];
     return read(matchBundle(configs, bundle, wantedConfig?.config), 'MachineConfigs');
   },
 };

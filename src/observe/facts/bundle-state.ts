@@ -47,7 +47,9 @@ export function judgeBundle(
     // Judge the bundle by the control planes if possible. If only a worker differs, the worker is wrong, not the bundle.
     const planes = holders.filter(({ isControlPlane }) => isControlPlane);
     const differing = (planes.length > 0 ? planes : holders).filter(({ match }) => match?.different.includes(name));
-    const differsOn = [...differing, ...(name === 'talos-ca' ? lockedOut(nodeEvidence) : [])].map(({ node }) => node);
+    const differsOn = [...differing, ...(name === 'talos-ca' ? controlPlanesRefusingBundle(nodeEvidence) : [])].map(
+      ({ node }) => node,
+    );
     if (differsOn.length > 0) return { name, state: 'outdated', differsOn };
     if (rotation?.next[name] !== undefined) return { name, state: 'in-rotation', differsOn };
     return { name, state: holders.length > 0 ? 'current' : 'unknown', differsOn };
@@ -59,7 +61,7 @@ export function judgeBundle(
  * The control planes that refuse the bundle because it is outdated. If another control plane accepts the bundle, the refusing ones belong to
  * another cluster. The exception is an accepting node that trusts an extra CA, which means that somebody else's rotation is half done.
  */
-function lockedOut(nodeEvidence: readonly NodeBundleEvidence[]): readonly NodeBundleEvidence[] {
+function controlPlanesRefusingBundle(nodeEvidence: readonly NodeBundleEvidence[]): readonly NodeBundleEvidence[] {
   const planes = nodeEvidence.filter(({ isControlPlane }) => isControlPlane);
   const isConfirmed = planes.some(
     ({ handshake, match }) => handshake === 'accepted' && !match?.strays.some(({ secret }) => secret === 'talos-ca'),

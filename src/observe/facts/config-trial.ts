@@ -30,15 +30,15 @@ export interface ConfigTrial {
 export const configTrialFact: FactReaders<'configTrial'> = {
   async configTrial({ session, mode, options, wantedConfig }) {
     if (mode === 'maintenance') return unread('in maintenance there is no config to fall back to');
-    const held = await readActiveAndStoredConfigs(session, options);
-    if (held === undefined) return unread('it has no active config');
-    const isOnTrial = isInTryMode(held);
-    const isWanted = isOnTrial && triesWanted(held, wantedConfig, await readLinks(session, options));
-    return read({ isTried: isOnTrial, isWanted, changes: Number(held.active.version) }, 'MachineConfigs');
+    const nodeConfigs = await readActiveAndStoredConfigs(session, options);
+    if (nodeConfigs === undefined) return unread('it has no active config');
+    const isOnTrial = isInTryMode(nodeConfigs);
+    const isWanted = isOnTrial && areTriedChangesWanted(nodeConfigs, wantedConfig, await readLinks(session, options));
+    return read({ isTried: isOnTrial, isWanted, changes: Number(nodeConfigs.active.version) }, 'MachineConfigs');
   },
 };
 
-function triesWanted(
+function areTriedChangesWanted(
   { active, persistent }: ActiveAndStoredConfigs,
   wanted: WantedConfig | undefined,
   links: readonly ObservedLink[],

@@ -65,26 +65,29 @@ export async function readConfig(
   reading: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation | undefined> {
-  const held = await readActiveAndStoredConfigs(session, options);
-  if (held === undefined) return undefined;
-  const rebuiltFor = rebuildScopeIn(held.active.text);
-  if (rebuiltFor === undefined) return compareHeld(session, held, reading, options);
+  const nodeConfigs = await readActiveAndStoredConfigs(session, options);
+  if (nodeConfigs === undefined) return undefined;
+  const rebuiltFor = rebuildScopeIn(nodeConfigs.active.text);
+  if (rebuiltFor === undefined) return compareNodeConfigs(session, nodeConfigs, reading, options);
   // The rebuild mark is not a setting, so leave it out of the comparison.
-  const active = { ...held.active, text: withoutRebuildMark(held.active.text) };
-  const persistent = held.persistent && { ...held.persistent, text: withoutRebuildMark(held.persistent.text) };
+  const active = { ...nodeConfigs.active, text: withoutRebuildMark(nodeConfigs.active.text) };
+  const persistent = nodeConfigs.persistent && {
+    ...nodeConfigs.persistent,
+    text: withoutRebuildMark(nodeConfigs.persistent.text),
+  };
   return {
-    ...(await compareHeld(session, { active, ...(persistent && { persistent }) }, reading, options)),
+    ...(await compareNodeConfigs(session, { active, ...(persistent && { persistent }) }, reading, options)),
     rebuiltFor,
   };
 }
 
-async function compareHeld(
+async function compareNodeConfigs(
   session: Pick<ResourceCalls, 'getResource'>,
-  held: HeldMachineConfigs,
+  nodeConfigs: HeldMachineConfigs,
   { wanted: whole, digest, talos, isOpen, links: readLinks, addresses, isContainer }: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation> {
-  const active = held.active.text;
+  const active = nodeConfigs.active.text;
   const { running, nearer } = formsOf(whole, active);
   const due = nearer.config === whole.released ? undefined : fullVariant(whole);
   const wanted = due !== undefined && (await isOpen?.()) === true ? due : nearer;
@@ -93,7 +96,13 @@ async function compareHeld(
     gates.length > 0 && gates.every(({ part }) => active.includes(part)) ? { hasHeldParts: true as const } : {};
   // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
-    const unwanted = await compareStagedConfig(held, { wanted: whole, running, digest, talos, links: readLinks });
+    const unwanted = await compareStagedConfig(nodeConfigs, {
+      wanted: whole,
+      running,
+      digest,
+      talos,
+      links: readLinks,
+    });
     return { ...digestsOf(wanted, { running, config: running, digest }), differences: [], ...parts, ...unwanted };
   }
   const { config, differences: all } = nearestComparison(running, wanted, await readLinks?.());
@@ -113,13 +122,13 @@ async function compareHeld(
   const found =
     naming === undefined
       ? []
-      : await withEtcdEffects(named(differences, naming), { running, wanted: config, addresses });
+      : await withEtcdEffects(annotateDifferences(differences, naming), { running, wanted: config, addresses });
   return {
     ...digestsOf(wanted, { running, config, digest }),
     differences: running === active ? found : annotateRewritten(found, active, digest),
     ...parts,
     ...(running === active ? {} : { isRewritten: true }),
-    ...(await compareStagedConfig(held, { wanted: whole, running, digest, talos, links: readLinks })),
+    ...(await compareStagedConfig(nodeConfigs, { wanted: whole, running, digest, talos, links: readLinks })),
     ...(wanted.imageNeeds === undefined
       ? {}
       : await compareImageNeeds({ running, stored, wanted, talos: await talos() })),
@@ -156,17 +165,17 @@ interface StoredReading extends Omit<ConfigReading, 'links'> {
 
 /** Compares the config stored for the next boot. Skipped in try mode, which reverts by itself. */
 async function compareStagedConfig(
-  held: HeldMachineConfigs,
+  nodeConfigs: HeldMachineConfigs,
   { wanted, running, digest, talos, links }: StoredReading,
 ): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored'>> {
-  const { active, persistent } = held;
-  if (persistent === undefined || persistent.text === active.text || isInTryMode(held)) return {};
+  const { active, persistent } = nodeConfigs;
+  if (persistent === undefined || persistent.text === active.text || isInTryMode(nodeConfigs)) return {};
   const stored = inWantedFormat(wanted, persistent.text);
   const form = wantedForm(stored, wanted, (await links?.()) ?? []);
   const unwanted = unwantedStored({ running, stored, wanted: form, ephemeral: wanted.ephemeral ?? [] });
   const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral ?? []);
   if (changes.length === 0) return {};
-  const all = named(changes, {
+  const all = annotateDifferences(changes, {
     talos: await talos(),
     digest,
     isDefault: undefined,
@@ -196,7 +205,10 @@ const lastNamed = new WeakMap<
   AnnotationContext & { readonly named: readonly ConfigDifference[] }
 >();
 
-function named(differences: readonly SettingDifference[], naming: AnnotationContext): readonly ConfigDifference[] {
+function annotateDifferences(
+  differences: readonly SettingDifference[],
+  naming: AnnotationContext,
+): readonly ConfigDifference[] {
   const { talos, digest, isDefault, configs, wantedTalos = talos } = naming;
   const last = lastNamed.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
@@ -243,7 +255,7 @@ function formsOf(whole: WantedConfig, active: string): Forms {
   return forms;
 }
 
-interface Digested {
+interface DigestInputs {
   readonly running: string;
   /** The chosen variant of the wanted config. */
   readonly config: string;
@@ -252,9 +264,9 @@ interface Digested {
 
 type Digests = Pick<ConfigObservation, 'digest' | 'wantedDigest'>;
 
-const lastDigests = new WeakMap<WantedConfig, { readonly of: Digested; readonly digests: Digests }>();
+const lastDigests = new WeakMap<WantedConfig, { readonly of: DigestInputs; readonly digests: Digests }>();
 
-function digestsOf(wanted: WantedConfig, of: Digested): Digests {
+function digestsOf(wanted: WantedConfig, of: DigestInputs): Digests {
   const { running, config, digest } = of;
   const last = lastDigests.get(wanted);
   if (last?.of.running === running && last.of.config === config && last.of.digest === digest) return last.digests;
@@ -372,7 +384,7 @@ function documentsIn(config: string): readonly NamedDocument[] {
   });
 }
 
-interface HeldConfigs {
+interface ImageNeedsInput {
   readonly running: string;
   /** The config for the next boot. */
   readonly stored: () => Promise<string>;
@@ -385,7 +397,7 @@ async function compareImageNeeds({
   stored,
   wanted,
   talos,
-}: HeldConfigs): Promise<Pick<ConfigObservation, 'lacks' | 'isStored' | 'leftovers'>> {
+}: ImageNeedsInput): Promise<Pick<ConfigObservation, 'lacks' | 'isStored' | 'leftovers'>> {
   const needed = withImageNeeds(running, wanted, talos);
   const leftovers = leftoversIn(running, wanted.config);
   const left = leftovers.length === 0 ? {} : { leftovers };

@@ -12,7 +12,7 @@ import {
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { discoveredVolumeKind, type DiscoveredVolume } from '../../talos-api/resources/volumes.ts';
 import { nonEmptyField } from './filled.ts';
-import { largestFree } from './free-space.ts';
+import { largestGapBytes } from './free-space.ts';
 import type { ObservedDisk, SystemDisk } from './observation.ts';
 
 /** Partitions that every install recreates. They hold no user data. */
@@ -63,7 +63,7 @@ function unknownPartitions(
 function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: readonly ContentRow[]): ObservedDisk {
   const { name, sizeBytes, symlinks } = disk;
   const devPath = disk.devPath || `/dev/${name}`;
-  const free = largestFree(devPath, { partitions: volumes, diskSizes: new Map([[devPath, sizeBytes]]) });
+  const free = largestGapBytes(devPath, { partitions: volumes, diskSizes: new Map([[devPath, sizeBytes]]) });
   // Partitions show that a disk has Talos, but not to which cluster it belongs.
   const rows = [...volumes.map(rowOf), ...unknown];
   const foreign = foreignContent(devPath, rows, { isOwn: false }).filter(({ kind }) => kind !== 'talos');

@@ -110,7 +110,7 @@ async function checkForData(
     if (!isTalosError(reason, 'not-found'))
       return unread(`Ichor cannot tell whether there is etcd data: ${messageOf(reason)}`);
     // "Not found" proves nothing until the data volume is mounted.
-    if (hasVolumes(service)) return read(withoutData(service), `service etcd, ${ETCD_DATA}`);
+    if (hasVolumes(service)) return read(noDataObservation(service), `service etcd, ${ETCD_DATA}`);
     return unread(`its etcd service is ${service.state}, so its data cannot be seen yet`);
   }
   return read({ kind: 'silent', service: service.state, why: `there is something at ${ETCD_DATA}` }, ETCD_DATA);
@@ -121,7 +121,7 @@ function stateText({ state, events }: ServiceInfo): string {
   return problem === undefined ? state : `${state}: ${problem}`;
 }
 
-function withoutData({ state, events }: ServiceInfo): EtcdObservation {
+function noDataObservation({ state, events }: ServiceInfo): EtcdObservation {
   const hasRun = events.some((event) => event.state === 'Running');
   const problem = state === 'Failed' ? events.at(-1)?.message : undefined;
   return {

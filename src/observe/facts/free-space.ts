@@ -11,7 +11,7 @@ export interface PartitionTable {
 const EDGE_BYTES = 2 ** 20;
 
 /** The free bytes directly after a partition. Undefined if the node reports no partition offsets (before Talos 1.12). */
-export function freeBehind(location: string, table: PartitionTable): number | undefined {
+export function freeBytesAfter(location: string, table: PartitionTable): number | undefined {
   const own = table.partitions.find(({ devPath }) => devPath === location);
   const pieces = own === undefined || own.parentDevPath === '' ? undefined : freeGaps(own.parentDevPath, table);
   if (own?.offsetBytes === undefined || pieces === undefined) return undefined;
@@ -20,7 +20,7 @@ export function freeBehind(location: string, table: PartitionTable): number | un
 }
 
 /** The largest gap on a disk, treating the partition `without` as deleted. Undefined if the node reports no partition offsets. */
-export function largestFree(disk: string, table: PartitionTable, without?: string): number | undefined {
+export function largestGapBytes(disk: string, table: PartitionTable, without?: string): number | undefined {
   const pieces = freeGaps(disk, table, without);
   return pieces === undefined ? undefined : Math.max(0, ...pieces.map(({ bytes }) => bytes));
 }

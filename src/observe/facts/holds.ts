@@ -11,7 +11,7 @@ import { waitingReason } from './waiting-reason.ts';
 
 /** Guards steps that reboot the node, restart one of its services or change its network. */
 export function whyDisruptionMustWait(cluster: Cluster, observation: Observation, node: string): string | undefined {
-  return whyNotUp(cluster, observation) ?? whyChangeMustWait(cluster, observation, node);
+  return whyClusterNotReady(cluster, observation) ?? whyChangeMustWait(cluster, observation, node);
 }
 
 /** Guards any config change. In an earlier run, this same change may have broken the canary or a node of an earlier wave. */
@@ -20,7 +20,7 @@ export function whyChangeMustWait(cluster: Cluster, observation: Observation, no
 }
 
 /** Cluster-wide reasons to wait: etcd is degraded, or the Kubernetes API or the canary does not answer. */
-export function whyNotUp(cluster: Cluster, observation: Observation): string | undefined {
+export function whyClusterNotReady(cluster: Cluster, observation: Observation): string | undefined {
   for (const { name } of controlPlanes(cluster)) {
     const observed = nodeIn(observation, name);
     if (observed?.reached.kind !== 'secure') return waitingReason(`until ${name} answers with its config`);
@@ -54,13 +54,16 @@ function whyWaveHolds({ limits }: Cluster, observation: Observation, node: strin
 type Waves = NonNullable<Cluster['limits']['waves']>;
 
 /** Caches the result of `awayByWave` for each observation, since a plan asks for it once per node. */
-const lastAway = new WeakMap<Observation, { readonly of: Waves; readonly away: readonly (readonly string[])[] }>();
+const awayByWaveCache = new WeakMap<
+  Observation,
+  { readonly of: Waves; readonly away: readonly (readonly string[])[] }
+>();
 
 function awayByWave(waves: Waves, observation: Observation): readonly (readonly string[])[] {
-  const last = lastAway.get(observation);
+  const last = awayByWaveCache.get(observation);
   if (last?.of === waves) return last.away;
   const away = waves.map(({ nodes }) => nodes.filter((name) => isAway(name, observation)));
-  lastAway.set(observation, { of: waves, away });
+  awayByWaveCache.set(observation, { of: waves, away });
   return away;
 }
 

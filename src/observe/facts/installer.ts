@@ -18,7 +18,7 @@ export interface InstallerState {
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;
   const record = installerRecord(seen);
-  if (record === undefined) return byConfig(seen, wanted);
+  if (record === undefined) return installerStateFromConfig(seen, wanted);
   const { image, writtenIn } = record;
   if (image === undefined) return { verdict: 'unknown' };
   if (writtenIn !== undefined) {
@@ -37,7 +37,7 @@ export function installerRecord({ facts }: NodeObservation): InstallerRecord | u
   return record?.talos === valueOf(facts.talos) && record?.machineId === node?.machineId ? record : undefined;
 }
 
-function byConfig({ facts }: NodeObservation, wanted: string): InstallerState | undefined {
+function installerStateFromConfig({ facts }: NodeObservation, wanted: string): InstallerState | undefined {
   if (!isCustomInstaller(wanted)) return { verdict: 'same' };
   const [config, talos] = [valueOf(facts.config), valueOf(facts.talos)];
   if (config === undefined || talos === undefined) return undefined;

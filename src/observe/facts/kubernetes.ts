@@ -30,7 +30,7 @@ export class KubernetesReader {
   #nodes: readonly KubernetesNode[] = [];
   #preferred: string | undefined;
   /** The cluster's creation time, cached for the latest answer. */
-  #birth: { readonly of: unknown; readonly at: Promise<number> } | undefined;
+  #creationTime: { readonly of: unknown; readonly at: Promise<number> } | undefined;
   #latest:
     | { readonly key: string; readonly at: number; readonly answer: Promise<Fact<KubernetesObservation>> }
     | undefined;
@@ -46,12 +46,12 @@ export class KubernetesReader {
     const key = addresses.join(' ');
     const now = monotonic(this.#clock);
     if (this.#latest === undefined || this.#latest.key !== key || now - this.#latest.at >= FRESH_MS) {
-      this.#latest = { key, at: now, answer: this.#readAnew(addresses, signal) };
+      this.#latest = { key, at: now, answer: this.#readUncached(addresses, signal) };
     }
     return this.#latest.answer;
   }
 
-  async #readAnew(addresses: readonly string[], signal: AbortSignal): Promise<Fact<KubernetesObservation>> {
+  async #readUncached(addresses: readonly string[], signal: AbortSignal): Promise<Fact<KubernetesObservation>> {
     const problems: string[] = [];
     const order = addresses.toSorted(
       (left, right) => Number(right === this.#preferred) - Number(left === this.#preferred),
@@ -74,8 +74,9 @@ export class KubernetesReader {
     const latest = await this.#latest?.answer;
     const session = latest?.kind === 'read' ? this.#sessions.get(latest.value.server) : undefined;
     if (session === undefined) return undefined;
-    if (this.#birth?.of !== this.#latest) this.#birth = { of: this.#latest, at: session.bornAt({ signal }) };
-    return this.#birth?.at;
+    if (this.#creationTime?.of !== this.#latest)
+      this.#creationTime = { of: this.#latest, at: session.bornAt({ signal }) };
+    return this.#creationTime?.at;
   }
 
   /** The full Node from the last read, including fields that an observation omits. */

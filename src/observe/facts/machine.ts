@@ -1,5 +1,5 @@
 /** The system on a machine: Talos version, stage, extensions and the schematic that they came with. */
-import { comparedVersion } from '../../catalog/builds.ts';
+import { comparableVersion } from '../../catalog/builds.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { createMemo } from '../../base/once.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
@@ -20,12 +20,12 @@ import type { KernelArguments, MachineStage } from './observation.ts';
  */
 export async function readTalosVersion(session: TalosNodeSession, options: CallOptions): Promise<string> {
   try {
-    return comparedVersion((await session.version(options)).tag);
+    return comparableVersion((await session.version(options)).tag);
   } catch (reason) {
     if (!isTalosError(reason, 'unimplemented', 'permission-denied')) throw reason;
     const found = await readOne(session, talosVersionKind, undefined, options);
     if (found === undefined || found.version === '') throw reason;
-    return comparedVersion(found.version);
+    return comparableVersion(found.version);
   }
 }
 

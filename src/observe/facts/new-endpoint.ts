@@ -24,7 +24,7 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   if (host === cluster.network.vip) {
     // kube-vip gets the VIP once every control plane excludes the VIP from its own addresses, within the same round.
     const hasVip = hasKubeVip(cluster)
-      ? planes.every(({ name }) => differencesOf(name)?.some((one) => excludes(host, one)) !== true)
+      ? planes.every(({ name }) => differencesOf(name)?.some((one) => addsVipExclusion(host, one)) !== true)
       : planes.some(({ name }) => differencesOf(name)?.some(addsVip) === false);
     return hasVip
       ? undefined
@@ -60,7 +60,7 @@ function dependsOnNewEndpoint(difference: ConfigDifference): boolean {
   return dropsName || isEndpointChange(difference) || isIssuerChange(difference);
 }
 
-function excludes(vip: string, { path, to = '' }: ConfigDifference): boolean {
+function addsVipExclusion(vip: string, { path, to = '' }: ConfigDifference): boolean {
   return /\b(validSubnets|advertisedSubnets)\b/.test(path) && to.includes(`!${vip}/`);
 }
 

@@ -13,10 +13,10 @@ export function nodesInRolloutOrder(cluster: Cluster, observation: Observation):
   const placeOf = ({ name, role }: NodeSpec): number => {
     if (name === cluster.limits.canary) return 0;
     if (role === 'worker') return isFailingWorker(name, observation) ? 3 : 4;
-    if (isFailingPlane(name, observation)) return 0.5;
+    if (isFailingControlPlane(name, observation)) return 0.5;
     return name === owner ? 2 : 1;
   };
-  const groupOf = groupsOf(cluster, observation);
+  const groupOf = rolloutGroupsOf(cluster, observation);
   return cluster.nodes.toSorted(
     (one, other) => groupOf(one.name) - groupOf(other.name) || placeOf(one) - placeOf(other),
   );
@@ -28,7 +28,7 @@ const [CANARY, TO_REPAIR, CANARY_TO_REPAIR] = [-1, -2, -3];
  * Numbers the rollout groups in order: the canary, then the waves. If failing workers use up `maxUnavailable`, they block all other workers,
  * so they come before even the canary.
  */
-export function groupsOf(cluster: Cluster, observation: Observation): (node: string) => number {
+export function rolloutGroupsOf(cluster: Cluster, observation: Observation): (node: string) => number {
   const { canary, maxUnavailable } = cluster.limits;
   const usual = (name: string): number => (name === canary ? CANARY : waveOf(cluster, name));
   const workers = cluster.nodes.flatMap(({ name, role }) => (role === 'worker' ? name : []));
@@ -45,16 +45,18 @@ export function groupsOf(cluster: Cluster, observation: Observation): (node: str
  */
 function isFailingWorker(name: string, observation: Observation): boolean {
   const facts = nodeIn(observation, name)?.facts;
-  const isKubeletLate = facts && valueOf(facts.notInEffect)?.some(({ part }) => part === 'kubelet');
-  return isKubeletLate === true || isNotReady(name, observation);
+  const isKubeletLagging = facts && valueOf(facts.notInEffect)?.some(({ part }) => part === 'kubelet');
+  return isKubeletLagging === true || isNotReady(name, observation);
 }
 
 /** A failing control plane is changed first, since the others would wait for it anyway. */
-function isFailingPlane(name: string, observation: Observation): boolean {
+function isFailingControlPlane(name: string, observation: Observation): boolean {
   const facts = nodeIn(observation, name)?.facts;
   if (facts === undefined) return false;
-  const isLate = valueOf(facts.notInEffect)?.some(({ part }) => part.startsWith('kube')) === true;
-  return isLate || valueOf(facts.apiServer)?.isReady === false || valueOf(facts.stage)?.stage === 'booting';
+  const hasLaggingComponent = valueOf(facts.notInEffect)?.some(({ part }) => part.startsWith('kube')) === true;
+  return (
+    hasLaggingComponent || valueOf(facts.apiServer)?.isReady === false || valueOf(facts.stage)?.stage === 'booting'
+  );
 }
 
 /** The node that holds the VIP. Changing it last means that the VIP moves only once. */

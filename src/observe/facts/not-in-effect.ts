@@ -11,7 +11,7 @@ import { staticPodStatusKind, type StaticPodStatus } from '../../talos-api/resou
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
-import { startOf } from './service-start.ts';
+import { serviceStartTime } from './service-start.ts';
 
 export interface LaggingComponent {
   /** The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as `machine.sysctls.NAME`. */
@@ -26,10 +26,10 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
     const services = await session.serviceList(options);
     const lagging = await Promise.all([
-      kernelParameters(session, options),
-      kubeletSettings(session, options),
+      laggingKernelParameters(session, options),
+      laggingKubeletSettings(session, options),
       servicesAwaitingRestart(session, services, options),
-      node?.role === 'worker' ? [] : staticPods(session, options),
+      node?.role === 'worker' ? [] : laggingStaticPods(session, options),
     ]);
     return read(
       lagging.flat(),
@@ -38,7 +38,9 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
   },
   async starts({ node, session, mode, options }) {
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
-    const services = (await session.serviceList(options)).map((service) => [service.id, startOf(service)] as const);
+    const services = (await session.serviceList(options)).map(
+      (service) => [service.id, serviceStartTime(service)] as const,
+    );
     const statuses = node?.role === 'worker' ? [] : await readAll(session, staticPodStatusKind, options);
     const pods = COMPONENTS.map((id) => [id, statusOf(statuses, id)?.startedMs] as const);
     const running = [...services, ...pods].flatMap(([id, at]) => (at === undefined ? [] : [[id, at] as const]));
@@ -54,23 +56,29 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
   },
 };
 
-async function kernelParameters(session: TalosNodeSession, options: CallOptions): Promise<readonly LaggingComponent[]> {
+async function laggingKernelParameters(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<readonly LaggingComponent[]> {
   const config = await configText(session, options);
   const wanted = parametersIn(config);
   if (wanted.size === 0) return [];
   const present = new Map((await readAll(session, kernelParamKind, options)).map((param) => [param.id, param]));
-  const late = [...wanted].flatMap(([id, value]) => {
+  const unappliedParameters = [...wanted].flatMap(([id, value]) => {
     const param = present.get(id);
     const part = `sysctl ${id.replace(/^proc\.sys\./, '')}`;
     if (param?.isUnsupported === true) return [{ part, why: 'this kernel does not support it' }];
     if (param === undefined) return [{ part, why: 'the kernel has not applied it' }];
     return param.current === value ? [] : [{ part, why: `it is ${param.current}, not ${value}` }];
   });
-  return [...late, ...overridden(config, wanted)].map((part) => ({ ...part, isRefused: true }));
+  return [...unappliedParameters, ...overriddenParameters(config, wanted)].map((part) => ({
+    ...part,
+    isRefused: true,
+  }));
 }
 
 /** Finds sysctl and sysfs fields that a config document overrides. Talos accepts both forms, and the document wins. */
-function overridden(config: string, parameters: ReadonlyMap<string, string>): readonly LaggingComponent[] {
+function overriddenParameters(config: string, parameters: ReadonlyMap<string, string>): readonly LaggingComponent[] {
   const machine = fieldsOf(
     (configValues(config) ?? []).map(fieldsOf).find(({ kind }) => kind === undefined)?.['machine'],
   );
@@ -114,7 +122,10 @@ const EXTENSION_CONFIGS = {
 } as const;
 
 /** If one kubelet setting is unknown, Talos applies none of them, and the kubelet keeps its old config. */
-async function kubeletSettings(session: TalosNodeSession, options: CallOptions): Promise<readonly LaggingComponent[]> {
+async function laggingKubeletSettings(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<readonly LaggingComponent[]> {
   const spec = fieldsOf((await session.getResource(KUBELET_SPEC, options))?.spec);
   const args = listField(spec, 'args').map(String);
   const missing = (configValues(await configText(session, options)) ?? []).map(fieldsOf).flatMap((document) => {
@@ -156,7 +167,7 @@ async function servicesAwaitingRestart(
     const service = services.find((one) => one.id === id);
     // An extension's config document may exist before the extension is installed.
     if (service === undefined) return [];
-    const startedAt = startOf(service);
+    const startedAt = serviceStartTime(service);
     if (startedAt === undefined) return [{ part: id, why: `it is ${service.state}` }];
     if (startedAt < at) return [{ part: id, why: 'it has not restarted since the change' }];
     // Services of extensions have no health check.
@@ -172,7 +183,10 @@ const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler
 /** Kubernetes reports a pod's start time in whole seconds. */
 const SECOND_MS = 1_000;
 
-async function staticPods(session: TalosNodeSession, options: CallOptions): Promise<readonly LaggingComponent[]> {
+async function laggingStaticPods(
+  session: TalosNodeSession,
+  options: CallOptions,
+): Promise<readonly LaggingComponent[]> {
   const wanted = (await session.listResources(STATIC_PODS, options)).filter(({ metadata }) =>
     COMPONENTS.includes(metadata.id),
   );
@@ -195,8 +209,9 @@ function statusOf(statuses: readonly StaticPodStatus[], pod: string): StaticPodS
 
 /** The node's components that do not run its current config, plus its API server if `/readyz` fails. */
 export function laggingComponents({ facts }: NodeObservation): readonly LaggingComponent[] {
-  const late = valueOf(facts.notInEffect) ?? [];
+  const laggingList = valueOf(facts.notInEffect) ?? [];
   const server = valueOf(facts.apiServer);
-  if (server === undefined || server.isReady || late.some(({ part }) => part === 'kube-apiserver')) return late;
-  return [...late, { part: 'kube-apiserver', why: `it is running but not ready: ${server.why}` }];
+  if (server === undefined || server.isReady || laggingList.some(({ part }) => part === 'kube-apiserver'))
+    return laggingList;
+  return [...laggingList, { part: 'kube-apiserver', why: `it is running but not ready: ${server.why}` }];
 }

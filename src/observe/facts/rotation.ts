@@ -11,9 +11,9 @@ import { hasKubeSpan } from '../../talos/effective/effective-config.ts';
 export const rotationFact: FactReaders<'rotation'> = {
   async rotation({ session, mode, options, secretChanges, wantedConfig }) {
     if (secretChanges === undefined) return unread('this run rotates no secret');
-    const held = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
-    if (held === undefined) return unread('it has no config');
-    const [active, persistent] = [held.active.text, (held.persistent ?? held.active).text];
+    const nodeConfigs = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
+    if (nodeConfigs === undefined) return unread('it has no config');
+    const [active, persistent] = [nodeConfigs.active.text, (nodeConfigs.persistent ?? nodeConfigs.active).text];
     const secrets = secretChanges.flatMap((change) => {
       const running: Stage | 'other' | undefined = stageOf(active, change, wantedConfig?.config);
       const stored = stageOf(persistent, change, wantedConfig?.config) ?? 'other';

@@ -12,7 +12,7 @@ import {
   type VolumeStatus,
 } from '../../talos-api/resources/volumes.ts';
 import { nonEmptyField } from './filled.ts';
-import { freeBehind, largestFree, type PartitionTable } from './free-space.ts';
+import { freeBytesAfter, largestGapBytes, type PartitionTable } from './free-space.ts';
 import type { ObservedVolume } from './observation.ts';
 
 export async function readVolumes(session: TalosNodeSession, options: CallOptions): Promise<readonly ObservedVolume[]> {
@@ -58,7 +58,7 @@ function volumeOf(status: VolumeStatus, table: Table): ObservedVolume {
     // Raw volumes and those that are not formatted yet have `none`.
     ...nonEmptyField('filesystem', status.filesystem === 'none' ? '' : status.filesystem),
     ...nonEmptyField('mountedAt', table.mountedAt.get(status.id)),
-    ...roomOf({ location, disk }, table),
+    ...freeSpaceFields({ location, disk }, table),
   };
 }
 
@@ -80,12 +80,12 @@ function readEncryption(
   return phase === 'ready' || Boolean(content) || errorMessage.includes('!= luks') ? false : undefined;
 }
 
-function roomOf(
+function freeSpaceFields(
   { location, disk }: { readonly location: string | undefined; readonly disk: string | undefined },
   table: Table,
 ): Pick<ObservedVolume, 'freeBehindBytes' | 'roomBytes'> {
-  const free = location === undefined ? undefined : freeBehind(location, table);
-  const room = location === undefined || disk === undefined ? undefined : largestFree(disk, table, location);
+  const free = location === undefined ? undefined : freeBytesAfter(location, table);
+  const room = location === undefined || disk === undefined ? undefined : largestGapBytes(disk, table, location);
   return {
     ...(free === undefined ? {} : { freeBehindBytes: free }),
     ...(free === undefined || room === undefined ? {} : { roomBytes: room }),
@@ -113,7 +113,7 @@ function undeclaredVolume(
       ...nonEmptyField('partition', partition.partitionUuid),
       ...(sizeBytes === 0 ? {} : { sizeBytes }),
       ...nonEmptyField('filesystem', content === 'luks' ? '' : content),
-      ...roomOf({ location, disk }, table),
+      ...freeSpaceFields({ location, disk }, table),
     },
   ];
 }

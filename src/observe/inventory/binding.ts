@@ -74,7 +74,7 @@ export function bind(evidence: Evidence): Binding {
     rival,
     vm: classifyVm(spec, seen),
     conflict: isSecure
-      ? (takenName(evidence) ?? changedRole(spec, seen))
+      ? (nameConflict(evidence) ?? roleConflict(spec, seen))
       : rival && rivalConflict(evidence, rival, member),
   };
 }
@@ -126,12 +126,12 @@ function findRival(
   const ofMember = valueOf(observation.kubernetes)?.nodes.find(({ name }) => name === member?.hostname);
   const isOtherMember = ofMember !== undefined && ofMember.name !== spec.name && seen.reached.kind === 'maintenance';
   const node = isOtherMember ? ofMember : registered;
-  if (node?.ready !== true || !(isOtherMember || isElsewhere(seen, node))) return undefined;
+  if (node?.ready !== true || !(isOtherMember || runsOnOtherMachine(seen, node))) return undefined;
   return { name: node.name, address: node.internalIps[0] ?? '?' };
 }
 
 /** True if the Node runs on another machine: the file already names new hardware, or has a mistyped MAC or address. */
-function isElsewhere(seen: NodeObservation, node: KubernetesNodeObservation): boolean {
+function runsOnOtherMachine(seen: NodeObservation, node: KubernetesNodeObservation): boolean {
   const { reached } = seen;
   if (reached.kind !== 'unreachable') return reached.kind === 'mistaken' || belongsToOtherMachine(seen, node);
   return reached.tried.length > 0 && !reached.tried.some((address) => node.internalIps.includes(address));
@@ -165,7 +165,7 @@ function rivalConflict({ spec: { name }, seen }: Evidence, rival: Rival, member?
  * Detects a name that belongs to another machine, as after swapping two names in the file. A drain would then empty the wrong machine.
  * Hostnames reveal this even while Kubernetes is down.
  */
-function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conflict | undefined {
+function nameConflict({ spec: { name }, seen, specs, observation }: Evidence): Conflict | undefined {
   const own = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const runsAs = own?.name ?? hostnameOf(seen);
   if (runsAs === undefined || runsAs === name || !('address' in seen.reached)) return undefined;
@@ -187,7 +187,7 @@ function takenName({ spec: { name }, seen, specs, observation }: Evidence): Conf
 }
 
 /** A changed role is a conflict, since the etcd and disruption rules would use the wrong role. */
-function changedRole({ name, role }: MachineSpec, { facts }: NodeObservation): Conflict | undefined {
+function roleConflict({ name, role }: MachineSpec, { facts }: NodeObservation): Conflict | undefined {
   const type = valueOf(facts.config)?.differences.find(
     (one) => one.document === 'v1alpha1' && one.path === 'machine.type',
   );

@@ -17,9 +17,9 @@ export interface EtcdInventory {
   /** Voters that a working etcd lists, but that were not observed running. */
   readonly missing: readonly EtcdMember[];
   /** Describes the evidence that a live etcd exists, which recovering the observed nodes would not replace. Undefined if there is none. */
-  readonly lives: string | undefined;
+  readonly liveEvidence: string | undefined;
   /** Describes the evidence that any etcd exists, even if it is only data without quorum. Undefined if there is none. */
-  readonly exists: string | undefined;
+  readonly existenceEvidence: string | undefined;
   /** The size of this node's etcd cluster, or 0 if the node is not a member. Includes learners, unlike `votersWith`. */
   membersWith(node: string): number;
   votersWith(node: string): number;
@@ -32,7 +32,7 @@ export function etcdOf(observation: Observation): EtcdInventory {
     return etcd?.kind === 'member' ? [{ node, ...etcd }] : [];
   });
   const voters = members.filter(({ self }) => !self.learner);
-  const lives =
+  const liveEvidence =
     members[0] === undefined ? evidenceOfEtcdElsewhere(observation) : `etcd runs, and ${members[0].node} is a member`;
   const holder = nodes.find(hasEtcd)?.node;
   const listOf = (name: string): readonly EtcdMember[] => members.find(({ node }) => node === name)?.members ?? [];
@@ -42,10 +42,10 @@ export function etcdOf(observation: Observation): EtcdInventory {
     size: Math.max(voters.length, ...members.map((one) => one.members.filter(({ learner }) => !learner).length)),
     voters: voters.map(({ node, healthy }) => ({ node, healthy })),
     missing: listedMembers({ nodes: nodes.filter(isVoter).slice(0, 1) }).filter((one) => !one.learner && !isSeen(one)),
-    lives,
+    liveEvidence,
     membersWith: (node) => listOf(node).length,
     votersWith: (node) => listOf(node).filter(({ learner }) => !learner).length,
-    exists: holder === undefined ? lives : `${holder} has etcd data or membership`,
+    existenceEvidence: holder === undefined ? liveEvidence : `${holder} has etcd data or membership`,
   };
 }
 

@@ -25,13 +25,13 @@ export interface Miswiring {
   readonly hint: string;
 }
 
-export function methodsOf(seen: NodeObservation | undefined): readonly MethodReport[] {
+export function powerMethodReports(seen: NodeObservation | undefined): readonly MethodReport[] {
   return (seen && valueOf(seen.facts.power)?.methods) ?? [];
 }
 
 /** The power state that the node's devices report. Use `whyMiswired` to check that they control this machine. */
 export function reportedPower(seen: NodeObservation | undefined): PowerState {
-  return powerStateOf({ methods: methodsOf(seen) }).state;
+  return powerStateOf({ methods: powerMethodReports(seen) }).state;
 }
 
 /** Undefined unless there is evidence that one of the methods controls another machine. */
@@ -56,7 +56,7 @@ export function refuseMiswired(evidence: PowerEvidence, methods: readonly Method
 
 /** Detects a device that reports "off" for a node that answers. For a plug or PiKVM, nothing else can reveal miswiring. */
 export function whyContradicted(seen: NodeObservation): Miswiring | undefined {
-  const { state, by } = powerStateOf({ methods: methodsOf(seen) });
+  const { state, by } = powerStateOf({ methods: powerMethodReports(seen) });
   if (state !== 'off' || by === undefined || !isAnswering(seen)) return undefined;
   return {
     message: `${METHOD_TITLES[by]} reports ${seen.node} as powered off, but the node answers`,
@@ -85,39 +85,42 @@ export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation
  * the cluster file, else from its Node in Kubernetes.
  */
 function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: ControlledMachine): string | undefined {
-  const uuid = distinct(machine.uuid, whyUuidIsShared);
+  const uuid = uniqueIdentifier(machine.uuid, whyUuidIsShared);
   const macs = (machine.macs ?? []).filter((mac) => whyMacIsShared(mac) === undefined);
   const knownUuid = (one: MachineSpec): string | undefined => {
     const seen = nodeIn(observation, one.name);
-    return distinct((seen && valueOf(seen.facts.identity)?.uuid) ?? one.identity.uuid, whyUuidIsShared);
+    return uniqueIdentifier((seen && valueOf(seen.facts.identity)?.uuid) ?? one.identity.uuid, whyUuidIsShared);
   };
   const ofNode = (one: MachineSpec): string | undefined =>
-    distinct(valueOf(kubernetesNodeOf(one, observation.kubernetes))?.systemUuid, whyUuidIsShared);
+    uniqueIdentifier(valueOf(kubernetesNodeOf(one, observation.kubernetes))?.systemUuid, whyUuidIsShared);
   const hasCard = ({ identity }: MachineSpec): boolean => identity.macs.some((mac) => macs.includes(mac.toLowerCase()));
-  const other = specs.find((one) => one.name !== spec.name && (matches(uuid, knownUuid(one)) || hasCard(one)));
+  const other = specs.find((one) => one.name !== spec.name && (uuidsMatch(uuid, knownUuid(one)) || hasCard(one)));
   if (other !== undefined) return `that of ${other.name}`;
   if (machine.isPinned === true) return undefined;
   const differs = (known: string): string | undefined =>
-    matches(uuid, known) ? undefined : `its UUID is ${uuid}, but ${spec.name} has ${known}`;
+    uuidsMatch(uuid, known) ? undefined : `its UUID is ${uuid}, but ${spec.name} has ${known}`;
   const own = knownUuid(spec);
   if (uuid !== undefined && own !== undefined) return differs(own);
-  const [serial, wanted] = [distinct(machine.serial, whySerialIsShared), spec.identity.serial];
+  const [serial, wanted] = [uniqueIdentifier(machine.serial, whySerialIsShared), spec.identity.serial];
   if (hasCard(spec) || (serial !== undefined && serial === wanted)) return undefined;
   const registered = ofNode(spec);
   if (uuid !== undefined && registered !== undefined) return differs(registered);
   if (serial !== undefined && wanted !== undefined)
     return `its serial number is ${serial}, but ${spec.name} has ${wanted}`;
-  const owner = valueOf(observation.kubernetes)?.nodes.find(({ systemUuid }) => matches(uuid, systemUuid));
+  const owner = valueOf(observation.kubernetes)?.nodes.find(({ systemUuid }) => uuidsMatch(uuid, systemUuid));
   return owner?.ready === true ? `that of the Node ${owner.name}` : undefined;
 }
 
 /** Drops a value that many machines share, since it identifies none. */
-function distinct(value: string | undefined, whyShared: (value: string) => string | undefined): string | undefined {
+function uniqueIdentifier(
+  value: string | undefined,
+  whyShared: (value: string) => string | undefined,
+): string | undefined {
   return value !== undefined && whyShared(value) === undefined ? value : undefined;
 }
 
 /** Compares UUIDs in both byte orders. IPMI sends all sixteen bytes reversed, and BMCs and clients handle that inconsistently. */
-function matches(uuid: string | undefined, other: string | undefined): boolean {
+function uuidsMatch(uuid: string | undefined, other: string | undefined): boolean {
   if (uuid === undefined || other === undefined) return false;
   const digits = (uuid.match(/\w\w/g) ?? []).toReversed().join('');
   const reversed = digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { maintenance, secure, seen } from '../../../test/support/step-table.ts';
 import { read } from '../facts/observation.ts';
-import { fromPublished, published, type PublishedObservation } from './published.ts';
+import { fromPublished, toPublished, type PublishedObservation } from './published.ts';
 
 function alone(name: string) {
   const self = { id: name, hostname: name, learner: false, peerUrls: [] };
@@ -22,8 +22,8 @@ const FIRST_FORM: PublishedObservation = {
 };
 
 test('an observation in the original version 1 format is read without loss, and written with the same keys', () => {
-  const written = published(fromPublished(FIRST_FORM));
+  const written = toPublished(fromPublished(FIRST_FORM));
 
   expect(written).toMatchObject(FIRST_FORM);
-  expect(published(fromPublished(written))).toEqual(written);
+  expect(toPublished(fromPublished(written))).toEqual(written);
 });

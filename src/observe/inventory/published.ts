@@ -12,7 +12,7 @@ export interface PublishedObservation extends Observation {
   readonly separateEtcds?: readonly SeparateEtcd[];
 }
 
-export function published(observation: Observation): PublishedObservation {
+export function toPublished(observation: Observation): PublishedObservation {
   const { nodes, others = [] } = observation;
   const elsewhere = others.flatMap(({ etcd, memberId, placeOf }) =>
     etcd === undefined || etcd.kind === 'none' || (memberId ?? placeOf) !== undefined ? [] : etcd,

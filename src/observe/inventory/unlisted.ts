@@ -25,8 +25,8 @@ type Nodes = Pick<Fleet, 'nodes'>;
 
 export function unlistedMachines(cluster: Nodes, observation: Observation): readonly UnlistedMachine[] {
   // Match etcd members only against control plane addresses: a worker that has a member's address is not that member.
-  const isPlane = namedIn(cluster, observation, controlPlanes(cluster));
-  const isNamed = namedIn(cluster, observation, cluster.nodes);
+  const isPlane = createNodeMatcher(cluster, observation, controlPlanes(cluster));
+  const isNamed = createNodeMatcher(cluster, observation, cluster.nodes);
   const members = listedMembers(observation).filter(
     ({ hostname, peerUrls }) => hostname !== '' && !isPlane(hostname, peerUrls.map(hostOfUrl)),
   );
@@ -44,7 +44,7 @@ export function machineNamed(name: string, cluster: Nodes, observation: Observat
   if (member === undefined && registered === undefined) return undefined;
   const address = registered?.internalIps[0] ?? member?.peerUrls.map(hostOfUrl)[0];
   const answers = member !== undefined && runningMachineOf(member, observation) !== undefined;
-  const isTaken = cluster.nodes.some((node) => answeringAt(observation, node) === address);
+  const isTaken = cluster.nodes.some((node) => reachedAddress(observation, node) === address);
   return {
     name,
     member,
@@ -65,19 +65,19 @@ export function specOfUnlisted({ name, member, address }: UnlistedMachine, { nod
   };
 }
 
-function answeringAt(observation: Observation, { name }: MachineSpec): string | undefined {
+function reachedAddress(observation: Observation, { name }: MachineSpec): string | undefined {
   const reached = nodeIn(observation, name)?.reached;
   return reached?.kind === 'secure' ? reached.address : undefined;
 }
 
 /** Returns a test for whether a machine is in the cluster file. It matches by name or by address, since hostnames may differ from node names. */
-function namedIn(
+function createNodeMatcher(
   { nodes }: Nodes,
   observation: Observation,
   byAddress: readonly MachineSpec[],
 ): (name: string, addresses: readonly string[]) => boolean {
   const names = new Set(nodes.map(({ name }) => name));
-  const places = new Set(byAddress.flatMap((node) => [wantedIp(node), answeringAt(observation, node)]));
+  const places = new Set(byAddress.flatMap((node) => [wantedIp(node), reachedAddress(observation, node)]));
   return (name, addresses) => names.has(name) || addresses.some((address) => places.has(address));
 }
 

@@ -19,12 +19,12 @@ export function classifyVm(spec: MachineSpec, seen: NodeObservation): VmOwnershi
   if (fact.kind === 'unread') return { kind: 'unread', why: fact.why };
   const machine = fact.value;
   if (machine?.kind !== 'there') return { kind: machine === null ? 'none' : 'absent' };
-  const why = whyOther(spec, seen, machine);
+  const why = whyVmIsForeign(spec, seen, machine);
   if (why !== undefined) return { kind: 'other', machine, why };
   return { kind: machine.isOurs && machine.isCopy !== true ? 'managed' : 'adoptable', machine };
 }
 
-function whyOther(
+function whyVmIsForeign(
   { name, identity }: MachineSpec,
   { reached, facts }: NodeObservation,
   machine: FoundMachine,

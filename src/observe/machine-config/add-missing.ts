@@ -39,16 +39,16 @@ interface DocumentPath {
 }
 
 /** Reads the rendered config's value at the current path. */
-type Goal = () => unknown;
+type ReadWantedValue = () => unknown;
 
-function fill({ document, path }: DocumentPath, fragment: Fields, goal: Goal): boolean {
+function fill({ document, path }: DocumentPath, fragment: Fields, goal: ReadWantedValue): boolean {
   let isChanged = false;
   for (const [key, value] of Object.entries(fragment)) {
     const place = { document, path: [...path, key] };
-    const wanted: Goal = () => fieldsOf(goal())[key];
+    const wanted: ReadWantedValue = () => fieldsOf(goal())[key];
     const present = document.getIn(place.path, true);
     if (isAbsent(present)) {
-      document.setIn(place.path, document.createNode(asWanted(value, wanted())));
+      document.setIn(place.path, document.createNode(withWantedValues(value, wanted())));
       isChanged = true;
     } else if (isRecord(value)) isChanged = fill(place, value, wanted) || isChanged;
     else if (Array.isArray(value)) isChanged = extend(place, value, wanted) || isChanged;
@@ -61,7 +61,7 @@ function isAbsent(node: unknown): boolean {
   return node === undefined || node === null || (isScalar(node) && node.value === null);
 }
 
-function extend({ document, path }: DocumentPath, entries: readonly unknown[], goal: Goal): boolean {
+function extend({ document, path }: DocumentPath, entries: readonly unknown[], goal: ReadWantedValue): boolean {
   const list = document.getIn(path, true);
   if (!isSeq(list)) return false;
   const present = new Set(listOf(list.toJS(document)).map(entryKey));
@@ -71,9 +71,11 @@ function extend({ document, path }: DocumentPath, entries: readonly unknown[], g
 }
 
 /** Returns the fragment with each value replaced by the rendered config's value, if there is one. */
-function asWanted(value: unknown, goal: unknown): unknown {
+function withWantedValues(value: unknown, goal: unknown): unknown {
   if (isRecord(value))
-    return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, asWanted(inner, fieldsOf(goal)[key])]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, inner]) => [key, withWantedValues(inner, fieldsOf(goal)[key])]),
+    );
   if (Array.isArray(value)) return value.map((entry) => entryIn(goal, entry));
   return goal ?? value;
 }

@@ -25,15 +25,18 @@ export function markOf(digest: Digest, place: string): string {
 
 /** Serialises the record as ConfigMap data. */
 export function writeApplied({ applied, found }: AppliedRecord): Readonly<Record<string, string>> {
-  return { ...written(applied, KEYS.applied), ...(found.size === 0 ? {} : written(found, KEYS.found)) };
+  return {
+    ...serializeSettings(applied, KEYS.applied),
+    ...(found.size === 0 ? {} : serializeSettings(found, KEYS.found)),
+  };
 }
 
 export function readApplied(data: Readonly<Record<string, string>>): AppliedRecord {
   const isOfFound = (key: string): boolean => key === KEYS.found.all || key.startsWith(KEYS.found.node);
   const entries = Object.entries(data);
   return {
-    applied: readFrom(new Map(entries.filter(([key]) => !isOfFound(key))), KEYS.applied),
-    found: readFrom(new Map(entries.filter(([key]) => isOfFound(key))), KEYS.found),
+    applied: parseSettings(new Map(entries.filter(([key]) => !isOfFound(key))), KEYS.applied),
+    found: parseSettings(new Map(entries.filter(([key]) => isOfFound(key))), KEYS.found),
   };
 }
 
@@ -44,18 +47,18 @@ interface Keys {
   readonly node: string;
 }
 
-function written(settings: AppliedSettings, keys: Keys): Readonly<Record<string, string>> {
+function serializeSettings(settings: AppliedSettings, keys: Keys): Readonly<Record<string, string>> {
   const [first = new Set<string>(), ...others] = settings.values();
   const common = [...first].filter((mark) => others.every((marks) => marks.has(mark)));
   const shared = new Set(common);
   const own = [...settings].map(([node, marks]) => [
     `${keys.node}${node}`,
-    joined([...marks].filter((mark) => !shared.has(mark))),
+    joinMarks([...marks].filter((mark) => !shared.has(mark))),
   ]);
-  return Object.fromEntries([[keys.all, joined(common)], ...own]);
+  return Object.fromEntries([[keys.all, joinMarks(common)], ...own]);
 }
 
-function readFrom(data: ReadonlyMap<string, string>, keys: Keys): AppliedSettings {
+function parseSettings(data: ReadonlyMap<string, string>, keys: Keys): AppliedSettings {
   const common = marksIn(data.get(keys.all) ?? '');
   return new Map(
     [...data]
@@ -64,7 +67,7 @@ function readFrom(data: ReadonlyMap<string, string>, keys: Keys): AppliedSetting
   );
 }
 
-function joined(marks: readonly string[]): string {
+function joinMarks(marks: readonly string[]): string {
   return marks.toSorted().join('');
 }
 

@@ -35,22 +35,22 @@ export interface EphemeralValues {
 /** The running documents, with each ephemeral value replaced by the wanted one. */
 export function withWantedEphemerals(running: Documents, { wanted, ephemeral }: EphemeralValues): Documents {
   // Ignore very short values, which would match unrelated text.
-  const values = ephemeral.filter((value) => value.length >= SHORTEST_EPHEMERAL);
+  const values = ephemeral.filter((value) => value.length >= MIN_EPHEMERAL_LENGTH);
   if (values.length === 0) return running;
   const others = parseConfig(wanted);
-  return new Map([...running].map(([name, document]) => [name, settledValue(document, others.get(name), values)]));
+  return new Map([...running].map(([name, document]) => [name, replaceEphemerals(document, others.get(name), values)]));
 }
 
-const SHORTEST_EPHEMERAL = 8;
+const MIN_EPHEMERAL_LENGTH = 8;
 
-function settledValue(running: unknown, wanted: unknown, values: readonly string[]): unknown {
+function replaceEphemerals(running: unknown, wanted: unknown, values: readonly string[]): unknown {
   if (typeof running === 'string' && typeof wanted === 'string')
     return values.some((value) => differsOnlyIn(value, running, wanted)) ? wanted : running;
   if (Array.isArray(running) && Array.isArray(wanted))
-    return running.map((item, index) => settledValue(item, wanted[index], values));
+    return running.map((item, index) => replaceEphemerals(item, wanted[index], values));
   if (!isRecord(running) || !isRecord(wanted)) return running;
   return Object.fromEntries(
-    Object.entries(running).map(([key, inner]) => [key, settledValue(inner, wanted[key], values)]),
+    Object.entries(running).map(([key, inner]) => [key, replaceEphemerals(inner, wanted[key], values)]),
   );
 }
 
@@ -77,14 +77,14 @@ function nextPart(text: string, part: string, isLast: boolean): number {
 /** Parses a config into documents, keyed by `documentName`. etcd's documents become `cluster.etcd` fields, so both forms compare as equal. */
 export function parseConfig(config: string): Documents {
   const values = configValues(config);
-  if (values === undefined) throw notYaml(config);
+  if (values === undefined) throw invalidYamlError(config);
   const result = new Map<string, unknown>();
   for (const value of etcdAsFields(values)) result.set(nameOf(fieldsOf(value), result), value);
   return result;
 }
 
 /** Reports only the error's position, since the config contains secrets. */
-function notYaml(config: string): IchorError {
+function invalidYamlError(config: string): IchorError {
   const [problem] = parseAllDocuments(config).flatMap(({ errors }) => errors);
   const where = problem === undefined ? '' : ` (line ${problem.linePos?.[0].line ?? '?'}: ${problem.code})`;
   return new IchorError('failed', `a machine config is not YAML${where}`);

@@ -296,20 +296,20 @@ function difference(place: SettingPath, change: ConfigDifference['change'], [fro
     document,
     path: path.join('.').replaceAll('.[', '['),
     change,
-    ...(change === 'added' ? {} : { from: shown(keys, from) }),
-    ...(change === 'removed' ? {} : { to: shown(keys, to) }),
+    ...(change === 'added' ? {} : { from: displayValue(keys, from) }),
+    ...(change === 'removed' ? {} : { to: displayValue(keys, to) }),
     place: settingId(document, steps),
   };
 }
 
 /** Formats a value for display. Maps and lists are summarised, unless they are simple and cannot contain a secret. */
-function shown(keys: readonly string[], value: unknown): string {
+function displayValue(keys: readonly string[], value: unknown): string {
   if (keys.includes('inlineManifests') && typeof value === 'object') return manifestNames(value);
   if (Array.isArray(value))
     return value.every((item) => typeof item === 'string' && mayShow(keys, item))
       ? JSON.stringify(value)
       : `(list of ${value.length})`;
-  if (isRecord(value)) return shownMap(keys, Object.entries(value));
+  if (isRecord(value)) return displayMap(keys, Object.entries(value));
   const text = String(value);
   return mayShow(keys, text) ? text : SECRET;
 }
@@ -320,7 +320,7 @@ function manifestNames(value: unknown): string {
   return names.join(', ');
 }
 
-function shownMap(keys: readonly string[], entries: readonly (readonly [string, unknown])[]): string {
+function displayMap(keys: readonly string[], entries: readonly (readonly [string, unknown])[]): string {
   const isShort = entries.length <= 3;
   const mayBeShown = entries.every(
     ([key, value]) => (typeof value !== 'object' || value === null) && mayShow([...keys, key], String(value)),
@@ -335,7 +335,7 @@ export function settingId(document: string, steps: readonly string[]): string {
 }
 
 /** Splits a setting id into its document name and path segments. */
-export function stepsOf(place: string): readonly string[] {
+export function splitSettingId(place: string): readonly string[] {
   const steps: unknown = JSON.parse(place);
   return Array.isArray(steps) ? steps.map(String) : [];
 }

@@ -3,23 +3,25 @@
  * those fields, and so tells whether the file had the setting.
  */
 import { migrateConfig } from '../../talos/migrate/migrate.ts';
-import { settingIdsIn, stepsOf, type ConfigDifference } from './diff.ts';
+import { settingIdsIn, splitSettingId, type ConfigDifference } from './diff.ts';
 import { TO_DOCUMENTS } from './kubelet-form.ts';
 
 export type FormerPlaces = (difference: Pick<ConfigDifference, 'document' | 'path'>) => readonly string[];
 
 export function formerPlacesIn(running: string): FormerPlaces {
   const { changes } = migrateConfig(running, TO_DOCUMENTS);
-  const places = settingIdsIn(running).map((place) => ({ place, steps: stepsOf(place) }));
+  const places = settingIdsIn(running).map((place) => ({ place, steps: splitSettingId(place) }));
   return ({ document, path }) => {
     const fields = changes.flatMap((change) =>
       change.documents.includes(document.replace('/', ' ')) ? `v1alpha1.${change.path}.` : [],
     );
     const moved = places.filter(({ steps }) => fields.some((field) => `${steps.join('.')}.`.startsWith(field)));
     const name = document.slice(document.indexOf('/') + 1);
-    const named = narrowed(moved, ({ steps }) => steps.some((step) => step === name || step.endsWith(`="${name}"]`)));
+    const named = matchingOrAll(moved, ({ steps }) =>
+      steps.some((step) => step === name || step.endsWith(`="${name}"]`)),
+    );
     const key = `.${path.replace(/\[.*/, '')}`;
-    return narrowed(named, ({ steps }) => key.endsWith(`.${lastKey(steps)}`)).map(({ place }) => place);
+    return matchingOrAll(named, ({ steps }) => key.endsWith(`.${lastKey(steps)}`)).map(({ place }) => place);
   };
 }
 
@@ -27,7 +29,7 @@ export function formerPlacesIn(running: string): FormerPlaces {
  * Returns the matching items, or all items if none match. Migrated keys usually keep their names. For a renamed key, every setting that moved
  * into the document is a candidate.
  */
-function narrowed<T>(all: readonly T[], fits: (one: T) => boolean): readonly T[] {
+function matchingOrAll<T>(all: readonly T[], fits: (one: T) => boolean): readonly T[] {
   return all.some(fits) ? all.filter(fits) : all;
 }
 

@@ -43,14 +43,14 @@ function hasNoProxy(config: string): boolean {
 }
 
 /** Fields ignored since Talos 1.12: Kubernetes dropped pod security policies in 1.25, and the two API checks are always on. */
-const UNREAD = [
+const IGNORED_FIELDS = [
   'cluster.apiServer.disablePodSecurityPolicy',
   'machine.features.rbac',
   'machine.features.apidCheckExtKeyUsage',
 ];
 
 export function isIgnoredByTalos({ document, path }: Difference, talos: string): boolean {
-  return document === 'v1alpha1' && UNREAD.includes(path) && isAtLeastMinor(talos, '1.12');
+  return document === 'v1alpha1' && IGNORED_FIELDS.includes(path) && isAtLeastMinor(talos, '1.12');
 }
 
 function isInstallerChange({ document, path }: Difference): boolean {

@@ -12,7 +12,7 @@ import type { WantedConfig } from './wanted-config.ts';
  * some 1.14 documents, or if a patch in the cluster file is a 1.14 document.
  */
 export function inWantedFormat(wanted: WantedConfig, running: string): string {
-  return needsRewriting(wanted, (kind) => hasKind(running, kind)) ? rewritten(wanted, running) : running;
+  return needsRewriting(wanted, (kind) => hasKind(running, kind)) ? rewriteAsDocuments(wanted, running) : running;
 }
 
 /** True if the running config must be converted to the documents of Talos 1.14. `runs` tests whether it has a document of a given kind. */
@@ -28,7 +28,7 @@ export function needsRewriting({ config, older }: WantedConfig, runs: (kind: str
 export function rewrittenIfOlder(wanted: WantedConfig, running: string): string | undefined {
   const isOlder = hasKind(wanted.config, 'KubeClusterConfig') && !hasKind(running, 'KubeClusterConfig');
   try {
-    return isOlder ? rewritten(wanted, running) : undefined;
+    return isOlder ? rewriteAsDocuments(wanted, running) : undefined;
   } catch (reason) {
     // Ignore a failed conversion here. A plan against the live cluster reports the error once an edit needs the conversion.
     if (reason instanceof IchorError) return undefined;
@@ -36,7 +36,7 @@ export function rewrittenIfOlder(wanted: WantedConfig, running: string): string 
   }
 }
 
-function rewritten({ config }: WantedConfig, running: string): string {
+function rewriteAsDocuments({ config }: WantedConfig, running: string): string {
   // Do not migrate fields that the cluster file still has in the legacy format, or they would end up in both forms. The same holds for the
   // kubelet's fields if the file deletes KubeletConfig.
   const kept = migrateConfig(config, TO_DOCUMENTS).changes.map(({ path }) => path);

@@ -33,11 +33,11 @@ const SECRET_WORDS = new Set([
 const SECRET_PATTERN = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Za-z])[A-Za-z0-9+/_=-]{40,}/;
 /** A URL with a user or a query (`https://me:password@proxy`, `?jointoken=`), or an argument such as `--admin-password=`. */
 const SECRET_PARTS = /:\/\/(?:[^/\s]*@|\S*\?)|--[\w-]*(?:password|token|secret)[\w-]*=/;
-const LONGEST_SHOWN = 160;
+const MAX_SHOWN_LENGTH = 160;
 
 /** `path` holds the keys from the document root, without list indexes. */
 export function mayShow(path: readonly string[], value: string): boolean {
-  if (value.length > LONGEST_SHOWN || value.includes('\n')) return false;
+  if (value.length > MAX_SHOWN_LENGTH || value.includes('\n')) return false;
   // The names of feature gates have words such as `containers` and `token` in them.
   if (path.at(-2) === 'featureGates' && /^(true|false)$/.test(value)) return true;
   if (path.some((key) => wordsOf(key).some((word) => SECRET_WORDS.has(word)))) return false;

@@ -12,23 +12,23 @@ export function redactedConfig(config: string): string {
   return [...parseConfig(config)]
     .map(([name, value]) => {
       const hidden = unknown.flatMap(({ document, path }) => (document === name ? path : []));
-      return `${JSON.stringify(redacted([], value, hidden))}\n`;
+      return `${JSON.stringify(redactValue([], value, hidden))}\n`;
     })
     .join('---\n');
 }
 
 export function redactedDocument(document: Fields): Fields {
-  return fieldsOf(redacted([], document, []));
+  return fieldsOf(redactValue([], document, []));
 }
 
 const IDENTITY = ['apiVersion', 'kind', 'name'];
 
 /** Redacts possible secrets in a value, recursively. `hidden` lists the paths of settings that Ichor does not know, which are redacted too. */
-function redacted(keys: readonly string[], value: unknown, hidden: readonly string[]): unknown {
-  if (Array.isArray(value)) return value.map((item) => redacted(keys, item, hidden));
+function redactValue(keys: readonly string[], value: unknown, hidden: readonly string[]): unknown {
+  if (Array.isArray(value)) return value.map((item) => redactValue(keys, item, hidden));
   if (isRecord(value))
     return Object.fromEntries(
-      Object.entries(value).map(([key, inner]) => [key, redacted([...keys, key], inner, hidden)]),
+      Object.entries(value).map(([key, inner]) => [key, redactValue([...keys, key], inner, hidden)]),
     );
   if (value === null || typeof value === 'boolean') return value;
   const path = keys.join('.');

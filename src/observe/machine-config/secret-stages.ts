@@ -31,10 +31,10 @@ interface Slot {
   accepts?(document: unknown, secret: SecretValue): boolean;
   /** The CAs or public keys, in PEM, that the document trusts beside the one it uses. */
   trusts?(document: unknown): readonly string[];
-  edits(document: unknown, roles: Roles): readonly Edit[];
+  edits(document: unknown, roles: SecretRoles): readonly Edit[];
 }
 
-interface Roles {
+interface SecretRoles {
   readonly used: SecretValue;
   readonly other: SecretValue;
   readonly acceptsOther: boolean;
@@ -142,7 +142,7 @@ function certificateOf({ crt = '' }: SecretValue): string {
   return decodePem(crt);
 }
 
-function filledText(document: unknown, ...path: Path): string | undefined {
+function nonEmptyTextAt(document: unknown, ...path: Path): string | undefined {
   const text = textAt(document, ...path);
   return text === '' ? undefined : text;
 }
@@ -150,7 +150,7 @@ function filledText(document: unknown, ...path: Path): string | undefined {
 /** Removes both secrets from `list`, then adds `other` back if it is accepted. */
 function acceptedList<Item>(
   list: readonly Item[],
-  { used, other, acceptsOther, dropped }: Roles,
+  { used, other, acceptsOther, dropped }: SecretRoles,
   form: { is(item: Item, secret: SecretValue): boolean; of(secret: SecretValue): Item; pem?(item: Item): string },
 ): readonly Item[] {
   const isDropped = (item: Item): boolean => dropped.some((pem) => pem === form.pem?.(item));
@@ -164,7 +164,7 @@ function plainField(path: Path, kind?: string): Slot {
   return {
     ...(kind !== undefined && { kind }),
     uses(document, { key }) {
-      const text = filledText(document, ...path);
+      const text = nonEmptyTextAt(document, ...path);
       return text === undefined ? undefined : text === key;
     },
     edits: (_, { used }) => [[path, used.key]],
@@ -176,7 +176,7 @@ function keyField(path: Path): Slot {
   return {
     ...plainField(path),
     uses(document, { key }) {
-      const text = filledText(document, ...path);
+      const text = nonEmptyTextAt(document, ...path);
       return text === undefined ? undefined : isSamePem(decodePem(text), decodePem(key));
     },
   };
@@ -192,13 +192,18 @@ const ENCODED = {
 function caField(path: Path, accepted?: Path): Slot {
   return {
     uses: (document, secret) =>
-      filledText(document, ...path, 'crt') === undefined ? undefined : ENCODED.is(valueAt(document, ...path), secret),
+      nonEmptyTextAt(document, ...path, 'crt') === undefined
+        ? undefined
+        : ENCODED.is(valueAt(document, ...path), secret),
     ...(accepted !== undefined && {
       accepts: (document, secret) => listAt(document, ...accepted).some((item) => ENCODED.is(item, secret)),
       trusts: (document) => listAt(document, ...accepted).map(ENCODED.pem),
     }),
     edits: (document, roles) => [
-      [path, { crt: roles.used.crt, key: filledText(document, ...path, 'key') === undefined ? '' : roles.used.key }],
+      [
+        path,
+        { crt: roles.used.crt, key: nonEmptyTextAt(document, ...path, 'key') === undefined ? '' : roles.used.key },
+      ],
       ...(accepted === undefined
         ? []
         : [[accepted, acceptedList(listAt(document, ...accepted), roles, ENCODED)] as const]),
@@ -218,14 +223,14 @@ function caDocument(kind: string): Slot {
   return {
     kind,
     uses(document, secret) {
-      const first = filledText(document, 'issuingCA', 'cert') ?? accepted(document)[0];
+      const first = nonEmptyTextAt(document, 'issuingCA', 'cert') ?? accepted(document)[0];
       return first === undefined ? undefined : CERTIFICATE.is(first, secret);
     },
     accepts: (document, secret) => accepted(document).some((item) => CERTIFICATE.is(item, secret)),
-    trusts: (document) => accepted(document).slice(filledText(document, 'issuingCA', 'cert') === undefined ? 1 : 0),
+    trusts: (document) => accepted(document).slice(nonEmptyTextAt(document, 'issuingCA', 'cert') === undefined ? 1 : 0),
     edits(document, roles) {
       const [cert, others] = [certificateOf(roles.used), acceptedList(accepted(document), roles, CERTIFICATE)];
-      if (filledText(document, 'issuingCA', 'cert') === undefined) return [[['acceptedCAs'], [cert, ...others]]];
+      if (nonEmptyTextAt(document, 'issuingCA', 'cert') === undefined) return [[['acceptedCAs'], [cert, ...others]]];
       return [
         [['issuingCA'], { cert, key: decodePem(roles.used.key) }],
         [['acceptedCAs'], others],

@@ -9,7 +9,7 @@ import { configValues } from '../../talos/config-values.ts';
 import { encodeDocumentsFor } from '../../talos/documents-text.ts';
 import { documentsFor } from '../../talos/generate/generate.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { settingIdsIn, settingDifferences, stepsOf } from './diff.ts';
+import { settingIdsIn, settingDifferences, splitSettingId } from './diff.ts';
 
 /** Whether the wanted config has a setting only as a Talos default. */
 export type IsDefault = (place: string) => boolean;
@@ -28,14 +28,14 @@ export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
 
 function compareWith(node: NodeSpec, configs: readonly string[], wanted: string): IsDefault {
   // Only the individual settings in a patch count as requested, not the whole document.
-  const asked = placesInPatches(node)
-    .map(stepsOf)
+  const patchedPaths = placesInPatches(node)
+    .map(splitSettingId)
     .filter((steps) => steps.length > 1);
-  const own = configs.map((plain) => settingDifferences(plain, wanted).map(({ place }) => stepsOf(place)));
+  const own = configs.map((plain) => settingDifferences(plain, wanted).map(({ place }) => splitSettingId(place)));
   return (place) => {
-    const steps = stepsOf(place);
+    const steps = splitSettingId(place);
     const touches = (other: readonly string[]): boolean => isWithin(steps, other) || isWithin(other, steps);
-    return !asked.some(touches) && own.some((places) => !places.some(touches));
+    return !patchedPaths.some(touches) && own.some((places) => !places.some(touches));
   };
 }
 

@@ -29,7 +29,7 @@ const SOURCE = 'the earlier revision of the file';
 export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFile): Observation {
   const members = controlPlanes(cluster).map(memberOf);
   const seen = cluster.nodes.map((node) =>
-    running(node, {
+    runningNodeObservation(node, {
       members,
       config: configs.get(node.name)?.config ?? '',
       image: images.get(node.name),
@@ -46,7 +46,7 @@ interface SyntheticNodeInput {
   readonly config: string;
 }
 
-function running(node: NodeSpec, { members, image, config }: SyntheticNodeInput): NodeObservation {
+function runningNodeObservation(node: NodeSpec, { members, image, config }: SyntheticNodeInput): NodeObservation {
   const address = wantedIp(node) ?? '';
   const self = members.find(({ hostname }) => hostname === node.name);
   return {
@@ -91,7 +91,7 @@ function argumentsOf(args: readonly string[] = []): KernelArguments {
   return { commandLine: shown, ofSchematic: shown };
 }
 
-type Sized = Pick<DeclaredVolume, 'id' | 'isEncrypted'> & Partial<DeclaredVolume>;
+type VolumeInput = Pick<DeclaredVolume, 'id' | 'isEncrypted'> & Partial<DeclaredVolume>;
 
 /** Every node has EPHEMERAL, even if its config does not declare it. */
 function volumesOf(config: string): readonly ObservedVolume[] {
@@ -100,7 +100,7 @@ function volumesOf(config: string): readonly ObservedVolume[] {
   return isNamed ? declared : [...declared, volumeOf({ id: 'EPHEMERAL', isEncrypted: false })];
 }
 
-function volumeOf({ id, isEncrypted, filesystem, maxSizeBytes, minSizeBytes }: Sized): ObservedVolume {
+function volumeOf({ id, isEncrypted, filesystem, maxSizeBytes, minSizeBytes }: VolumeInput): ObservedVolume {
   const sizeBytes = maxSizeBytes ?? minSizeBytes;
   return {
     id,

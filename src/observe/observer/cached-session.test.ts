@@ -2,7 +2,7 @@ import { Code, ConnectError } from '@connectrpc/connect';
 import { expect, test } from 'vitest';
 import { sessionOver } from '../../../test/support/router-session.ts';
 import { State } from '../../gen/proto/cosi/state_pb.ts';
-import { readOnce } from './cached-session.ts';
+import { withReadCache } from './cached-session.ts';
 
 test('each resource is requested once per observation, and failures are cached too', async () => {
   const calls: string[] = [];
@@ -19,7 +19,7 @@ test('each resource is requested once per observation, and failures are cached t
       },
     }),
   );
-  const look = readOnce(session);
+  const look = withReadCache(session);
   const key = { namespace: 'runtime', type: 'A', id: 'x' };
   const refused = { namespace: 'runtime', type: 'Refused', id: 'x' };
 

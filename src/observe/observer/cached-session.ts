@@ -5,7 +5,7 @@ import type { TalosVersion } from '../../talos-api/port-node.ts';
 import type { Resource } from '../../talos-api/resource.ts';
 
 /** Wraps a session to cache its answers, including failures. All callers must pass the same options, since later calls' options are ignored. */
-export function readOnce(session: TalosNodeSession): TalosNodeSession {
+export function withReadCache(session: TalosNodeSession): TalosNodeSession {
   const got = new Map<string, Promise<Resource | undefined>>();
   const listed = new Map<string, Promise<readonly Resource[]>>();
   let services: Promise<readonly ServiceInfo[]> | undefined;

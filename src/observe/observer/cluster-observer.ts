@@ -38,7 +38,7 @@ import { withOwnSignal } from './child-signal.ts';
 import type { NodeConnection, OpenConnection } from '../discovery/node-connection.ts';
 import { NodeSessions, type NodeSessionsOptions } from '../discovery/node-sessions.ts';
 import { ALL_FACTS, factsUnread, NOT_ASKED, readFacts } from './node-facts.ts';
-import { readOnce } from './cached-session.ts';
+import { withReadCache } from './cached-session.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { CLOCKS_APART } from '../discovery/connect.ts';
@@ -84,7 +84,7 @@ export function createObserver(deps: ObserverDeps): LiveObserver {
     reach,
     kubernetes,
     observe: (request, signal) => observe(reader, request, signal),
-    justRead: (node) => recentReads.takeWhole(node),
+    justRead: (node) => recentReads.takeFullRead(node),
     follow: (nodes) => follow(reach, watch, nodes),
     close() {
       watch.close();
@@ -315,13 +315,13 @@ async function probePorts(
 
 /** Reads the facts, and keeps the caching connection for callers that need more right afterwards. */
 async function readAndCache(visit: NodeReadContext, connection: OpenConnection): Promise<NodeObservation> {
-  const remembering = { ...connection, session: readOnce(connection.session) };
+  const remembering = { ...connection, session: withReadCache(connection.session) };
   const seen = await readThrough(visit, remembering);
   const { facts } = visit.request;
   if (connection.reached.kind === 'secure')
     visit.reader.recentReads.keep(visit.spec.name, {
       connection: remembering,
-      isWhole: facts.length === ALL_FACTS.length,
+      isFullRead: facts.length === ALL_FACTS.length,
     });
   return seen;
 }

@@ -28,7 +28,7 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
     const nodes = seen.nodes.map((node) => {
       const wasSent = ({ place, isDefault }: PlacedDifference): boolean =>
         isDefault !== true && !isRecorded(node) && sent.has(sentSettingKey(node.node, place.slice(0, MARK_DIGITS)));
-      if (known === undefined && !prunes) return undecided(node, wasSent);
+      if (known === undefined && !prunes) return markUndecidedSettings(node, wasSent);
       const recorded = settingProvenance(node, known?.record);
       const history = (difference: PlacedDifference): SettingProvenance =>
         wasSent(difference) ? REMOVABLE : recorded(difference);
@@ -38,11 +38,18 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
   };
 }
 
-function undecided(node: NodeObservation, wasSent: (difference: PlacedDifference) => boolean): NodeObservation {
+function markUndecidedSettings(
+  node: NodeObservation,
+  wasSent: (difference: PlacedDifference) => boolean,
+): NodeObservation {
   const { config } = node.facts;
   if (config.kind === 'unread') return node;
   const differences = config.value.differences.map((one) =>
-    !isUnasked(one) ? one : wasSent(one) ? withProvenance(one, REMOVABLE) : { ...one, isUndecided: true as const },
+    !isUnrequestedChange(one)
+      ? one
+      : wasSent(one)
+        ? withProvenance(one, REMOVABLE)
+        : { ...one, isUndecided: true as const },
   );
   return { ...node, facts: { ...node.facts, config: read({ ...config.value, differences }, config.source) } };
 }
@@ -94,11 +101,11 @@ export async function readRecord(
 
 function hasExtraSettings({ facts }: NodeObservation): boolean {
   const config = valueOf(facts.config);
-  return config?.differences.some(isUnasked) === true || config?.unwantedStored !== undefined;
+  return config?.differences.some(isUnrequestedChange) === true || config?.unwantedStored !== undefined;
 }
 
 /** True for a difference that the cluster file does not ask for. */
-export function isUnasked(difference: ConfigDifference): difference is PlacedDifference {
+export function isUnrequestedChange(difference: ConfigDifference): difference is PlacedDifference {
   return difference.place !== undefined && (difference.change === 'removed' || difference.isDefault === true);
 }
 
@@ -127,7 +134,7 @@ function withMarks(
     'address' in seen.reached ? seen.reached.address : undefined,
   );
   const differences = config.value.differences.map((difference) =>
-    isUnasked(difference)
+    isUnrequestedChange(difference)
       ? withProvenance(difference, replaced.includes(difference) ? REMOVABLE : history(difference))
       : difference,
   );

@@ -8,7 +8,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubeletObservation } from '../facts/observation.ts';
 import type { NodeSessions } from '../discovery/node-sessions.ts';
 import type { KubernetesReader } from '../facts/kubernetes.ts';
-import { startOf } from '../facts/service-start.ts';
+import { serviceStartTime } from '../facts/service-start.ts';
 
 /** The directory of the kubelet's client certificates. Each rotation adds a `kubelet-client-<time>.pem` (client-go util/certificate). */
 const PKI = '/var/lib/kubelet/pki';
@@ -38,12 +38,12 @@ export class KubeletReader {
     const now = monotonic(this.#deps.clock);
     const latest = this.#latest.get(node);
     if (latest !== undefined && now - latest.at < FRESH_MS) return latest.answer;
-    const answer = this.#readAnew(node, signal);
+    const answer = this.#readUncached(node, signal);
     this.#latest.set(node, { at: now, answer });
     return answer;
   }
 
-  async #readAnew(node: string, signal: AbortSignal): Promise<Fact<KubeletObservation>> {
+  async #readUncached(node: string, signal: AbortSignal): Promise<Fact<KubeletObservation>> {
     const { reach, kubernetes } = this.#deps;
     try {
       const connection = await reach.reach(node, 'quick', signal);
@@ -65,7 +65,7 @@ export class KubeletReader {
 
 async function askKubelet(session: TalosNodeSession, options: CallOptions): Promise<KubeletObservation | undefined> {
   const service = (await session.serviceList(options)).find(({ id }) => id === 'kubelet');
-  const startedAt = service === undefined ? undefined : startOf(service);
+  const startedAt = service === undefined ? undefined : serviceStartTime(service);
   if (startedAt === undefined) return undefined;
   const files = (await session.listFiles(PKI, options)) ?? [];
   const signed = files.filter(({ path }) => CLIENT_CERTIFICATE.test(path)).map(({ modifiedMs }) => modifiedMs);

@@ -1,7 +1,7 @@
 /** Reads the facts of one reachable machine in parallel. A failed read is not an error: the fact is marked unread, with the reason. */
-import { comparedVersion } from '../../catalog/builds.ts';
+import { comparableVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { areOpen } from '../probes/gate.ts';
+import { areGatesOpen } from '../probes/gate.ts';
 import { createNodeReader } from '../probes/node-reader.ts';
 import { createMemo } from '../../base/once.ts';
 import type { CallOptions, ServiceInfo } from '../../talos-api/port.ts';
@@ -43,7 +43,7 @@ import { ineffectiveFact } from '../facts/ineffective.ts';
 
 export const NOT_ASKED = 'not asked for';
 
-export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChanges' | 'bundle'> {
+export interface FactsRequest extends Pick<FactSource, 'askApiServer' | 'secretChanges' | 'bundle'> {
   readonly node: MachineSpec;
   /** A connection with a caching session, since several facts come from the same answers. */
   readonly connection: NodeConnection & { readonly kind: 'open' };
@@ -54,7 +54,7 @@ export interface Reading extends Pick<FactSource, 'askApiServer' | 'secretChange
   readonly wanted: readonly FactName[];
 }
 
-export async function readFacts(reading: Reading): Promise<NodeFacts> {
+export async function readFacts(reading: FactsRequest): Promise<NodeFacts> {
   const facts = { ...factsUnread(NOT_ASKED) };
   const { connection } = reading;
   const source: Source = { ...reading, session: connection.session, mode: connection.reached.kind };
@@ -66,7 +66,7 @@ export async function readFacts(reading: Reading): Promise<NodeFacts> {
 export function factsUnread(why: string): NodeFacts {
   return unreadBy(why, () => {
     const facts = Object.fromEntries(ALL_FACTS.map((name) => [name, unread<never>(why)]));
-    if (!isWhole(facts)) throw new Error('a fact has no reader');
+    if (!hasAllFacts(facts)) throw new Error('a fact has no reader');
     return Object.freeze(facts);
   });
 }
@@ -74,7 +74,7 @@ export function factsUnread(why: string): NodeFacts {
 /** Caches the result of `factsUnread` for each reason, since every observation of a node starts with all facts unread. */
 const unreadBy = createMemo<NodeFacts>(64);
 
-type Source = Reading & FactSource;
+type Source = FactsRequest & FactSource;
 type Reader<Name extends FactName> = (source: Source) => Promise<Fact<FactValues[Name]>>;
 
 /** A placeholder for facts with other sources, which `cluster-observer.ts` reads. */
@@ -85,19 +85,23 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   identity: async ({ connection }) => read(connection.identity, 'LinkStatuses, SystemInformations'),
   talos: async ({ connection: { session, links, talos }, options }) =>
     links !== undefined && talos !== undefined
-      ? read(comparedVersion(talos), 'Versions')
+      ? read(comparableVersion(talos), 'Versions')
       : read(await readTalosVersion(session, options), 'Version'),
   stage: async ({ connection, options }) =>
-    present(await readStage(connection.session, connection, options), 'MachineStatuses', 'the node has no status yet'),
+    factIfDefined(
+      await readStage(connection.session, connection, options),
+      'MachineStatuses',
+      'the node has no status yet',
+    ),
   schematic: async ({ connection, options }) => {
     const { schematic } = await readExtensions(connection.session, options);
-    return present(schematic, 'ExtensionStatuses', 'its image was not made by an Image Factory');
+    return factIfDefined(schematic, 'ExtensionStatuses', 'its image was not made by an Image Factory');
   },
   extensions: async ({ connection, options }) =>
     read((await readExtensions(connection.session, options)).extensions, 'ExtensionStatuses'),
   kernelArgs: async ({ connection: { session }, options }) => {
     const args = await readKernelArgs(session, options);
-    return present(
+    return factIfDefined(
       args,
       'KernelCmdlines, ExtensionStatuses',
       'this Talos version does not report its kernel arguments',
@@ -144,7 +148,7 @@ function isFactName(name: string): name is FactName {
   return Object.hasOwn(READERS, name);
 }
 
-function isWhole(facts: Partial<NodeFacts>): facts is NodeFacts {
+function hasAllFacts(facts: Partial<NodeFacts>): facts is NodeFacts {
   return ALL_FACTS.every((name) => facts[name] !== undefined);
 }
 
@@ -160,7 +164,7 @@ async function readInto<Name extends FactName>(
   }
 }
 
-async function configFact(reading: Reading): Promise<NodeFacts['config']> {
+async function configFact(reading: FactsRequest): Promise<NodeFacts['config']> {
   const { connection, wantedConfig, digest, options } = reading;
   if (connection.reached.kind === 'maintenance') return unread('it is in maintenance and has no config');
   if (wantedConfig === undefined) return unread('its config was not rendered');
@@ -168,7 +172,7 @@ async function configFact(reading: Reading): Promise<NodeFacts['config']> {
   const links = async (): Promise<readonly ObservedLink[]> =>
     connection.links ?? (await readLinks(connection.session, options));
   const reader = createNodeReader(connection.session, options.signal ?? new AbortController().signal);
-  const isOpen = (): Promise<boolean> => areOpen(wantedConfig.gates ?? [], reader);
+  const isOpen = (): Promise<boolean> => areGatesOpen(wantedConfig.gates ?? [], reader);
   const config = await readConfig(
     connection.session,
     {
@@ -182,10 +186,10 @@ async function configFact(reading: Reading): Promise<NodeFacts['config']> {
     },
     options,
   );
-  return present(config, 'MachineConfigs', 'it has no active config');
+  return factIfDefined(config, 'MachineConfigs', 'it has no active config');
 }
 
-async function etcdFact(reading: Reading): Promise<NodeFacts['etcd']> {
+async function etcdFact(reading: FactsRequest): Promise<NodeFacts['etcd']> {
   const { connection, node, options } = reading;
   const isPlane = node.role === 'controlplane';
   if (connection.reached.kind === 'maintenance')
@@ -205,6 +209,6 @@ function serviceOf(service: ServiceInfo): ServiceObservation {
   };
 }
 
-function present<T>(value: T | undefined, source: string, why: string): Fact<T> {
+function factIfDefined<T>(value: T | undefined, source: string, why: string): Fact<T> {
   return value === undefined ? unread(why) : read(value, source);
 }

@@ -12,7 +12,7 @@ import type { MachineSpec } from '../facts/machine-spec.ts';
 const MACHINE_STATUS = keyOf(machineStatusKind, 'machine');
 const ETCD_SERVICE = keyOf(serviceKind, 'etcd');
 
-function keyOf({ namespace, type }: ResourceQuery, id: string): Followable {
+function keyOf({ namespace, type }: ResourceQuery, id: string): WatchedResource {
   return { namespace, type, id };
 }
 
@@ -26,7 +26,7 @@ export interface NodeWatchDeps {
 }
 
 /** The streams of one node, shared by all listeners. */
-interface Followed {
+interface NodeStreams {
   readonly session: TalosNodeSession;
   readonly startedAt: number;
   readonly stop: AbortController;
@@ -37,11 +37,11 @@ interface Followed {
 /** If a node's streams end immediately, fall back to polling for this long. */
 const SHORT_LIVED_MS = 5_000;
 
-type Followable = ResourceQuery & { readonly id: string };
+type WatchedResource = ResourceQuery & { readonly id: string };
 
 export class NodeWatch {
   readonly #deps: NodeWatchDeps;
-  readonly #followed = new Map<string, Followed>();
+  readonly #streamsByNode = new Map<string, NodeStreams>();
   readonly #notBefore = new Map<string, number>();
   readonly #waiting = new Map<string, Set<() => void>>();
   #isClosed = false;
@@ -53,14 +53,14 @@ export class NodeWatch {
   /** Starts watching the node, if possible. Returns whether every change of its stage will be reported from now on. */
   follow(node: MachineSpec): boolean {
     const session = this.#isClosed ? undefined : this.#deps.sessionOf(node.name);
-    const before = this.#followed.get(node.name);
+    const before = this.#streamsByNode.get(node.name);
     if (before?.session === session && before !== undefined) return before.isStreaming;
     before?.stop.abort(REPLACED);
-    this.#followed.delete(node.name);
+    this.#streamsByNode.delete(node.name);
     const startedAt = monotonic(this.#deps.clock);
     if (session === undefined || startedAt < (this.#notBefore.get(node.name) ?? 0)) return false;
-    const followed: Followed = { session, startedAt, stop: new AbortController(), isStreaming: false };
-    this.#followed.set(node.name, followed);
+    const followed: NodeStreams = { session, startedAt, stop: new AbortController(), isStreaming: false };
+    this.#streamsByNode.set(node.name, followed);
     void this.#listen(node, followed);
     return false;
   }
@@ -74,11 +74,11 @@ export class NodeWatch {
 
   close(): void {
     this.#isClosed = true;
-    for (const followed of this.#followed.values()) followed.stop.abort(REPLACED);
-    this.#followed.clear();
+    for (const followed of this.#streamsByNode.values()) followed.stop.abort(REPLACED);
+    this.#streamsByNode.clear();
   }
 
-  async #listen(node: MachineSpec, followed: Followed): Promise<void> {
+  async #listen(node: MachineSpec, followed: NodeStreams): Promise<void> {
     const what = node.role === 'controlplane' ? [MACHINE_STATUS, ETCD_SERVICE] : [MACHINE_STATUS];
     let silent = what.length;
     const onFirst = (): void => {
@@ -88,7 +88,7 @@ export class NodeWatch {
     await Promise.race(what.map((resource) => this.#read(node.name, followed, resource, onFirst)));
     // When one stream ends, stop the others too. The waiting steps then poll, and the watch is restarted.
     followed.stop.abort(REPLACED);
-    if (this.#followed.get(node.name) === followed) this.#followed.delete(node.name);
+    if (this.#streamsByNode.get(node.name) === followed) this.#streamsByNode.delete(node.name);
     const retryAt = followed.startedAt + SHORT_LIVED_MS;
     this.#notBefore.set(node.name, retryAt);
     // Notify only if the streams were ever open.
@@ -96,7 +96,7 @@ export class NodeWatch {
   }
 
   /** Reads until the stream ends, for any reason. */
-  async #read(node: string, followed: Followed, resource: Followable, onFirst: () => void): Promise<void> {
+  async #read(node: string, followed: NodeStreams, resource: WatchedResource, onFirst: () => void): Promise<void> {
     let count = 0;
     try {
       for await (const _event of followed.session.watchResources(resource, { signal: followed.stop.signal })) {

@@ -7,14 +7,14 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import { annotateRewritten, readConfig } from '../facts/config.ts';
 import { read, unread, valueOf, type NodeObservation, type Observation } from '../facts/observation.ts';
 import { parseConfig } from '../machine-config/canonical.ts';
-import { isWithinPath, stepsOf, type ConfigDifference } from '../machine-config/diff.ts';
+import { isWithinPath, splitSettingId, type ConfigDifference } from '../machine-config/diff.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-format.ts';
 import { redactedConfig, redactedDocument } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { NodeSessions } from '../discovery/node-sessions.ts';
-import { isUnasked, ADDED_ON_NODE, withProvenance, REMOVABLE } from './former-settings.ts';
+import { isUnrequestedChange, ADDED_ON_NODE, withProvenance, REMOVABLE } from './former-settings.ts';
 import { nodeWith } from './node-with-config.ts';
 
 /** The redacted configs of the reachable, configured nodes, keyed by name. */
@@ -52,7 +52,7 @@ export interface OfflineDeps {
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   readonly digest: Digest;
   /** The running configs were rendered with the same made-up secrets as the wanted ones: every value can be compared. */
-  readonly areWhole?: boolean;
+  readonly areConfigsUnredacted?: boolean;
 }
 
 /** Returns the observation with its config differences recomputed against the current wanted configs. */
@@ -70,7 +70,7 @@ export async function recompareConfigs(
 async function withConfig(
   seen: NodeObservation,
   { configs, rewritten = {} }: SeenConfigs,
-  { rendered, digest, areWhole = false }: OfflineDeps,
+  { rendered, digest, areConfigsUnredacted = false }: OfflineDeps,
 ): Promise<NodeObservation> {
   const running = configs[seen.node];
   const wanted = rendered.get(seen.node);
@@ -78,20 +78,21 @@ async function withConfig(
     return { ...seen, facts: { ...seen.facts, config: unread('its running config is not in the observation') } };
   const talos = async (): Promise<string> => valueOf(seen.facts.talos) ?? 'v1.13.0';
   const newer = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
-  const own = areWhole ? wanted : withoutSecrets(wanted);
+  const own = areConfigsUnredacted ? wanted : withoutSecrets(wanted);
   const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
   // Redacted inline manifests all look alike, so only their number can be compared. Ignore even that if the saved observation found that the
   // manifests differed only in text.
-  const countsManifests = !areWhole && !earlier.some((one) => one.isInert === true && isInlineManifestChange(one));
+  const countsManifests =
+    !areConfigsUnredacted && !earlier.some((one) => one.isInert === true && isInlineManifestChange(one));
   const all = newer === undefined ? found.differences : annotateRewritten(found.differences, running, (place) => place);
   const differences = all.map(({ formerPlaces = [], ...difference }) => {
     const same = earlier.filter(
-      (one) => keyOf(one) === keyOf(difference) || formerPlaces.some((place) => isAt(place, one)),
+      (one) => keyOf(one) === keyOf(difference) || formerPlaces.some((place) => isSettingWithin(place, one)),
     );
     // Carry `wasFound` over from the saved observation, since it can only be computed from the record in the cluster.
-    if (isUnasked(difference) && same.some(({ wasFound }) => wasFound === true))
+    if (isUnrequestedChange(difference) && same.some(({ wasFound }) => wasFound === true))
       return { ...difference, wasFound: true as const };
     if (difference.change !== 'removed')
       return countsManifests ? withProvenance(difference, ADDED_ON_NODE) : difference;
@@ -113,8 +114,8 @@ async function withConfig(
  * True if the setting `place` lies within the difference. Paths are compared only up to the first list, since `path` identifies entries by index
  * and `place` by name.
  */
-function isAt(place: string, { document, path }: ConfigDifference): boolean {
-  const [own, ...steps] = stepsOf(place);
+function isSettingWithin(place: string, { document, path }: ConfigDifference): boolean {
+  const [own, ...steps] = splitSettingId(place);
   return own === document && isWithinPath(steps.join('.').replace(/\.\[.*/s, ''), path.replace(/\[.*/, ''));
 }
 

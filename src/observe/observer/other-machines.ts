@@ -33,7 +33,7 @@ export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): Obser
     if (!isFullObservation(request)) return seen;
     const search = { ...deps, reach: observer.reach, signal };
     const others = [
-      ...(await unaskedMembers(seen, search)),
+      ...(await findUnobservedMembers(seen, search)),
       ...(await etcdHolders(seen, search)),
       // While Kubernetes answers, such machines already show up as Nodes.
       ...(seen.kubernetes.kind === 'read' ? [] : await Promise.all(seen.nodes.map((one) => occupantOf(one, search)))),
@@ -46,7 +46,7 @@ export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): Obser
 }
 
 /** Finds etcd members that match no observed node. Connects through a voter, which can reach members that this computer cannot. */
-async function unaskedMembers({ nodes }: Observation, search: Search): Promise<readonly OtherMachine[]> {
+async function findUnobservedMembers({ nodes }: Observation, search: Search): Promise<readonly OtherMachine[]> {
   const { connector, credentials, signal } = search;
   const voter = nodes.find(isVoter);
   const etcd = voter && valueOf(voter.facts.etcd);
@@ -55,18 +55,18 @@ async function unaskedMembers({ nodes }: Observation, search: Search): Promise<r
   const find = async ({ id, hostname: name, peerUrls }: EtcdMember): Promise<readonly OtherMachine[]> => {
     for (const address of peerUrls.map(hostOfUrl)) {
       const attempt = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
-      const machine = attempt.kind === 'closed' ? undefined : await describe(attempt, signal);
+      const machine = attempt.kind === 'closed' ? undefined : await readOtherMachine(attempt, signal);
       // An etcd that does not report its id may be this member.
       if (machine?.etcd?.kind === 'silent' || (machine?.etcd?.kind === 'member' && machine.etcd.self.id === id))
         return [{ ...machine, memberId: id }];
     }
     return [];
   };
-  const unasked = etcd.members.filter((member) => !nodes.some((node) => wasAskedAs(member, node)));
+  const unasked = etcd.members.filter((member) => !nodes.some((node) => wasContactedAsNode(member, node)));
   return (await Promise.all(unasked.map(find))).flat();
 }
 
-function wasAskedAs({ id, peerUrls }: EtcdMember, { reached, facts }: NodeObservation): boolean {
+function wasContactedAsNode({ id, peerUrls }: EtcdMember, { reached, facts }: NodeObservation): boolean {
   const hosts = peerUrls.map(hostOfUrl);
   if (reached.kind === 'unreachable') return hosts.every((host) => reached.tried.includes(host));
   const etcd = valueOf(facts.etcd);
@@ -80,11 +80,11 @@ async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): 
   if (isWorking || search.secretsMade !== undefined) return [];
   const found = await Promise.all(
     (await search.reach.strangers(search.signal)).map(async (attempt) => {
-      if (attempt.kind === 'met') return describe(attempt, search.signal);
+      if (attempt.kind === 'met') return readOtherMachine(attempt, search.signal);
       const { reached } = attempt;
       const address = reached.kind === 'unreachable' ? reached.tried.join(', ') : reached.address;
       const why = `a machine with this cluster's certificates, found by a search, no longer answers: ${address}: ${reached.why}`;
-      return { address, etcd: silent(why) };
+      return { address, etcd: unresponsiveEtcd(why) };
     }),
   );
   return found.filter(({ etcd }) => etcd?.kind !== 'none');
@@ -102,13 +102,13 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
   const attempt = await connectToMachine({ connector, credentials, name, address }, signal);
   if (attempt.kind === 'closed') return [];
   if (attempt.mode === 'secure' && compareIdentity(spec, attempt.identity).kind === 'other')
-    return [{ ...(await describe(attempt, signal)), placeOf: name }];
+    return [{ ...(await readOtherMachine(attempt, signal)), placeOf: name }];
   attempt.session.close();
   return [];
 }
 
 /** Reads the machine's etcd state, closes the session, and returns a description of the machine. */
-async function describe(
+async function readOtherMachine(
   connection: ConnectResult & { readonly kind: 'met' },
   signal: AbortSignal,
 ): Promise<OtherMachine> {
@@ -123,13 +123,13 @@ async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promi
     // Workers have no etcd service.
     if (!services.some(({ id }) => id === 'etcd')) return { kind: 'none', service: 'absent' };
     const etcd = await readEtcd(session, services, { signal });
-    return etcd.kind === 'read' ? etcd.value : silent(`${host}: ${etcd.why}`);
+    return etcd.kind === 'read' ? etcd.value : unresponsiveEtcd(`${host}: ${etcd.why}`);
   } catch (reason) {
     signal.throwIfAborted();
-    return silent(`${host}: ${messageOf(reason)}`);
+    return unresponsiveEtcd(`${host}: ${messageOf(reason)}`);
   }
 }
 
-function silent(why: string): EtcdObservation {
+function unresponsiveEtcd(why: string): EtcdObservation {
   return { kind: 'silent', service: 'unknown', why };
 }

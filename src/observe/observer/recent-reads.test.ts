@@ -17,7 +17,7 @@ test('any caller can reuse an observation for half a second', async () => {
   const clock = createManualClock();
   const looks = new RecentReads(clock);
 
-  looks.keep('cp-1', { connection, isWhole: false });
+  looks.keep('cp-1', { connection, isFullRead: false });
 
   expect([looks.recent('cp-1'), looks.recent('cp-1'), looks.recent('cp-2')]).toEqual([
     connection,
@@ -32,27 +32,27 @@ test('a full observation is handed out once, and only while it is fresh', async 
   const clock = createManualClock();
   const looks = new RecentReads(clock);
 
-  looks.keep('cp-1', { connection, isWhole: false });
-  expect(looks.takeWhole('cp-1')).toBeUndefined();
-  looks.keep('cp-1', { connection, isWhole: true });
-  expect([looks.takeWhole('cp-1'), looks.takeWhole('cp-1')]).toEqual([connection, undefined]);
+  looks.keep('cp-1', { connection, isFullRead: false });
+  expect(looks.takeFullRead('cp-1')).toBeUndefined();
+  looks.keep('cp-1', { connection, isFullRead: true });
+  expect([looks.takeFullRead('cp-1'), looks.takeFullRead('cp-1')]).toEqual([connection, undefined]);
 
-  looks.keep('cp-1', { connection, isWhole: true });
+  looks.keep('cp-1', { connection, isFullRead: true });
   await clock.advance(5_000);
-  expect(looks.takeWhole('cp-1')).toBeUndefined();
+  expect(looks.takeFullRead('cp-1')).toBeUndefined();
 });
 
 test('the age of a slow observation is counted from its end', async () => {
   const clock = createManualClock();
   const looks = new RecentReads(clock);
-  looks.keep('before', { connection, isWhole: true });
+  looks.keep('before', { connection, isFullRead: true });
   await clock.advance(1);
   const startedAt = clock.now();
-  looks.keep('w-1', { connection, isWhole: true });
+  looks.keep('w-1', { connection, isFullRead: true });
   await clock.advance(20_000);
 
   expect([looks.since(startedAt, 'w-1'), looks.since(startedAt, 'before')]).toEqual([connection, undefined]);
   looks.endRun(startedAt);
 
-  expect([looks.takeWhole('w-1'), looks.takeWhole('before')]).toEqual([connection, undefined]);
+  expect([looks.takeFullRead('w-1'), looks.takeFullRead('before')]).toEqual([connection, undefined]);
 });

@@ -6,7 +6,7 @@ interface NodeRead {
   /** A connection whose session caches the answers so far, and asks the node for the rest. */
   readonly connection: OpenConnection;
   /** True if the observation requested all of the node's facts. */
-  readonly isWhole: boolean;
+  readonly isFullRead: boolean;
 }
 
 /** How long a node's observation can be reused as current. */
@@ -14,14 +14,14 @@ const POLL_REUSE_MS = 500;
 /** How long health checks can reuse a full observation. Counted from its end, since it may take long itself. */
 const HEALTH_REUSE_MS = 5_000;
 
-interface Kept extends NodeRead {
+interface CachedRead extends NodeRead {
   readonly at: number;
   readonly goodUntil: number;
 }
 
 export class RecentReads {
   readonly #clock: Clock;
-  readonly #entries = new Map<string, Kept>();
+  readonly #entries = new Map<string, CachedRead>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -52,9 +52,9 @@ export class RecentReads {
   }
 
   /** Hands out the last full observation once, while it is fresh. A caller that asks again wants new data. */
-  takeWhole(node: string): OpenConnection | undefined {
+  takeFullRead(node: string): OpenConnection | undefined {
     const entry = this.#entries.get(node);
-    if (entry?.isWhole !== true || monotonic(this.#clock) >= entry.goodUntil) return undefined;
+    if (entry?.isFullRead !== true || monotonic(this.#clock) >= entry.goodUntil) return undefined;
     this.#entries.delete(node);
     return entry.connection;
   }

@@ -4,7 +4,7 @@
  */
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 
-interface Followed {
+interface EventSubscription {
   readonly session: TalosNodeSession;
   readonly stop: AbortController;
 }
@@ -12,7 +12,7 @@ interface Followed {
 type WatchedSequence = 'install' | 'boot';
 
 export class SequenceWatch {
-  readonly #followed = new Map<string, Followed>();
+  readonly #subscriptions = new Map<string, EventSubscription>();
   /** Keyed by node and sequence. */
   readonly #failures = new Map<string, string>();
   readonly #onEvent: (node: string) => void;
@@ -24,11 +24,11 @@ export class SequenceWatch {
 
   /** The stream replays all events since boot, so it can start at any time. */
   follow(node: string, session: TalosNodeSession): void {
-    const before = this.#followed.get(node);
+    const before = this.#subscriptions.get(node);
     if (before?.session === session) return;
     before?.stop.abort(REPLACED);
     const followed = { session, stop: new AbortController() };
-    this.#followed.set(node, followed);
+    this.#subscriptions.set(node, followed);
     void this.#listen(node, followed);
   }
 
@@ -38,11 +38,11 @@ export class SequenceWatch {
   }
 
   close(): void {
-    for (const { stop } of this.#followed.values()) stop.abort(REPLACED);
-    this.#followed.clear();
+    for (const { stop } of this.#subscriptions.values()) stop.abort(REPLACED);
+    this.#subscriptions.clear();
   }
 
-  async #listen(node: string, followed: Followed): Promise<void> {
+  async #listen(node: string, followed: EventSubscription): Promise<void> {
     const { session, stop } = followed;
     const states = new Map<string, string>();
     try {
@@ -60,7 +60,7 @@ export class SequenceWatch {
       // The node is rebooting, or the session was closed. Recorded failures are kept.
     }
     // A boot may outlast a connection, so let the next observation subscribe again.
-    if (this.#followed.get(node) === followed) this.#followed.delete(node);
+    if (this.#subscriptions.get(node) === followed) this.#subscriptions.delete(node);
   }
 }
 
@@ -73,12 +73,12 @@ function isWatched(sequence: string): sequence is WatchedSequence {
  * the pending services are listed instead.
  */
 function reasonOf(message: string, states: ReadonlyMap<string, string>): string {
-  const late = /deadline exceeded/.test(message)
+  const pendingServices = /deadline exceeded/.test(message)
     ? [...states].flatMap(([service, state]) =>
         /^(waiting|preparing|failed)/i.test(state) ? `${service} is ${state}` : [],
       )
     : [];
-  if (late.length > 0) return late.join('; ');
+  if (pendingServices.length > 0) return pendingServices.join('; ');
   return /: task \d+\/\d+: failed, (?<reason>[\s\S]+)$/.exec(message)?.groups?.['reason'] ?? message;
 }
 

@@ -11,24 +11,24 @@ type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
  * kept, so that the budgets do not appear restored.
  */
 export function suspendedBudgetsPass(): ObservationPass {
-  let left: Leftovers = {};
+  let lastLeftovers: Leftovers = {};
   /** Set by a full observation, and cleared only once a read succeeds, since the API server may not answer at first. */
-  let isOwed = false;
+  let isReadDue = false;
   return async (seen, { observer, request, signal }) => {
     const session = observer.kubernetes.session();
-    isOwed ||= isFullObservation(request);
-    const isAsked = isOwed || Object.keys(left).length > 0;
-    if (seen.kubernetes.kind === 'unread' || session === undefined || !isAsked) return seen;
+    isReadDue ||= isFullObservation(request);
+    const shouldRead = isReadDue || Object.keys(lastLeftovers).length > 0;
+    if (seen.kubernetes.kind === 'unread' || session === undefined || !shouldRead) return seen;
     const found = await Promise.all([
       suspendedBudgets(session.objects, { signal }),
       pausedGitOps(session.objects, { signal }),
     ]).catch(() => undefined);
     signal.throwIfAborted();
     if (found !== undefined) {
-      left = leftoversOf(...found);
-      isOwed = false;
+      lastLeftovers = leftoversOf(...found);
+      isReadDue = false;
     }
-    return { ...seen, ...left };
+    return { ...seen, ...lastLeftovers };
   };
 }
 

@@ -11,7 +11,7 @@ import type { NodeReader } from './node-reader.ts';
 import { askGate } from './gate.ts';
 import { judgeProvisionerPath } from './provisioner-path.ts';
 
-export interface AskedNode {
+export interface ProbeTarget {
   readonly reader: NodeReader;
   /** The Node object, or the reason why there is none. */
   kubernetesNode(): Promise<KubernetesNode | string>;
@@ -20,7 +20,7 @@ export interface AskedNode {
 }
 
 /** A failed call becomes a failing answer with the reason. */
-export async function askNode(probe: NodeProbe, node: AskedNode, signal: AbortSignal): Promise<ProbeAnswer> {
+export async function askNode(probe: NodeProbe, node: ProbeTarget, signal: AbortSignal): Promise<ProbeAnswer> {
   try {
     return await ask(probe, node);
   } catch (reason) {
@@ -29,7 +29,7 @@ export async function askNode(probe: NodeProbe, node: AskedNode, signal: AbortSi
   }
 }
 
-async function ask(probe: NodeProbe, node: AskedNode): Promise<ProbeAnswer> {
+async function ask(probe: NodeProbe, node: ProbeTarget): Promise<ProbeAnswer> {
   switch (probe.kind) {
     case 'allocatable':
     case 'node-label':
@@ -64,13 +64,13 @@ async function ask(probe: NodeProbe, node: AskedNode): Promise<ProbeAnswer> {
   }
 }
 
-type Of<Kind extends NodeProbe['kind']> = Extract<NodeProbe, { readonly kind: Kind }>;
+type ProbeOfKind<Kind extends NodeProbe['kind']> = Extract<NodeProbe, { readonly kind: Kind }>;
 
-function judged(probe: NodeProbe, isSo: boolean, otherwise: string): ProbeAnswer {
-  return isSo ? holds(describeProbe(probe)) : fails(otherwise);
+function passOrFail(probe: NodeProbe, isMet: boolean, otherwise: string): ProbeAnswer {
+  return isMet ? holds(describeProbe(probe)) : fails(otherwise);
 }
 
-async function askImage(probe: Of<'extension' | 'service'>, reader: NodeReader): Promise<ProbeAnswer> {
+async function askImage(probe: ProbeOfKind<'extension' | 'service'>, reader: NodeReader): Promise<ProbeAnswer> {
   if (probe.kind === 'extension') {
     const { extensions } = await reader.image();
     const found = extensions.find(({ name }) => name === probe.name);
@@ -87,7 +87,7 @@ async function askImage(probe: Of<'extension' | 'service'>, reader: NodeReader):
 }
 
 async function askKernel(
-  probe: Of<'kernel-module' | 'kernel-argument' | 'sysctl' | 'kernel-log' | 'pci-driver'>,
+  probe: ProbeOfKind<'kernel-module' | 'kernel-argument' | 'sysctl' | 'kernel-log' | 'pci-driver'>,
   reader: NodeReader,
 ): Promise<ProbeAnswer> {
   switch (probe.kind) {
@@ -95,10 +95,10 @@ async function askKernel(
       const name = probe.name.replaceAll('-', '_');
       // A built-in driver is not listed as a loaded module, but appears in sysfs.
       const isThere = (await reader.modules()).has(name) || (await reader.file(`/sys/module/${name}`)) !== undefined;
-      return judged(probe, isThere, `the kernel module ${probe.name} is not loaded`);
+      return passOrFail(probe, isThere, `the kernel module ${probe.name} is not loaded`);
     }
     case 'kernel-argument':
-      return judged(
+      return passOrFail(
         probe,
         (await reader.kernelArgs()).includes(probe.argument),
         `the running command line has no ${probe.argument}`,
@@ -106,7 +106,7 @@ async function askKernel(
     case 'sysctl': {
       const found = (await reader.params()).find(({ id }) => sameSysctl(id, probe.key));
       if (found === undefined) return fails(`sysctl ${probe.key} is not set`);
-      return judged(
+      return passOrFail(
         probe,
         found.current === probe.value,
         `sysctl ${probe.key} is ${found.current}, not ${probe.value}`,
@@ -124,7 +124,7 @@ async function askKernel(
   }
 }
 
-async function askPci(probe: Of<'pci-driver'>, reader: NodeReader): Promise<ProbeAnswer> {
+async function askPci(probe: ProbeOfKind<'pci-driver'>, reader: NodeReader): Promise<ProbeAnswer> {
   const devices = (await reader.pciDevices()).filter(
     ({ vendorId, classId, productId }) =>
       vendorId === probe.vendor &&
@@ -146,16 +146,20 @@ function sameSysctl(id: string, key: string): boolean {
   return id.replace(/^proc\.sys\./, '').replaceAll('/', '.') === key.replaceAll('/', '.');
 }
 
-async function askFile(probe: Of<'file' | 'file-content'>, reader: NodeReader): Promise<ProbeAnswer> {
+async function askFile(probe: ProbeOfKind<'file' | 'file-content'>, reader: NodeReader): Promise<ProbeAnswer> {
   if ((await reader.file(probe.path)) === undefined) return fails(`${probe.path} does not exist`);
   if (probe.kind === 'file') return holds(describeProbe(probe));
   const bytes = await reader.session.readFile(probe.path, reader.options);
   const content = new TextDecoder().decode(bytes).trim();
-  return judged(probe, content === probe.content, `${probe.path} says ${content.slice(0, 80)}, not ${probe.content}`);
+  return passOrFail(
+    probe,
+    content === probe.content,
+    `${probe.path} says ${content.slice(0, 80)}, not ${probe.content}`,
+  );
 }
 
 /** Checks the running timer in sysfs, not its config in Talos. */
-async function askWatchdog({ device, timeout }: Of<'watchdog'>, reader: NodeReader): Promise<ProbeAnswer> {
+async function askWatchdog({ device, timeout }: ProbeOfKind<'watchdog'>, reader: NodeReader): Promise<ProbeAnswer> {
   const read = async (name: string): Promise<string | undefined> => {
     const path = `/sys/class/watchdog/${device}/${name}`;
     if ((await reader.file(path)) === undefined) return undefined;
@@ -171,11 +175,11 @@ async function askWatchdog({ device, timeout }: Of<'watchdog'>, reader: NodeRead
   return holds(left === undefined ? text : `${text} (${left} s are left)`);
 }
 
-async function askLink(probe: Of<'link' | 'link-address'>, reader: NodeReader): Promise<ProbeAnswer> {
+async function askLink(probe: ProbeOfKind<'link' | 'link-address'>, reader: NodeReader): Promise<ProbeAnswer> {
   if (probe.kind === 'link') {
     const link = (await reader.links()).find(({ name }) => name.startsWith(probe.prefix));
     if (link === undefined) return fails(`there is no link ${probe.prefix}…`);
-    return judged(probe, link.operationalState !== 'down', `the link ${link.name} is ${link.operationalState}`);
+    return passOrFail(probe, link.operationalState !== 'down', `the link ${link.name} is ${link.operationalState}`);
   }
   const { prefix, range } = probe;
   const addresses = (await reader.addresses()).filter(({ linkName }) => linkName.startsWith(prefix));
@@ -185,18 +189,18 @@ async function askLink(probe: Of<'link' | 'link-address'>, reader: NodeReader): 
   return fails(`the link ${prefix}… has ${has}${range === undefined ? '' : `, none in ${range}`}`);
 }
 
-async function askResource(probe: Of<'resource' | 'volume'>, reader: NodeReader): Promise<ProbeAnswer> {
+async function askResource(probe: ProbeOfKind<'resource' | 'volume'>, reader: NodeReader): Promise<ProbeAnswer> {
   if (probe.kind === 'volume') {
     const volume = await readOne(reader.session, volumeStatusKind, probe.id, reader.options);
     if (volume === undefined) return fails(`there is no volume ${probe.id}`);
-    return judged(probe, volume.phase === 'ready', `the volume ${probe.id} is ${volume.phase}`);
+    return passOrFail(probe, volume.phase === 'ready', `the volume ${probe.id} is ${volume.phase}`);
   }
   const { namespace, type, id } = probe;
   const found = await reader.session.getResource({ namespace, type, id }, reader.options);
-  return judged(probe, found !== undefined, `${type.split('.')[0] ?? type} ${id} does not exist`);
+  return passOrFail(probe, found !== undefined, `${type.split('.')[0] ?? type} ${id} does not exist`);
 }
 
-async function askProvisioner(probe: Of<'provisioner-path'>, node: AskedNode): Promise<ProbeAnswer> {
+async function askProvisioner(probe: ProbeOfKind<'provisioner-path'>, node: ProbeTarget): Promise<ProbeAnswer> {
   const object = await node.kubernetesNode();
   if (typeof object === 'string') return fails(`${describeProbe(probe)}: could not be checked: ${object}`);
   const { namespace, configMap: name, volume } = probe;
@@ -206,7 +210,7 @@ async function askProvisioner(probe: Of<'provisioner-path'>, node: AskedNode): P
 }
 
 function askNodeObject(
-  probe: Of<'allocatable' | 'node-label' | 'node-address'>,
+  probe: ProbeOfKind<'allocatable' | 'node-label' | 'node-address'>,
   node: KubernetesNode | string,
 ): ProbeAnswer {
   if (typeof node === 'string') return fails(`${describeProbe(probe)}: could not be checked: ${node}`);
@@ -224,7 +228,7 @@ function askNodeObject(
     }
     case 'node-address': {
       const stray = node.internalIps.find((ip) => !ip.includes(':') && !isInside(ip, probe.range));
-      return judged(
+      return passOrFail(
         probe,
         stray === undefined && node.internalIps.length > 0,
         `Kubernetes knows the node by ${stray ?? 'no address'}, which is not in ${probe.range}`,

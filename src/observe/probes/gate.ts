@@ -7,7 +7,7 @@ import { fails, holds, waits, type ProbeAnswer } from './answer.ts';
 import type { NodeReader } from './node-reader.ts';
 
 /** The file into which Talos merges all containerd config fragments. */
-const MERGED = '/etc/cri/conf.d/cri.toml';
+const MERGED_CRI_CONFIG = '/etc/cri/conf.d/cri.toml';
 
 /** The gate's first unmet condition. Undefined if the gate is open. */
 async function firstUnmetCondition(gate: FeatureGate, reader: NodeReader): Promise<GateCondition | undefined> {
@@ -16,13 +16,16 @@ async function firstUnmetCondition(gate: FeatureGate, reader: NodeReader): Promi
 }
 
 /** Whether the node meets the conditions of all gates. */
-export async function areOpen(gates: readonly FeatureGate[], reader: NodeReader): Promise<boolean> {
+export async function areGatesOpen(gates: readonly FeatureGate[], reader: NodeReader): Promise<boolean> {
   for (const gate of gates) if ((await firstUnmetCondition(gate, reader)) !== undefined) return false;
   return true;
 }
 
 export async function askGate(gate: FeatureGate, reader: NodeReader): Promise<ProbeAnswer> {
-  const [missing, isThere] = await Promise.all([firstUnmetCondition(gate, reader), hasText(reader, MERGED, gate.part)]);
+  const [missing, isThere] = await Promise.all([
+    firstUnmetCondition(gate, reader),
+    hasText(reader, MERGED_CRI_CONFIG, gate.part),
+  ]);
   if (missing === undefined)
     return isThere
       ? holds(`${gate.what} is on the node, and its prerequisites are met`)

@@ -23,7 +23,7 @@ interface TestedNode {
   readonly options: CallOptions & { readonly signal: AbortSignal };
 }
 
-type Asked = Omit<TestedNode, 'name'>;
+type QueryTarget = Omit<TestedNode, 'name'>;
 
 const PASSED: TestResult = { kind: 'passed' };
 
@@ -75,7 +75,10 @@ const ARP_COMPLETE = 0x2;
  * Makes the node send one DNS query; `failure` is undefined if it was answered. The only lookup that Talos does on request is for a time server,
  * so this sends a time query. The server name is unique to bypass caches, and any answer will do.
  */
-export async function queryDns(node: Asked, now: number): Promise<Record<'asked' | 'failure', string | undefined>> {
+export async function queryDns(
+  node: QueryTarget,
+  now: number,
+): Promise<Record<'asked' | 'failure', string | undefined>> {
   const answer = await timeQueryError(node, `ichor-${Math.round(now)}.invalid.`);
   const [, asked, outcome] = /lookup \S+?(?: on \[?(\S+?)\]?:53)?: (.*)/.exec(answer ?? '') ?? [];
   return { asked, failure: outcome?.includes('no such host') === true ? undefined : outcome };
@@ -121,7 +124,7 @@ export async function whyNoTimeServer(node: TestedNode, servers: readonly string
 const MAX_SERVERS = 3;
 
 /** The node's error for a time query, if any. Rejects if the call does not reach the node. */
-async function timeQueryError({ session, options }: Asked, server: string): Promise<string | undefined> {
+async function timeQueryError({ session, options }: QueryTarget, server: string): Promise<string | undefined> {
   try {
     await session.time({ server }, { ...options, timeoutMs: LOOKUP_MS });
     return undefined;

@@ -6,7 +6,7 @@ import { nodeLabelKind } from '../../talos-api/resources/kubernetes.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 import { diagnosticKind } from '../../talos-api/resources/runtime.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
-import { quoted, readLog, unescaped, type NodeProblem, type ProblemSource } from './problem.ts';
+import { condenseMessage, readLog, removeEscapes, type NodeProblem, type ProblemSource } from './problem.ts';
 
 const CONTROLLERS = { id: 'controller-runtime' };
 
@@ -24,7 +24,7 @@ export async function readVolumeProblems({ session, options }: ProblemSource): P
     )
     .map(({ id, errorMessage }) => ({
       kind: 'volume',
-      message: `volume ${id} has failed: ${quoted(errorMessage)}`,
+      message: `volume ${id} has failed: ${condenseMessage(errorMessage)}`,
       hint: errorMessage.includes(LOCKED_VOLUME.text)
         ? LOCKED_VOLUME.remedy
         : "Check the disk, and the volume's size and disk selector in the cluster file.",
@@ -40,7 +40,7 @@ export async function readTimeProblems(source: ProblemSource): Promise<readonly 
   // If several time servers fail, report only the first, so that the message stays the same between polls.
   const [, server, why = ''] =
     (await readLog(source, CONTROLLERS)).map((line) => TIME_ERROR.exec(line)).find(Boolean) ?? [];
-  const reason = server === undefined ? '' : ` (time server ${server}: ${quoted(unescaped(why))})`;
+  const reason = server === undefined ? '' : ` (time server ${server}: ${condenseMessage(removeEscapes(why))})`;
   return [
     {
       kind: 'time',

@@ -43,24 +43,24 @@ export async function readLog({ session, options }: ProblemSource, request: Logs
   return lines;
 }
 
-const LONGEST_QUOTE = 240;
+const MAX_QUOTE_LENGTH = 240;
 
 /**
  * Reduces a node's message to one stable line, without timestamps, source locations and local ports. Long text is cut at the start, since Go
  * puts the cause at the end.
  */
-export function quoted(text: string): string {
+export function condenseMessage(text: string): string {
   const line = text
     .replace(/^[IWEF]\d{4} [\d:.]+\s+\d+ [^\]]+\] /, '')
     .replaceAll(/"(?:ts|caller)":(?:"[^"]*"|[\d.]+),?/g, '')
     .replaceAll(/\b(read|write) (udp|tcp) \S+?->/g, '$1 $2 ')
     .replaceAll(/\s+/g, ' ')
     .trim();
-  return line.length <= LONGEST_QUOTE ? line : `…${line.slice(-LONGEST_QUOTE)}`;
+  return line.length <= MAX_QUOTE_LENGTH ? line : `…${line.slice(-MAX_QUOTE_LENGTH)}`;
 }
 
 /** Removes the escapes of Go's `%q` and of JSON. */
-export function unescaped(text: string): string {
+export function removeEscapes(text: string): string {
   return text.replaceAll(/\\(.)/g, (_, character: string) =>
     character === 'n' || character === 't' ? ' ' : character,
   );

@@ -1,6 +1,6 @@
 /** Problems of Talos' services: an image that cannot be pulled, a crash loop, a start that has failed for good. */
 import type { ServiceInfo } from '../../talos-api/port.ts';
-import { quoted, readLog, unescaped, type NodeProblem, type ProblemSource } from './problem.ts';
+import { condenseMessage, readLog, removeEscapes, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 
 /** This error is harmless: a Bootstrap call restarts etcd's service, which cancels the image pull and starts a new one. */
@@ -32,7 +32,7 @@ export function failedPull(log: readonly string[], service: string): string | un
     if (image.includes(service)) failure = why.includes(CANCELLED) ? undefined : { image, why };
     else if (failure !== undefined && supersedesPullError(line, service, failure.image)) failure = undefined;
   }
-  return failure && `${failure.image} cannot be pulled: ${quoted(failure.why)}`;
+  return failure && `${failure.image} cannot be pulled: ${condenseMessage(failure.why)}`;
 }
 
 /**
@@ -60,7 +60,9 @@ async function withEtcdRefusal(source: ProblemSource, problem: NodeProblem): Pro
   // Stop at a JSON line: etcd logs JSON only after accepting its flags, so earlier errors are obsolete.
   const line = log.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
   const refused = parseRefusal(line);
-  return refused === undefined ? problem : { ...problem, message: `etcd keeps crashing: ${quoted(line)}`, refused };
+  return refused === undefined
+    ? problem
+    : { ...problem, message: `etcd keeps crashing: ${condenseMessage(line)}`, refused };
 }
 
 /** `Error running Containerd(kubelet), going to restart forever: task "kubelet" failed: exit code 1 (last log "…")` */
@@ -72,11 +74,11 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
   const hint = `\`ichor logs NODE ${id}\` shows its log.`;
   const last = events.at(-1)?.message ?? '';
   if (state === 'Failed' && !last.includes(CANCELLED))
-    return { kind: 'service-failed', service: id, message: `${id} has failed: ${quoted(last)}`, hint };
+    return { kind: 'service-failed', service: id, message: `${id} has failed: ${condenseMessage(last)}`, hint };
   const [, exit, lastLog] = CRASH.exec(currentCrash(service)) ?? [];
   if (exit === undefined) return undefined;
-  const why = quoted(unescaped(lastLog ?? '')) || quoted(exit);
-  const refused = parseRefusal(unescaped(lastLog ?? ''));
+  const why = condenseMessage(removeEscapes(lastLog ?? '')) || condenseMessage(exit);
+  const refused = parseRefusal(removeEscapes(lastLog ?? ''));
   return { kind: 'crash', service: id, message: `${id} keeps crashing: ${why}`, hint, ...(refused && { refused }) };
 }
 

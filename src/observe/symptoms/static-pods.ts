@@ -1,7 +1,7 @@
 /** Static pods that crash or whose image cannot be pulled, as the kubelet reports them to Talos. This works without the Kubernetes API. */
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
-import { quoted, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
+import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 import { PULL_HINT } from './services.ts';
 
@@ -45,7 +45,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   const { waiting, terminated } = pod.state ?? {};
   const service = /kube-(apiserver|controller-manager|scheduler)/.exec(pod.id)?.[0] ?? pod.id;
   if (waiting && /^(ErrImagePull|ImagePullBackOff|InvalidImageName)$/.test(waiting.reason)) {
-    const why = quoted(waiting.message.replace(/^Back-off pulling image "[^"]*"(: ErrImagePull: )?/, ''));
+    const why = condenseMessage(waiting.message.replace(/^Back-off pulling image "[^"]*"(: ErrImagePull: )?/, ''));
     const message = `${pod.image || service} cannot be pulled${why === '' ? '' : `: ${why}`}`;
     return { kind: 'pull', service, message, hint: PULL_HINT };
   }
@@ -60,7 +60,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   return {
     kind: 'crash',
     service,
-    message: `${service} keeps crashing${line === '' ? '' : `: ${quoted(line)}`}`,
+    message: `${service} keeps crashing${line === '' ? '' : `: ${condenseMessage(line)}`}`,
     hint: `\`ichor logs NODE ${service}\` shows its log.`,
     ...(refused && { refused: { ...refused, image: pod.image } }),
   };
@@ -74,5 +74,5 @@ async function lastLines(source: ProblemSource, pod: string): Promise<readonly s
   const lines = await readLog(source, { id: ended.id, namespace: 'k8s.io', tailLines: 300 });
   // Strip the timestamp and stream name that the container runtime puts before each line.
   const messages = lines.map((line) => line.replace(/^\S+ std(out|err) [FP] ?/, ''));
-  return messages.filter((line) => quoted(line) !== '');
+  return messages.filter((line) => condenseMessage(line) !== '');
 }

@@ -2,7 +2,7 @@
 import type * as Wsman from '@device-management-toolkit/wsman-messages';
 import { optional } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
-import { createHttpDevice, quoted } from './device.ts';
+import { createHttpDevice, sanitizeDeviceText } from './device.ts';
 import type { BootChoice, PowerMethod } from './port.ts';
 import type { DeviceAccess } from './transport.ts';
 
@@ -31,7 +31,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
       reply.status === 200 ? `return value ${code}` : (elementOf(reply.body, 'Text') ?? `status ${reply.status}`);
     throw device.error(
       'failed',
-      `it refused the request (${quoted(why)})`,
+      `it refused the request (${sanitizeDeviceText(why)})`,
       'An open KVM or serial session blocks some power actions.',
     );
   };

@@ -1,7 +1,7 @@
 /** Power control by the user's own programs. They run without a shell, and get the node's name and their secrets in the environment. */
 import { IchorError } from '../../base/errors.ts';
 import type { PowerCommands } from '../../spec/power.ts';
-import { quoted, callWithDeadline } from './device.ts';
+import { sanitizeDeviceText, callWithDeadline } from './device.ts';
 import type { BootChoice, PowerMethod, PowerReading } from './port.ts';
 import type { DeviceAccess } from './transport.ts';
 
@@ -25,7 +25,7 @@ export function createCommands(
     const lastLine = (text: string): string => {
       let safe = text;
       for (const secret of Object.values(hidden)) safe = safe.replaceAll(secret, '***');
-      return quoted(safe.trim().split('\n').at(-1) ?? '');
+      return sanitizeDeviceText(safe.trim().split('\n').at(-1) ?? '');
     };
     if (code === 0) return lastLine(stdout);
     throw new IchorError('failed', `${label} ended with ${code}: ${lastLine(`${stdout}\n${stderr}`) || 'no output'}`, {

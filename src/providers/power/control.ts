@@ -5,7 +5,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep, type Clock } from '../../base/system.ts';
-import { eventually } from './device.ts';
+import { pollUntilTrue } from './device.ts';
 import {
   METHOD_TITLES,
   powerStateOf,
@@ -30,7 +30,7 @@ export interface SurveyedMethod {
 /** How long to wait for a command to take effect. Some BMCs (HPE iLO, Lenovo XCC) take up to a minute to report a new state. */
 const READ_BACK_MS = 2 * 60_000;
 /** A shutdown is slow, because Talos stops its pods first. */
-const SHUTDOWN_MS = 10 * 60_000;
+const SHUTDOWN_TIMEOUT_MS = 10 * 60_000;
 /** How long to wait for a BMC to boot after its power is restored, which can take minutes. */
 const BMC_START_MS = 4 * 60_000;
 
@@ -47,7 +47,7 @@ export class PowerControl {
   /** Methods whose login was refused. They are not retried, since that may lock the account. */
   readonly #refusedLogins = new Map<PowerMethod, MethodReport>();
   /** Methods already used to power on. Wake-on-LAN never reports failure, so if the machine stays off, the next call tries the next method. */
-  readonly #startedBy = new Set<PowerMethod>();
+  readonly #triedPowerOnMethods = new Set<PowerMethod>();
 
   constructor(methods: readonly PowerMethod[], { clock, offMs }: { readonly clock: Clock; readonly offMs: number }) {
     this.#methods = methods;
@@ -64,22 +64,22 @@ export class PowerControl {
   async on(call: PowerCall): Promise<boolean> {
     let all = await this.survey(call);
     if (stateOf(all) === 'on') return true;
-    const cut = all.filter(({ seen }) => seen.reading?.isCut === true);
-    for (const { method } of cut) {
+    const switchedOffOutlets = all.filter(({ seen }) => seen.reading?.isCut === true);
+    for (const { method } of switchedOffOutlets) {
       call.report(`switching the outlet on by ${METHOD_TITLES[method.name]}`);
       await this.perform(method, call, { send: method.outlet?.restore, isDone: ({ isCut }) => isCut !== true });
     }
-    if (cut.some(({ method }) => method.on !== undefined)) return true;
-    if (cut.length > 0) all = await this.#awaitDevices(call);
+    if (switchedOffOutlets.some(({ method }) => method.on !== undefined)) return true;
+    if (switchedOffOutlets.length > 0) all = await this.#awaitDevices(call);
     const able = all.filter(({ seen }) => seen.can.includes('on'));
-    const untried = able.filter(({ method }) => !this.#startedBy.has(method));
+    const untried = able.filter(({ method }) => !this.#triedPowerOnMethods.has(method));
     const by = await this.first(untried.length > 0 ? untried : able, call, async ({ method }) => {
       call.report(`${PROGRESS_TEXTS.on} by ${METHOD_TITLES[method.name]}`);
       if (method.outlet === undefined)
         await this.perform(method, call, { send: method.on, isDone: ({ state }) => state === 'on' });
       else await this.#cycleOutlet(method, call);
     });
-    if (by !== undefined) this.#startedBy.add(by);
+    if (by !== undefined) this.#triedPowerOnMethods.add(by);
     return by !== undefined;
   }
 
@@ -112,7 +112,7 @@ export class PowerControl {
       if (by.outlet !== undefined) await this.#awaitDevices(call);
     }
     await whileOff?.();
-    this.#startedBy.clear();
+    this.#triedPowerOnMethods.clear();
     return (await this.on(call)) ? undefined : 'on';
   }
 
@@ -160,7 +160,7 @@ export class PowerControl {
     signal.throwIfAborted();
     const mayHaveArrived = failure === undefined || (failure instanceof IchorError && failure.code === 'unreachable');
     const hasTakenEffect = (): Promise<boolean> => read(signal).then(isDone, () => false);
-    if (await eventually(this.#clock, mayHaveArrived ? ms : 0, signal, hasTakenEffect)) return undefined;
+    if (await pollUntilTrue(this.#clock, mayHaveArrived ? ms : 0, signal, hasTakenEffect)) return undefined;
     if (failure !== undefined) throw failure;
     throw new IchorError(
       'failed',
@@ -173,7 +173,7 @@ export class PowerControl {
 
   #stop(method: PowerMethod, verb: 'off' | 'shutDown', call: PowerCall): Promise<void> {
     call.report(`${PROGRESS_TEXTS[verb]} by ${METHOD_TITLES[method.name]}`);
-    const ms = verb === 'off' ? READ_BACK_MS : SHUTDOWN_MS;
+    const ms = verb === 'off' ? READ_BACK_MS : SHUTDOWN_TIMEOUT_MS;
     return this.perform(method, call, { send: method[verb], isDone: ({ state }) => state === 'off', ms });
   }
 
@@ -191,7 +191,7 @@ export class PowerControl {
     await sleep(this.#clock, 10_000, call.signal);
     const answer = async (): Promise<boolean> =>
       (await this.read(call.signal)).every(({ failure }) => failure?.code !== 'unreachable');
-    await eventually(this.#clock, BMC_START_MS, call.signal, answer);
+    await pollUntilTrue(this.#clock, BMC_START_MS, call.signal, answer);
     return this.survey(call);
   }
 
@@ -203,8 +203,8 @@ export class PowerControl {
     try {
       const { boots = able.boots, ...reading } = await method.read(signal);
       // A plug starts a machine by cycling its power, which is safe only if the machine is known to be off.
-      const isBlind = method.outlet !== undefined && reading.state === 'unknown';
-      return { ...able, boots, can: can.filter((verb) => verb !== 'on' || !isBlind), reading };
+      const isPlugWithUnknownState = method.outlet !== undefined && reading.state === 'unknown';
+      return { ...able, boots, can: can.filter((verb) => verb !== 'on' || !isPlugWithUnknownState), reading };
     } catch (reason) {
       signal.throwIfAborted();
       const { code, message, hint } =

@@ -10,7 +10,7 @@ import { METHOD_TITLES } from './port.ts';
 import type { DeviceAccess, HttpReply, Login } from './transport.ts';
 
 /** BMCs are slow. Reads get a shorter timeout, since `status` waits for them. */
-export const READ_MS = 15_000;
+export const READ_TIMEOUT_MS = 15_000;
 export const COMMAND_TIMEOUT_MS = 60_000;
 
 export interface HttpCall {
@@ -29,16 +29,16 @@ export interface HttpDevice {
   error(code: IchorErrorCode, why: string, hint?: string): IchorError;
 }
 
-export function labelOf(kind: DeviceKind, { host, port }: Device): string {
+export function deviceLabel(kind: DeviceKind, { host, port }: Device): string {
   return `${METHOD_TITLES[kind]} at ${[80, 443, 623].includes(port) ? host : socketKey(host, port)}`;
 }
 
 /** Sanitises and shortens a device's text for use in a message. */
-export function quoted(text: string): string {
+export function sanitizeDeviceText(text: string): string {
   return visibleText(text.trim().replaceAll(/\s+/g, ' ')).slice(0, 200);
 }
 
-export function refusedLogin(kind: DeviceKind, label: string): IchorError {
+export function loginRefusedError(kind: DeviceKind, label: string): IchorError {
   return new IchorError('permission-denied', `${label}: it did not accept the user or the password`, {
     hint: `Check \`power.${kind}.credentials\`. Ichor does not try again, since that may lock the account.`,
   });
@@ -62,7 +62,7 @@ export async function callWithDeadline<T>(
       ? `nothing within ${ms / 1000} s`
       : typeof code === 'string'
         ? code
-        : quoted(messageOf(cause));
+        : sanitizeDeviceText(messageOf(cause));
     throw new IchorError('unreachable', `${label}: it does not answer (${why})`, {
       hint: 'Check the address of the device, and that this computer has a route to its network. BMCs are often on a separate VLAN.',
     });
@@ -72,7 +72,7 @@ export async function callWithDeadline<T>(
 }
 
 /** Polls until `condition` is true, for at most `ms`: every second at first, then every five seconds. */
-export async function eventually(
+export async function pollUntilTrue(
   clock: Clock,
   ms: number,
   signal: AbortSignal,
@@ -102,7 +102,7 @@ export function createHttpDevice(
   { wire, clock, login, trust }: DeviceAccess,
   scheme: 'basic' | 'challenge' | 'none',
 ): HttpDevice {
-  const label = labelOf(kind, device);
+  const label = deviceLabel(kind, device);
   const error: HttpDevice['error'] = (code, why, hint) =>
     new IchorError(code, `${label}: ${why}`, optional('hint', hint));
   const send: HttpDevice['send'] = async ({ method = 'GET', path, headers = {}, body, timeoutMs }, signal) => {
@@ -110,16 +110,16 @@ export function createHttpDevice(
       scheme === 'none' ? undefined : login(),
       device.isTls ? trust() : undefined,
     ]);
-    const ms = timeoutMs ?? (method === 'GET' ? READ_MS : COMMAND_TIMEOUT_MS);
+    const ms = timeoutMs ?? (method === 'GET' ? READ_TIMEOUT_MS : COMMAND_TIMEOUT_MS);
     const attempt = (authorization: string | undefined): Promise<HttpReply> => {
       const all = { ...headers, ...optional('authorization', authorization) };
       const request = { host: device.host, port: device.port, tls, method, path, body, headers: all };
       return callWithDeadline({ clock, label, ms }, signal, (own) => wire.http(request, own));
     };
-    let reply = await attempt(scheme === 'basic' && user !== undefined ? basic(user) : undefined);
+    let reply = await attempt(scheme === 'basic' && user !== undefined ? basicAuthHeader(user) : undefined);
     if (reply.status === 401 && scheme === 'challenge' && user !== undefined)
       reply = await attempt(answerChallenge(reply.headers['www-authenticate'] ?? '', user, `${method}:${path}`, path));
-    if (reply.status === 401) throw refusedLogin(kind, label);
+    if (reply.status === 401) throw loginRefusedError(kind, label);
     return reply;
   };
   return {
@@ -127,7 +127,7 @@ export function createHttpDevice(
     error,
     async json(call, signal) {
       const { status, body } = await send(call, signal);
-      if (status === 403) throw refusedLogin(kind, label);
+      if (status === 403) throw loginRefusedError(kind, label);
       // The error omits the path and the body: Tasmota's query contains the password, and error pages repeat it.
       const fields = status < 300 ? parseJson(body) : undefined;
       if (fields !== undefined) return fields;
@@ -137,13 +137,13 @@ export function createHttpDevice(
   };
 }
 
-function basic({ username, password }: Login): string {
+function basicAuthHeader({ username, password }: Login): string {
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
 }
 
 /** RFC 7616: Intel AMT asks for MD5, and Shelly for SHA-256. */
 function answerChallenge(challenge: string, user: Login, call: string, uri: string): string {
-  if (!/^digest/i.test(challenge)) return basic(user);
+  if (!/^digest/i.test(challenge)) return basicAuthHeader(user);
   const field = (name: string): string | undefined => {
     const [, inQuotes, bare] = new RegExp(String.raw`\b${name}=(?:"([^"]*)"|([^\s,]*))`, 'i').exec(challenge) ?? [];
     return inQuotes ?? bare;

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
 import type { Device } from '../../spec/power.ts';
-import { labelOf, COMMAND_TIMEOUT_MS, quoted, refusedLogin, callWithDeadline } from './device.ts';
+import { deviceLabel, COMMAND_TIMEOUT_MS, sanitizeDeviceText, loginRefusedError, callWithDeadline } from './device.ts';
 import type { BootSource, ControlledMachine, PowerMethod, PowerReading } from './port.ts';
 import type { DeviceAccess, ProgramResult } from './transport.ts';
 
@@ -71,7 +71,7 @@ async function readMachine(tool: Ipmitool, device: Device, signal: AbortSignal):
   const uuid = /GUID\s*: ([\da-f-]{36})/i.exec(stdout)?.[1]?.toLowerCase();
   if (device.system === undefined) return optional('uuid', uuid);
   if (uuid === device.system.toLowerCase()) return { uuid, isPinned: true };
-  const message = `${labelOf('ipmi', device)}: its GUID is ${uuid ?? 'unknown'}, but \`power.ipmi.system\` is ${device.system}`;
+  const message = `${deviceLabel('ipmi', device)}: its GUID is ${uuid ?? 'unknown'}, but \`power.ipmi.system\` is ${device.system}`;
   throw new IchorError('identity-mismatch', message, { hint: 'Another BMC has this address. Nothing was switched.' });
 }
 
@@ -90,7 +90,7 @@ class Ipmitool {
   constructor(device: Device, access: DeviceAccess) {
     this.#device = device;
     this.#access = access;
-    this.#label = labelOf('ipmi', device);
+    this.#label = deviceLabel('ipmi', device);
     // New BMCs accept only suite 17, and old ones only 3. ipmitool's auto-detection costs ten seconds per call.
     const suites = device.cipherSuite === undefined ? [17, 3] : [device.cipherSuite];
     this.#sessions = ['ADMINISTRATOR', 'OPERATOR'].flatMap((level) => suites.map((suite) => ({ suite, level })));
@@ -100,7 +100,7 @@ class Ipmitool {
     const { stdout, stderr } = await this.run(words, signal);
     const found = line.exec(stdout);
     if (found !== null) return found;
-    const why = quoted(stderr.trim().split('\n').at(-1) ?? '');
+    const why = sanitizeDeviceText(stderr.trim().split('\n').at(-1) ?? '');
     throw new IchorError('failed', `${this.#label}: \`${words.join(' ')}\` failed (${why})`, {
       hint: 'The event log of the BMC may say more.',
     });
@@ -117,7 +117,7 @@ class Ipmitool {
       }
       // Some BMCs report `invalid role` for a wrong cipher suite, so the error does not show which option is wrong.
       if (/algorithm|cipher suite|Privilege Level|\brole\b/i.test(stderr)) continue;
-      if (stderr.includes('RAKP')) throw refusedLogin('ipmi', this.#label);
+      if (stderr.includes('RAKP')) throw loginRefusedError('ipmi', this.#label);
       throw new IchorError('unreachable', `${this.#label}: it does not answer`, {
         hint: 'Check the address of the BMC, that IPMI over LAN is enabled, and that this computer has a route to its network (UDP).',
       });

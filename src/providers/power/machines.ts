@@ -52,7 +52,7 @@ export function createPowerLookup(deps: PowerDependencies): PowerLookup {
 function machinePower(deps: PowerDependencies, node: NodeSpec): MachinePower {
   const { offMs, bootMs } = node.power ?? DEFAULT_POWER;
   const server = deps.bootServer(node.name);
-  const control = new PowerControl(methodsOf(deps, node, server), { clock: deps.clock, offMs });
+  const control = new PowerControl(createPowerMethods(deps, node, server), { clock: deps.clock, offMs });
   return {
     control,
     nextBoot: new NextBoot({ control, server, forMs: offMs + bootMs }),
@@ -60,11 +60,11 @@ function machinePower(deps: PowerDependencies, node: NodeSpec): MachinePower {
   };
 }
 
-function methodsOf(deps: PowerDependencies, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
+function createPowerMethods(deps: PowerDependencies, node: NodeSpec, server: BootServer): readonly PowerMethod[] {
   const { cluster, machines, secret } = deps;
   const { redfish, ipmi, amt, pikvm, command, wol, shelly, tasmota, netboot, offMs } = node.power ?? DEFAULT_POWER;
   const { macs } = node.identity;
-  const access = (kind: DeviceKind, device: Device): DeviceAccess => accessOf(deps, kind, device);
+  const access = (kind: DeviceKind, device: Device): DeviceAccess => createDeviceAccess(deps, kind, device);
   const secrets = async (): Promise<Record<string, string>> =>
     Object.fromEntries(
       await Promise.all(Object.entries(command?.env ?? {}).map(async ([name, one]) => [name, await secret(one)])),
@@ -78,7 +78,7 @@ function methodsOf(deps: PowerDependencies, node: NodeSpec, server: BootServer):
     command &&
       createCommands(command, { ...deps, secrets, env: { ICHOR_CLUSTER: cluster.name, ICHOR_NODE: node.name } }),
     wol && macs.length > 0
-      ? createWakeOnLan({ macs, broadcast: wol.broadcast ?? broadcastOf(cluster, node) }, deps)
+      ? createWakeOnLan({ macs, broadcast: wol.broadcast ?? broadcastAddressFor(cluster, node) }, deps)
       : undefined,
     shelly && createShelly(shelly, access('shelly', shelly), offMs),
     tasmota && createTasmota(tasmota, access('tasmota', tasmota), offMs),
@@ -86,7 +86,7 @@ function methodsOf(deps: PowerDependencies, node: NodeSpec, server: BootServer):
   ].filter((method) => method !== undefined);
 }
 
-function accessOf(
+function createDeviceAccess(
   { wire, clock, secret, authority, sampleLogin }: PowerDependencies,
   kind: DeviceKind,
   device: Device,
@@ -115,7 +115,7 @@ function accessOf(
 }
 
 /** The last address of the node's IPv4 network. */
-function broadcastOf({ network }: Cluster, { address }: NodeSpec): string | undefined {
+function broadcastAddressFor({ network }: Cluster, { address }: NodeSpec): string | undefined {
   const subnet = parseCidr(address.kind === 'static' ? `${address.ip}/${address.prefix}` : (network.subnet ?? ''));
   return subnet === undefined || bitsOf(subnet.ip) !== 32 ? undefined : lastAddress(subnet);
 }

@@ -37,8 +37,8 @@ export function createNetboot(server: BootServer): PowerMethod {
 
 export class NextBoot {
   readonly #options: NextBootOptions;
-  readonly #armed = new Set<PowerMethod>();
-  readonly #inserted = new Set<PowerMethod>();
+  readonly #methodsWithOverride = new Set<PowerMethod>();
+  readonly #methodsWithMedia = new Set<PowerMethod>();
   #isOrdered = false;
 
   constructor(options: NextBootOptions) {
@@ -54,12 +54,12 @@ export class NextBoot {
     // Place a boot order, or the boot server would send an installed machine to its disk. With a BMC, another boot server may be in use, so
     // the order need not be picked up.
     this.#isOrdered = true;
-    const isTaken = await this.#options.server.order(
+    const isAcknowledged = await this.#options.server.order(
       wipes ? 'wipe' : isNetwork ? 'talos' : 'disk',
       this.#options.forMs,
       call.signal,
     );
-    if (isTaken || !(wipes || by?.name === 'netboot')) return by;
+    if (isAcknowledged || !(wipes || by?.name === 'netboot')) return by;
     throw new IchorError('refused', '`ichor serve netboot` is not running for this cluster on this computer', {
       hint: 'The power state was not changed. Start the boot server as the same user, and run this command again.',
     });
@@ -69,18 +69,19 @@ export class NextBoot {
   async override(choice: BootChoice, call: PowerCall): Promise<PowerMethod | undefined> {
     const { control } = this.#options;
     const { source, url } = choice;
-    const able = (await control.survey(call)).filter(({ seen }) => seen.boots.includes(source));
-    return control.first(able, call, async ({ method }) => {
+    const capableMethods = (await control.survey(call)).filter(({ seen }) => seen.boots.includes(source));
+    return control.first(capableMethods, call, async ({ method }) => {
       const { insert, set, isReadBack } = method.boot ?? {};
-      if (source === 'cd' && url !== undefined && insert !== undefined && !this.#inserted.has(method)) {
+      if (source === 'cd' && url !== undefined && insert !== undefined && !this.#methodsWithMedia.has(method)) {
         call.report(`inserting the ISO by ${METHOD_TITLES[method.name]}`);
         // Record the insert before the call, since the response may be lost.
-        this.#inserted.add(method);
+        this.#methodsWithMedia.add(method);
         await insert(url, call.signal);
       }
       if (set === undefined) return;
-      if (!this.#armed.has(method)) call.report(`setting the next boot to ${source} by ${METHOD_TITLES[method.name]}`);
-      this.#armed.add(method);
+      if (!this.#methodsWithOverride.has(method))
+        call.report(`setting the next boot to ${source} by ${METHOD_TITLES[method.name]}`);
+      this.#methodsWithOverride.add(method);
       const send = (signal: AbortSignal): Promise<void> => set(choice, signal);
       if (isReadBack === true)
         await control.perform(method, call, { send, isDone: ({ nextBoot }) => nextBoot === source, ms: READ_BACK_MS });
@@ -95,11 +96,13 @@ export class NextBoot {
       work?.catch((reason: unknown) => problems.push(`${what} (${messageOf(reason)})`));
     if (this.#isOrdered)
       await attempt('the boot server keeps the boot request until it expires', this.#options.server.withdraw());
-    for (const method of this.#armed) await attempt('the boot override may still be set', this.#clear(method, signal));
-    for (const method of this.#inserted) await attempt('the ISO may still be inserted', method.boot?.eject?.(signal));
+    for (const method of this.#methodsWithOverride)
+      await attempt('the boot override may still be set', this.#clear(method, signal));
+    for (const method of this.#methodsWithMedia)
+      await attempt('the ISO may still be inserted', method.boot?.eject?.(signal));
     this.#isOrdered = false;
-    this.#armed.clear();
-    this.#inserted.clear();
+    this.#methodsWithOverride.clear();
+    this.#methodsWithMedia.clear();
     return problems;
   }
 

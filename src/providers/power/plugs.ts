@@ -1,7 +1,7 @@
 /** Power control through smart plugs. A live outlet shows whether the machine is on only if the plug has a meter and `minWatts` is set. */
 import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import type { Plug } from '../../spec/power.ts';
-import { createHttpDevice, labelOf, quoted, refusedLogin, type HttpDevice } from './device.ts';
+import { createHttpDevice, deviceLabel, sanitizeDeviceText, loginRefusedError, type HttpDevice } from './device.ts';
 import type { PowerMethod, PowerReading } from './port.ts';
 import type { DeviceAccess } from './transport.ts';
 
@@ -42,18 +42,18 @@ export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): P
 }
 
 /** Tasmota's `Delay` is given in tenths of a second, up to 3600. */
-const LONGEST_DELAY_MS = 360_000;
+const MAX_DELAY_MS = 360_000;
 /** A Tasmota `Backlog` holds at most 30 commands. */
 const DELAY_COUNT = 20;
-const COMMANDS_OF_A_READ = 3;
+const COMMANDS_PER_READ = 3;
 
 /**
  * Builds Tasmota `Delay` commands that last at least `ms`. Tasmota ends the current delay whenever it receives a command, so the wait is split
  * into short delays, with extra ones to make up for Ichor's own status read.
  */
-function delaysOf(ms: number): readonly string[] {
-  const eachMs = Math.min(LONGEST_DELAY_MS, Math.max(200, Math.ceil(ms / DELAY_COUNT / 100) * 100));
-  return Array.from({ length: Math.ceil(ms / eachMs) + COMMANDS_OF_A_READ }, () => `Delay ${eachMs / 100}`);
+function delayCommands(ms: number): readonly string[] {
+  const eachMs = Math.min(MAX_DELAY_MS, Math.max(200, Math.ceil(ms / DELAY_COUNT / 100) * 100));
+  return Array.from({ length: Math.ceil(ms / eachMs) + COMMANDS_PER_READ }, () => `Delay ${eachMs / 100}`);
 }
 
 export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): PowerMethod {
@@ -65,7 +65,7 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
     const query = Object.entries(words).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
     const answer = await device.json({ path: `/cm?${query.join('&')}` }, signal);
     if (textField(answer, 'WARNING')?.includes('password') === true)
-      throw refusedLogin('tasmota', labelOf('tasmota', plug));
+      throw loginRefusedError('tasmota', deviceLabel('tasmota', plug));
     return answer;
   };
   return createPlugMethod(
@@ -86,7 +86,7 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
       async set(isOn, signal, backAfterMs) {
         const now = `${power} ${isOn ? 'On' : 'Off'}`;
         await ask(
-          backAfterMs === undefined ? now : `Backlog ${[now, ...delaysOf(backAfterMs), `${power} On`].join(';')}`,
+          backAfterMs === undefined ? now : `Backlog ${[now, ...delayCommands(backAfterMs), `${power} On`].join(';')}`,
           signal,
         );
       },
@@ -108,7 +108,7 @@ function createPlugMethod({ name, plug, device, offMs }: PlugOptions, outlet: Ou
     if (plug.id !== undefined && own !== plug.id)
       throw device.error(
         'identity-mismatch',
-        `its MAC address is ${quoted(own)}, but \`power.${name}.id\` is ${plug.id}`,
+        `its MAC address is ${sanitizeDeviceText(own)}, but \`power.${name}.id\` is ${plug.id}`,
         'Another plug has this address now. That plug was not switched.',
       );
     if (typeof isOn !== 'boolean')

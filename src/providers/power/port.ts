@@ -21,21 +21,21 @@ export interface BootChoice {
 export interface PowerMethod {
   readonly name: MethodName;
   readonly read?: (signal: AbortSignal) => Promise<PowerReading>;
-  readonly on?: Order | undefined;
+  readonly on?: DeviceCommand | undefined;
   /** Cuts the power. */
-  readonly off?: Order | undefined;
+  readonly off?: DeviceCommand | undefined;
   /** Presses the power button, which makes Talos shut down. */
-  readonly shutDown?: Order;
+  readonly shutDown?: DeviceCommand;
   /** Outlet control, for plugs only. */
   readonly outlet?: {
-    readonly restore: Order;
+    readonly restore: DeviceCommand;
     /** The plug's own timer restores power, even if Ichor is killed or loses its network meanwhile. */
     cycle(offMs: number, signal: AbortSignal): Promise<void>;
   };
   readonly boot?: BootControl | undefined;
 }
 
-type Order = (signal: AbortSignal) => Promise<void>;
+type DeviceCommand = (signal: AbortSignal) => Promise<void>;
 
 /** Sets a one-time boot source in the firmware. */
 export interface BootControl {
@@ -45,9 +45,9 @@ export interface BootControl {
   /** True if a warm reboot might ignore the boot override. */
   readonly needsPowerOff?: true;
   readonly set?: (choice: BootChoice, signal: AbortSignal) => Promise<void>;
-  readonly clear?: Order;
+  readonly clear?: DeviceCommand;
   readonly insert?: (url: string, signal: AbortSignal) => Promise<void>;
-  readonly eject?: Order;
+  readonly eject?: DeviceCommand;
 }
 
 export type PowerState = 'on' | 'off' | 'unknown';

@@ -5,14 +5,14 @@
 import type { IchorError } from '../../base/errors.ts';
 import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
-import { createHttpDevice, eventually, parseJson, quoted, type HttpDevice } from './device.ts';
+import { createHttpDevice, pollUntilTrue, parseJson, sanitizeDeviceText, type HttpDevice } from './device.ts';
 import type { DeviceAccess, HttpReply } from './transport.ts';
 
 const HEADERS = { accept: 'application/json', 'accept-encoding': 'identity', 'odata-version': '4.0' };
 /** Temporary errors: iDRAC is not ready or has just powered off, or iLO is in its POST. */
 const BUSY = /SYS518|ActionParameterValueConflict|InvalidOperationForSystemState|UnableToModifyDuringSystemPOST/;
-const BUSY_MS = 3 * 60_000;
-const TASK_MS = 5 * 60_000;
+const BUSY_TIMEOUT_MS = 3 * 60_000;
+const TASK_TIMEOUT_MS = 5 * 60_000;
 
 export interface Resource {
   readonly path: string;
@@ -42,9 +42,13 @@ export class RedfishClient {
   async get(path: string, signal: AbortSignal): Promise<Resource> {
     const reply = await this.#send('GET', path, signal);
     const fields = parseJson(reply.body);
-    if (!isAccepted(reply)) throw this.refusal(`to show ${quoted(path)}`, reply);
+    if (!isAccepted(reply)) throw this.refusal(`to show ${sanitizeDeviceText(path)}`, reply);
     if (fields === undefined)
-      throw this.error('failed', `${quoted(path)} is not JSON`, 'Check that this address is a BMC with Redfish.');
+      throw this.error(
+        'failed',
+        `${sanitizeDeviceText(path)} is not JSON`,
+        'Check that this address is a BMC with Redfish.',
+      );
     return { path, fields, etag: reply.headers['etag'] ?? textField(fields, '@odata.etag') };
   }
 
@@ -75,7 +79,7 @@ export class RedfishClient {
     const details = listField(error, '@Message.ExtendedInfo').flatMap(
       (one) => textField(fieldsOf(one), 'Message') ?? [],
     );
-    const why = quoted(details.join(' ') || (textField(error, 'message') ?? body));
+    const why = sanitizeDeviceText(details.join(' ') || (textField(error, 'message') ?? body));
     return this.error(
       status === 403 ? 'permission-denied' : 'failed',
       `it refused ${what} (${[status, why].filter(Boolean).join(': ')})`,
@@ -85,16 +89,20 @@ export class RedfishClient {
     );
   }
 
-  async #change(method: string, { path, ...sent }: { path: string } & Sent, signal: AbortSignal): Promise<HttpReply> {
+  async #change(
+    method: string,
+    { path, ...sent }: { path: string } & RequestPayload,
+    signal: AbortSignal,
+  ): Promise<HttpReply> {
     const { clock } = this.#access;
     let reply: HttpReply = { status: 0, headers: {}, body: '' };
-    await eventually(clock, BUSY_MS, signal, async () => {
+    await pollUntilTrue(clock, BUSY_TIMEOUT_MS, signal, async () => {
       reply = await this.#send(method, path, signal, sent);
       return isAccepted(reply) || !BUSY.test(reply.body);
     });
     const monitor = reply.status === 202 ? reply.headers['location'] : undefined;
     if (monitor === undefined) return reply;
-    const hasEnded = await eventually(clock, TASK_MS, signal, async () => {
+    const hasEnded = await pollUntilTrue(clock, TASK_TIMEOUT_MS, signal, async () => {
       reply = await this.#send('GET', monitor, signal);
       const state = textField(parseJson(reply.body) ?? {}, 'TaskState') ?? '';
       // Some BMCs delete a task as soon as it ends. The effect is read back anyway.
@@ -106,7 +114,12 @@ export class RedfishClient {
   }
 
   /** Uses only the path of a link or redirect, so that the password never goes to another host. */
-  async #send(method: string, link: string, signal: AbortSignal, { body, tag }: Sent = {}): Promise<HttpReply> {
+  async #send(
+    method: string,
+    link: string,
+    signal: AbortSignal,
+    { body, tag }: RequestPayload = {},
+  ): Promise<HttpReply> {
     const headers = { ...HEADERS, ...optional('if-match', tag), ...(body && { 'content-type': 'application/json' }) };
     const attempt = (to: string): Promise<HttpReply> => {
       const { pathname, search } = new URL(to, 'https://bmc');
@@ -122,7 +135,7 @@ export class RedfishClient {
   }
 }
 
-interface Sent {
+interface RequestPayload {
   readonly body?: Fields;
   readonly tag?: string;
 }

@@ -1,7 +1,7 @@
 /** A BMC's virtual media. Vendors differ in the drive's location and the insert parameters, so the variants are tried, the most common first. */
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import { eventually, COMMAND_TIMEOUT_MS } from './device.ts';
+import { pollUntilTrue, COMMAND_TIMEOUT_MS } from './device.ts';
 import { isAccepted, linkOf, type RedfishClient, type Resource } from './redfish-client.ts';
 import type { HttpReply } from './transport.ts';
 
@@ -64,7 +64,7 @@ async function awaitDrive(
     now = await client.get(drive.path, signal);
     return (now.fields['Inserted'] === true) === isInserted;
   };
-  if (await eventually(clock, COMMAND_TIMEOUT_MS, signal, hasTakenEffect)) return now;
+  if (await pollUntilTrue(clock, COMMAND_TIMEOUT_MS, signal, hasTakenEffect)) return now;
   throw client.error(
     'failed',
     isInserted ? 'its virtual drive stays empty' : 'its virtual drive does not eject the image',

@@ -1,7 +1,7 @@
 /** A BMC with Redfish: power, the source of the next boot, and virtual media. */
 import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
-import { quoted } from './device.ts';
+import { sanitizeDeviceText } from './device.ts';
 import type { BootChoice, BootSource, PowerMethod, PowerReading, PowerState } from './port.ts';
 import { isAccepted, linkOf, RedfishClient, type Resource } from './redfish-client.ts';
 import { ejectMedia, insertMedia, type VirtualMediaContext } from './redfish-media.ts';
@@ -67,14 +67,14 @@ class RedfishSystem {
     const detail = word.startsWith('Powering') ? word : word === 'On' && progress !== 'None' ? progress : undefined;
     return {
       state: STATES[word] ?? 'unknown',
-      ...optional('detail', detail && quoted(detail)),
+      ...optional('detail', detail && sanitizeDeviceText(detail)),
       machine: {
         ...optional('uuid', textField(fields, 'UUID')?.toLowerCase()),
         ...optional('serial', serialOf(fields)),
         macs: this.#macs,
       },
-      ...optional('nextBoot', overrideOf(fields)),
-      boots: SOURCES.filter((source) => targetOf(fields, source) !== undefined),
+      ...optional('nextBoot', currentBootOverride(fields)),
+      boots: SOURCES.filter((source) => bootTargetFor(fields, source) !== undefined),
     };
   }
 
@@ -98,12 +98,12 @@ class RedfishSystem {
   async setBoot({ source, url }: BootChoice, signal: AbortSignal): Promise<void> {
     const system = await this.#system(signal);
     const boot = fieldsOf(system.fields['Boot']);
-    const target = targetOf(system.fields, source);
+    const target = bootTargetFor(system.fields, source);
     if (target === undefined)
       throw this.#client.error(
         'unsupported',
         `it cannot boot from ${source}`,
-        `The BMC offers ${quoted(allowedTargets(system.fields).join(', '))}.`,
+        `The BMC offers ${sanitizeDeviceText(allowedTargets(system.fields).join(', '))}.`,
       );
     const wanted = {
       BootSourceOverrideTarget: target,
@@ -163,7 +163,7 @@ class RedfishSystem {
       throw this.#client.error(
         'invalid-input',
         system === undefined ? `it has no system${wanted === undefined ? '' : ` ${wanted}`}` : 'it has several systems',
-        `Set \`power.redfish.system\` to one of these: ${quoted(systems.map(({ fields }) => textField(fields, 'Id')).join(', '))}.`,
+        `Set \`power.redfish.system\` to one of these: ${sanitizeDeviceText(systems.map(({ fields }) => textField(fields, 'Id')).join(', '))}.`,
       );
     this.#path = system.path;
     return system;
@@ -186,12 +186,12 @@ function allowedTargets(system: Fields): readonly unknown[] {
   return listField(fieldsOf(system['Boot']), 'BootSourceOverrideTarget@Redfish.AllowableValues');
 }
 
-function targetOf(system: Fields, source: BootSource): string | undefined {
+function bootTargetFor(system: Fields, source: BootSource): string | undefined {
   const allowed = allowedTargets(system);
   return allowed.length === 0 ? TARGETS[source].at(-1) : TARGETS[source].find((one) => allowed.includes(one));
 }
 
-function overrideOf(system: Fields): BootSource | undefined {
+function currentBootOverride(system: Fields): BootSource | undefined {
   const boot = fieldsOf(system['Boot']);
   if (boot['BootSourceOverrideEnabled'] === 'Disabled') return undefined;
   return SOURCES.find((source) => TARGETS[source].includes(textField(boot, 'BootSourceOverrideTarget') ?? ''));

@@ -1,6 +1,6 @@
 /** Wake-on-LAN. It can only power on, and gives no feedback: success shows when Talos answers. */
 import { sleep } from '../../base/system.ts';
-import { READ_MS, callWithDeadline } from './device.ts';
+import { READ_TIMEOUT_MS, callWithDeadline } from './device.ts';
 import type { PowerMethod } from './port.ts';
 import type { DeviceAccess } from './transport.ts';
 
@@ -17,7 +17,7 @@ export function createWakeOnLan(
     name: 'wol',
     async on(signal) {
       for (let round = 0; round < REPEATS; round += 1) {
-        await callWithDeadline({ clock, label: 'Wake-on-LAN', ms: READ_MS }, signal, send);
+        await callWithDeadline({ clock, label: 'Wake-on-LAN', ms: READ_TIMEOUT_MS }, signal, send);
         await sleep(clock, 100, signal);
       }
     },

@@ -15,7 +15,7 @@ export interface ImageRequest {
 /** The download timeout. It is long, because the Image Factory may have to build the image first. */
 const DOWNLOAD_MS = 30 * 60_000;
 /** Talos ISOs are at least 100 MB, whereas an error page saved as an image is tiny. */
-const LEAST_BYTES = 50_000_000;
+const MIN_IMAGE_BYTES = 50_000_000;
 
 /** Downloads the image to the storage if it is missing, and returns its volume id, such as `local:iso/ichor-….iso`. */
 export async function provideImage(
@@ -29,7 +29,7 @@ export async function provideImage(
   const find = async (): Promise<Volume | undefined> =>
     (await session.volumes(host, storage, content, { signal })).find(({ id }) => id.endsWith(`/${fileName}`));
   const present = await find();
-  if (present !== undefined) return checked(present, LEAST_BYTES);
+  if (present !== undefined) return requireCompleteImage(present, MIN_IMAGE_BYTES);
   report(`${host} downloads ${url}`);
   const task = await session.download(host, { storage, content, url, fileName }, { signal });
   let failure: unknown;
@@ -48,7 +48,7 @@ export async function provideImage(
   if (loaded === undefined)
     throw failure ?? new IchorError('failed', `Proxmox: ${fileName} was downloaded, but is not on ${storage}`);
   // Still enforce the minimum size, since the size that the factory reports may itself be that of a bad response.
-  return checked(loaded, Math.max(LEAST_BYTES, await sizeOf(deps, request, signal)));
+  return requireCompleteImage(loaded, Math.max(MIN_IMAGE_BYTES, await expectedImageSize(deps, request, signal)));
 }
 
 /** The name includes the schematic and version, so an existing file never has to be replaced. */
@@ -58,7 +58,7 @@ function imageName(url: string): string {
 }
 
 /** Returns the image size that the factory reports, falling back to the minimum image size. */
-async function sizeOf(
+async function expectedImageSize(
   { session, report }: { readonly session: ProxmoxSession; readonly report: (message: string) => void },
   { host, url }: ImageRequest,
   signal: AbortSignal,
@@ -68,15 +68,15 @@ async function sizeOf(
   } catch (reason) {
     signal.throwIfAborted();
     report(`the size of the image could not be compared with the factory's: ${messageOf(reason)}`);
-    return LEAST_BYTES;
+    return MIN_IMAGE_BYTES;
   }
 }
 
-function checked({ id, sizeBytes }: Volume, leastBytes: number): string {
-  if (sizeBytes >= leastBytes) return id;
+function requireCompleteImage({ id, sizeBytes }: Volume, minBytes: number): string {
+  if (sizeBytes >= minBytes) return id;
   throw new IchorError(
     'failed',
-    `Proxmox: ${id} is not a complete image: it has ${sizeBytes} bytes and should have ${leastBytes} or more`,
+    `Proxmox: ${id} is not a complete image: it has ${sizeBytes} bytes and should have ${minBytes} or more`,
     {
       hint: 'Delete that file in Proxmox, and check what the factory sends to that host. The next run downloads it again.',
     },

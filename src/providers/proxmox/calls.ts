@@ -7,15 +7,15 @@ import type { TaskId, VmUpdate } from './port.ts';
 import { followTask } from './tasks.ts';
 
 /** Long enough to allocate or copy disks on slow storage, or for a guest to stop its pods. */
-const TASK_MS = 10 * 60_000;
+const TASK_TIMEOUT_MS = 10 * 60_000;
 const POLL_MS = 2_000;
 
-export async function follow(
+export async function awaitVmTask(
   { session, clock, signal }: VmContext,
   what: string,
   task: TaskId | undefined,
 ): Promise<void> {
-  if (task !== undefined) await followTask({ session, clock, what, deadlineMs: TASK_MS }, task, signal);
+  if (task !== undefined) await followTask({ session, clock, what, deadlineMs: TASK_TIMEOUT_MS }, task, signal);
 }
 
 /** Starts the VM. Succeeds if it is already running. */
@@ -23,7 +23,7 @@ export async function start(work: VmContext, host: string): Promise<void> {
   const { session, vmid, signal } = work;
   work.report(`starting VM ${vmid} on ${host}`);
   try {
-    await follow(work, `starting VM ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
+    await awaitVmTask(work, `starting VM ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
   } catch (reason) {
     // The VM was started by another client, or by an earlier call whose response was lost.
     if (!messageOf(reason).includes('already running')) throw reason;
@@ -36,9 +36,9 @@ export async function stop(work: VmContext, host: string, isGraceful = false): P
   const { session, vmid, signal } = work;
   work.report(`${host} ${isGraceful ? 'shuts down' : 'stops'} VM ${vmid}`);
   const task = await (isGraceful
-    ? session.shutdown(host, vmid, TASK_MS / 1000 - 60, { signal })
+    ? session.shutdown(host, vmid, TASK_TIMEOUT_MS / 1000 - 60, { signal })
     : session.stop(host, vmid, { signal }));
-  await follow(work, `stopping VM ${vmid} on ${host}`, task);
+  await awaitVmTask(work, `stopping VM ${vmid} on ${host}`, task);
   await awaitPower(work, host, false);
 }
 
@@ -48,7 +48,7 @@ export async function stop(work: VmContext, host: string, isGraceful = false): P
  */
 export async function awaitPower(work: VmContext, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
-  const end = monotonic(clock) + TASK_MS;
+  const end = monotonic(clock) + TASK_TIMEOUT_MS;
   while ((await requireVm(work)).machine.isRunning !== isRunning) {
     if (monotonic(clock) >= end)
       throw new IchorError(
@@ -76,7 +76,7 @@ export async function update(
   change: Omit<VmUpdate, 'digest'>,
 ): Promise<void> {
   const { session, vmid, signal } = work;
-  await follow(
+  await awaitVmTask(
     work,
     `changing VM ${vmid} on ${host}`,
     await session.update(host, vmid, { ...change, digest }, { signal }),
@@ -114,7 +114,7 @@ export async function edit(
       { disk, gibibytes: Number(value), digest: latest.digest },
       { signal },
     );
-    await follow(work, `growing ${disk} of VM ${vmid}`, task);
+    await awaitVmTask(work, `growing ${disk} of VM ${vmid}`, task);
     latest = await requireVm(work);
   }
   return latest;

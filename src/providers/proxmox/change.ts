@@ -14,14 +14,14 @@ type VmIdentity = Pick<PlannedVm, 'vmid' | 'uuid'>;
 /** Only differences with these keys are applied; the others may still need consent. */
 export type PlannedChange = PlannedVm & { keys: readonly string[] };
 
-async function readSame(work: VmContext, planned: VmIdentity): Promise<VmReading> {
+async function readVerifiedVm(work: VmContext, planned: VmIdentity): Promise<VmReading> {
   const reading = await requireVm(work);
   refuseIfChanged(work, whyNotSame(reading.machine, planned));
   return reading;
 }
 
 export async function changeLive(work: VmContext, planned: PlannedChange): Promise<VmOutcome> {
-  const reading = await readSame(work, planned);
+  const reading = await readVerifiedVm(work, planned);
   const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
   await checkDevices(work, reading);
@@ -35,7 +35,7 @@ export async function changeNetwork(
   planned: VmIdentity,
   isReachable: () => Promise<boolean>,
 ): Promise<VmOutcome> {
-  const before = await readSame(work, planned);
+  const before = await readVerifiedVm(work, planned);
   const locked = retryIfLocked(before);
   if (locked !== undefined) return locked;
   const edits = before.edits.filter(({ change }) => change === 'network');
@@ -65,7 +65,7 @@ export async function changeNetwork(
 }
 
 /** The lifecycle's callbacks for a change that needs a power-off. */
-export interface Guest {
+export interface GuestCallbacks {
   /** Drains the node. Resolves with the reason if it may not go down yet. */
   clear(): Promise<string | undefined>;
   /** Shuts Talos down through its API. False if the node does not accept the call, as in maintenance mode. */
@@ -73,8 +73,8 @@ export interface Guest {
 }
 
 /** Stops the VM, changes it and starts it. Nothing is written while it runs: a pending value would take effect at any later start. */
-export async function changeCold(work: VmContext, planned: PlannedChange, guest: Guest): Promise<VmOutcome> {
-  const first = await readSame(work, planned);
+export async function changeCold(work: VmContext, planned: PlannedChange, guest: GuestCallbacks): Promise<VmOutcome> {
+  const first = await readVerifiedVm(work, planned);
   if (first.machine.isRunning) {
     await checkDevices(work, first);
     const why = retryIfLocked(first) ?? (await guest.clear());
@@ -90,7 +90,7 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
     if (machine.isHaManaged === true) await stop(work, host, true);
     else await ((await guest.shutDown()) ? awaitPower(work, host, false) : stop(work, host));
   }
-  const stopped = await readSame(work, planned);
+  const stopped = await readVerifiedVm(work, planned);
   const locked = retryIfLocked(stopped);
   if (locked === undefined) await editAndStart(work, stopped, ({ key }) => planned.keys.includes(key));
   return locked ?? ACCEPTED;

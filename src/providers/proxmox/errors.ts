@@ -11,7 +11,7 @@ export interface ProxmoxCall {
   readonly signal: AbortSignal;
 }
 
-interface Verdict {
+interface ErrorClassification {
   readonly code: IchorErrorCode;
   readonly hint?: string;
 }
@@ -28,16 +28,16 @@ export function proxmoxErrorFrom(reason: unknown, { server, call, signal }: Prox
 
 /** Translates an unsuccessful response. */
 export function errorOfReply(reply: ProxmoxReply, { server, call }: ProxmoxCall): IchorError {
-  const { code, hint } = verdictOf(reply);
+  const { code, hint } = classifyReply(reply);
   return new IchorError(
     code,
-    `Proxmox API at ${server}: ${call} answered ${reply.status}: ${textOf(reply)}`,
+    `Proxmox API at ${server}: ${call} answered ${reply.status}: ${replyErrorText(reply)}`,
     hint === undefined ? {} : { hint },
   );
 }
 
 /** Proxmox reports a missing VM as a 500 whose text names its config file (pve-guest-common AbstractConfig.pm). */
-export function isMissing({ status, reason }: ProxmoxReply): boolean {
+export function isVmMissing({ status, reason }: ProxmoxReply): boolean {
   return status === 500 && /does not exist/.test(reason);
 }
 
@@ -50,15 +50,15 @@ export function mayBeHostDown(reason: unknown): boolean {
 }
 
 /** Matches `unable to create VM 301 - VM 301 already exists on node 'atlas'`, and nextid's `vmid: VM 301 already exists`. */
-export function isTaken(reply: ProxmoxReply): boolean {
-  return reply.status >= 400 && /already exists/.test(textOf(reply));
+export function isVmIdTaken(reply: ProxmoxReply): boolean {
+  return reply.status >= 400 && /already exists/.test(replyErrorText(reply));
 }
 
 /**
  * The reason phrase, followed by each parameter's error. If a proxy dropped the phrase, falls back to the `message` that newer versions put in
  * the body.
  */
-export function textOf({ reason, body }: ProxmoxReply): string {
+export function replyErrorText({ reason, body }: ProxmoxReply): string {
   const { errors, message } = fieldsOf(body);
   const faults = Object.entries(fieldsOf(errors)).map(([name, fault]) => `${name}: ${String(fault).trim()}`);
   const description = reason.trim() === '' && typeof message === 'string' ? message.trim() : reason.trim();
@@ -73,8 +73,8 @@ export function isBusy(text: string): boolean {
   return BUSY.test(text);
 }
 
-function verdictOf(reply: ProxmoxReply): Verdict {
-  const text = textOf(reply);
+function classifyReply(reply: ProxmoxReply): ErrorClassification {
+  const text = replyErrorText(reply);
   switch (reply.status) {
     case 401:
       return {

@@ -79,12 +79,12 @@ function editsOf(desired: DesiredHardware, config: VmOptions, taken: readonly st
   ];
 }
 
-type Wanted = string | number | undefined;
+type OptionValue = string | number | undefined;
 
 /** Returns an edit, unless the file omits the setting or the VM already matches. */
 function editIfDifferent(
   key: string,
-  [from, to]: readonly [string, Wanted],
+  [from, to]: readonly [string, OptionValue],
   change: HardwareEdit['change'],
   edit: Partial<Pick<HardwareEdit, 'option' | 'action' | 'value' | 'property'>> = {},
 ): readonly HardwareEdit[] {
@@ -93,8 +93,8 @@ function editIfDifferent(
 }
 
 function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
-  const cpu = parseProperties(textOf(config, 'cpu', 'kvm64'));
-  const { first, keys } = parseProperties(textOf(config, 'memory', '512'));
+  const cpu = parseProperties(optionText(config, 'cpu', 'kvm64'));
+  const { first, keys } = parseProperties(optionText(config, 'memory', '512'));
   // The memory option looks like `8192`, or like `current=8192` since Proxmox VE 8.1.
   const memory = keys['current'] ?? first ?? '';
   const size = (key: string, from: string, bytes: bigint | undefined): readonly HardwareEdit[] =>
@@ -104,14 +104,14 @@ function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly Ha
   const flags = cpu.keys['flags'] === undefined ? '' : `,flags=${cpu.keys['flags']}`;
   const model = vm.cpu?.includes(',') === true ? vm.cpu : `${vm.cpu}${flags}`;
   return [
-    ...editIfDifferent('cores', [textOf(config, 'cores', '1'), vm.cores], 'cold'),
-    ...editIfDifferent('sockets', [textOf(config, 'sockets', '1'), vm.sockets], 'cold'),
+    ...editIfDifferent('cores', [optionText(config, 'cores', '1'), vm.cores], 'cold'),
+    ...editIfDifferent('sockets', [optionText(config, 'sockets', '1'), vm.sockets], 'cold'),
     ...editIfDifferent('cpu', [cpu.first ?? cpu.keys['cputype'] ?? 'kvm64', vm.cpu?.split(',')[0]], 'cold', {
       value: model,
     }),
     ...booleanEdits('numa', config['numa'], vm.numa, 'cold'),
     ...size('memory', memory, vm.memoryBytes),
-    ...size('balloon', textOf(config, 'balloon', memory), vm.balloonBytes),
+    ...size('balloon', optionText(config, 'balloon', memory), vm.balloonBytes),
   ];
 }
 
@@ -124,14 +124,14 @@ function cardEdits({ vm, macs = [] }: DesiredHardware, config: VmOptions): reado
     if (found !== undefined) return cardSettingEdits(`${key}.`, { vlan: 0, mtu: 0, ...nic }, found, config);
     const option = unlisted.shift() ?? freeKey('net', taken, 1);
     taken.push(option);
-    const change = [textOf(config, option, 'none'), `${nic.mac} on ${describeCard(nic)}`] as const;
+    const change = [optionText(config, option, 'none'), `${nic.mac} on ${describeCard(nic)}`] as const;
     return editIfDifferent(key, change, 'network', { option, value: networkCard(nic.mac, nic) });
   });
   return [
     ...(config[first] === undefined ? [] : cardSettingEdits('', vm, first, config)),
     ...listed,
     ...unlisted.flatMap((option) =>
-      editIfDifferent('nics', [textOf(config, option), 'none'], 'network', { option, action: 'delete' }),
+      editIfDifferent('nics', [optionText(config, option), 'none'], 'network', { option, action: 'delete' }),
     ),
   ];
 }
@@ -142,8 +142,8 @@ function cardSettingEdits(
   option: string,
   config: VmOptions,
 ): readonly HardwareEdit[] {
-  const { keys } = parseProperties(textOf(config, option));
-  const edit = (property: string, value: Wanted) => ({ option, property, value: String(value ?? '') });
+  const { keys } = parseProperties(optionText(config, option));
+  const edit = (property: string, value: OptionValue) => ({ option, property, value: String(value ?? '') });
   // Proxmox would unplug the card of a running VM, and Linux would delete the VLANs and VXLAN links on it.
   const resized = editIfDifferent(
     `${prefix}mtu`,
@@ -179,28 +179,28 @@ export function editedOptions(edits: readonly HardwareEdit[], config: VmOptions)
     options[option] =
       property === undefined
         ? value
-        : withProperties(options[option] ?? textOf(config, option), { [property]: value || undefined });
+        : withProperties(options[option] ?? optionText(config, option), { [property]: value || undefined });
   return options;
 }
 
 function settingEdits({ vm, hasGuestAgent, address }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
-  const agent = parseProperties(textOf(config, 'agent', '0'));
+  const agent = parseProperties(optionText(config, 'agent', '0'));
   const hasAgent = vm.agent ?? hasGuestAgent;
-  const agentValue = withProperties(textOf(config, 'agent', '0').replace(/^[^=,]*(,|$)/, 'enabled=0$1'), {
+  const agentValue = withProperties(optionText(config, 'agent', '0').replace(/^[^=,]*(,|$)/, 'enabled=0$1'), {
     enabled: Number(hasAgent),
   });
-  const tags = textOf(config, 'tags').split(/[;, ]/).filter(Boolean);
+  const tags = optionText(config, 'tags').split(/[;, ]/).filter(Boolean);
   const lacking = vm.tags.filter((tag) => !tags.some((held) => held.toLowerCase() === tag.toLowerCase()));
   const hasTpm = config['tpmstate0'] !== undefined;
-  const fixed = /ip6?=[\da-f:.]+\//.test(textOf(config, 'ipconfig0')) && address !== undefined;
+  const fixed = /ip6?=[\da-f:.]+\//.test(optionText(config, 'ipconfig0')) && address !== undefined;
   return [
-    ...editIfDifferent('bios', [textOf(config, 'bios', 'seabios'), vm.bios], 'replace'),
+    ...editIfDifferent('bios', [optionText(config, 'bios', 'seabios'), vm.bios], 'replace'),
     ...editIfDifferent(
       'machine',
-      [textOf(config, 'machine').includes('q35') ? 'q35' : 'i440fx', vm.machine],
+      [optionText(config, 'machine').includes('q35') ? 'q35' : 'i440fx', vm.machine],
       'replace',
     ),
-    ...editIfDifferent('scsihw', [textOf(config, 'scsihw', 'lsi'), vm.scsihw], 'cold'),
+    ...editIfDifferent('scsihw', [optionText(config, 'scsihw', 'lsi'), vm.scsihw], 'cold'),
     ...editIfDifferent('agent', [onOff(isOn(agent.keys['enabled'] ?? agent.first)), onOff(hasAgent)], 'cold', {
       value: agentValue,
     }),
@@ -214,7 +214,7 @@ function settingEdits({ vm, hasGuestAgent, address }: DesiredHardware, config: V
     ...booleanEdits('protection', config['protection'], vm.protection, 'live'),
     ...editIfDifferent(
       'startup',
-      [startupOf(textOf(config, 'startup', 'none')), vm.startup && startupOf(vm.startup)],
+      [normalizeStartup(optionText(config, 'startup', 'none')), vm.startup && normalizeStartup(vm.startup)],
       'live',
     ),
     ...editIfDifferent(
@@ -223,15 +223,15 @@ function settingEdits({ vm, hasGuestAgent, address }: DesiredHardware, config: V
       'live',
     ),
     // Proxmox writes the cloud-init drive when it starts the VM.
-    ...(fixed && !hasProperties(textOf(config, 'ipconfig0'), String(address))
-      ? editIfDifferent('address', [textOf(config, 'ipconfig0'), address], 'cold', { option: 'ipconfig0' })
+    ...(fixed && !hasProperties(optionText(config, 'ipconfig0'), String(address))
+      ? editIfDifferent('address', [optionText(config, 'ipconfig0'), address], 'cold', { option: 'ipconfig0' })
       : []),
   ];
 }
 
 function booleanEdits(
   key: string,
-  from: Wanted,
+  from: OptionValue,
   to: boolean | undefined,
   change: HardwareEdit['change'],
 ): readonly HardwareEdit[] {
@@ -239,7 +239,7 @@ function booleanEdits(
 }
 
 /** Normalises Proxmox's `startup` option for comparison. A bare `3` is short for `order=3`. */
-function startupOf(text: string): string {
+function normalizeStartup(text: string): string {
   return text
     .replace(/(^|,)(\d+)(?=,|$)/, '$1order=$2')
     .split(',')
@@ -256,7 +256,7 @@ function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string
   const data = wanted.flatMap((disk, index) => {
     const key = `disks.${disk.name}`;
     const found = attached[index];
-    if (found !== undefined) return growth(key, found, disk.sizeBytes);
+    if (found !== undefined) return diskGrowthEdits(key, found, disk.sizeBytes);
     const isSlotFree = !taken.includes(dataDiskSlot(index));
     const option = isSlotFree ? dataDiskSlot(index) : freeKey('scsi', keys, 1);
     keys.push(option);
@@ -267,7 +267,7 @@ function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string
     });
   });
   return [
-    ...growth(
+    ...diskGrowthEdits(
       'disk',
       disks.find(({ role }) => role === 'system'),
       vm.diskBytes,
@@ -282,7 +282,7 @@ export function unappliedDiskSettings({ vmid = 0, disks = [] }: VirtualMachine, 
   return disks.flatMap(({ name, storage, backup }, index) => {
     const found = attached[index];
     if (found === undefined) return [];
-    const isBackedUp = isOn(parseProperties(textOf(config, found.key)).keys['backup'] ?? '1');
+    const isBackedUp = isOn(parseProperties(optionText(config, found.key)).keys['backup'] ?? '1');
     return [
       ...(storage === undefined || found.volume.startsWith(`${storage}:`) ? [] : [`\`storage: ${storage}\``]),
       ...(backup === undefined || backup === isBackedUp ? [] : [`\`backup: ${backup}\``]),
@@ -290,7 +290,7 @@ export function unappliedDiskSettings({ vmid = 0, disks = [] }: VirtualMachine, 
   });
 }
 
-function growth(key: string, disk: VmDisk | undefined, bytes: bigint | undefined): readonly HardwareEdit[] {
+function diskGrowthEdits(key: string, disk: VmDisk | undefined, bytes: bigint | undefined): readonly HardwareEdit[] {
   if (disk?.sizeBytes === undefined || bytes === undefined || disk.sizeBytes >= bytes) return [];
   const from = `${Number((disk.sizeBytes / 2 ** 30).toFixed(2))} GiB`;
   const value = String(gibibytes(bytes));
@@ -307,20 +307,20 @@ function deviceEdits(
   const change = key === 'usb' ? 'live' : 'cold';
   const mappingOf = (value: string): string | undefined => parseProperties(value).keys['mapping'];
   const keys = Object.keys(config).filter((option) => new RegExp(`^${key}\\d+$`).test(option));
-  const left = keys.filter((option) => mappingOf(textOf(config, option)) !== undefined);
+  const left = keys.filter((option) => mappingOf(optionText(config, option)) !== undefined);
   const set = wanted.flatMap((value) => {
-    const at = left.findIndex((option) => mappingOf(textOf(config, option)) === mappingOf(value));
+    const at = left.findIndex((option) => mappingOf(optionText(config, option)) === mappingOf(value));
     const [held] = at < 0 ? [] : left.splice(at, 1);
-    if (held !== undefined && hasProperties(textOf(config, held), value)) return [];
+    if (held !== undefined && hasProperties(optionText(config, held), value)) return [];
     const option = held ?? freeKey(key, keys);
     keys.push(option);
-    const whole = held === undefined ? value : withProperties(textOf(config, held), parseProperties(value).keys);
-    return editIfDifferent(key, [textOf(config, option, 'none'), whole], change, { option });
+    const whole = held === undefined ? value : withProperties(optionText(config, held), parseProperties(value).keys);
+    return editIfDifferent(key, [optionText(config, option, 'none'), whole], change, { option });
   });
   return [
     ...set,
     ...left.flatMap((option) =>
-      editIfDifferent(key, [textOf(config, option), 'none'], change, { option, action: 'delete' }),
+      editIfDifferent(key, [optionText(config, option), 'none'], change, { option, action: 'delete' }),
     ),
   ];
 }
@@ -333,7 +333,7 @@ function hasProperties(text: string, wanted: string): boolean {
   );
 }
 
-function textOf(config: VmOptions, key: string, absent = ''): string {
+function optionText(config: VmOptions, key: string, absent = ''): string {
   return String(config[key] ?? absent);
 }
 

@@ -5,8 +5,8 @@ import type { Clock } from '../../base/system.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { provideImage } from './boot-image.ts';
-import { follow, requireVm, start, stop } from './calls.ts';
-import { adopt, changeCold, changeLive, changeNetwork, type Guest, type PlannedChange } from './change.ts';
+import { awaitVmTask, requireVm, start, stop } from './calls.ts';
+import { adopt, changeCold, changeLive, changeNetwork, type GuestCallbacks, type PlannedChange } from './change.ts';
 import type { PlannedVm } from './guard.ts';
 import { observeVm, type VmObservation, type VmContext } from './observe-vm.ts';
 import { ACCEPTED, ensureVmRunning, prepare, retryIfLocked, type VmOutcome } from './make.ts';
@@ -61,7 +61,7 @@ export interface NodeMachines {
     caller: Caller,
     isReachable: () => Promise<boolean>,
   ): Promise<VmOutcome>;
-  changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: Guest): Promise<VmOutcome>;
+  changeCold(node: NodeSpec, planned: PlannedChange, caller: Caller, guest: GuestCallbacks): Promise<VmOutcome>;
 }
 
 export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
@@ -138,7 +138,7 @@ async function power(work: VmContext, action: PowerAction): Promise<void> {
     );
   if (!machine.isRunning) await (action === 'on' || action === 'reset' ? start(work, host) : undefined);
   else if (action === 'reset')
-    await follow(work, `resetting VM ${vmid} on ${host}`, await session.reset(host, vmid, { signal }));
+    await awaitVmTask(work, `resetting VM ${vmid} on ${host}`, await session.reset(host, vmid, { signal }));
   else if (action !== 'on') await stop(work, host, action === 'shutdown');
 }
 

@@ -1,7 +1,7 @@
 /** Creates a node's VM and starts it. Continues from any state: no image, no VM, a locked VM, a stopped one. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { derivedUuid } from '../../spec/made-identity.ts';
-import { edit, follow, requireVm, start, update } from './calls.ts';
+import { edit, awaitVmTask, requireVm, start, update } from './calls.ts';
 import { checkBridges } from './cards.ts';
 import { checkMappings } from './devices.ts';
 import type { HardwareEdit } from './hardware.ts';
@@ -96,7 +96,7 @@ async function create(work: VmContext): Promise<VmOutcome> {
   const creation = await session.create(host, vmid, wanted, { signal });
   // The next poll shows who owns the id.
   if (creation.kind === 'taken') return { kind: 'retry', why: `Proxmox to show who owns VM ${vmid}: ${creation.why}` };
-  await follow(work, `creating VM ${vmid} on ${host}`, creation.task);
+  await awaitVmTask(work, `creating VM ${vmid} on ${host}`, creation.task);
   await setTags(work, tags);
   await edit(work, await requireVm(work), ({ action }) => action === 'grow');
   await start(work, host);

@@ -11,12 +11,12 @@ export interface Owner {
 /** The tag of every VM that Ichor creates, for lists and filters in Proxmox. */
 export const ICHOR_TAG = 'ichor';
 
-export function describeOwned(owner: Owner): string {
-  return `Node ${owner.node} of the Talos cluster ${owner.cluster}. Ichor made this machine and knows it by the next line.\n\n${markOf(owner)}\n`;
+export function ownedVmDescription(owner: Owner): string {
+  return `Node ${owner.node} of the Talos cluster ${owner.cluster}. Ichor made this machine and knows it by the next line.\n\n${ownershipMarker(owner)}\n`;
 }
 
 export function isOwnedBy(owner: Owner, description: Description): boolean {
-  return linesOf(description).some((line) => line.trim() === markOf(owner));
+  return linesOf(description).some((line) => line.trim() === ownershipMarker(owner));
 }
 
 /** The cluster that the mark names, whichever node it is for. */
@@ -27,7 +27,7 @@ export function markedCluster(description: Description): string | undefined {
 /** Marks the description of an adopted VM. Also records the VM's UUID, which cannot be derived from the file and distinguishes it from a clone. */
 export function withMark(description: Description, owner: Owner, uuid: string): string {
   const kept = linesOf(description).filter((line) => !line.trim().startsWith(PREFIX));
-  return `${[...kept, '', markOf(owner), `${PREFIX}uuid=${uuid}`].join('\n').trim()}\n`;
+  return `${[...kept, '', ownershipMarker(owner), `${PREFIX}uuid=${uuid}`].join('\n').trim()}\n`;
 }
 
 /** Reads the values that Ichor recorded in the description. `replaced` lists former system disks that await deletion. */
@@ -36,7 +36,7 @@ export function notesOf(description: Description, name: 'cluster' | 'uuid' | 're
   return linesOf(description).flatMap((line) => (line.trim().startsWith(start) ? line.trim().slice(start.length) : []));
 }
 
-export function withReplaced(description: Description, volumes: readonly string[]): string {
+export function withReplacedVolumes(description: Description, volumes: readonly string[]): string {
   const start = `${PREFIX}replaced=`;
   const kept = linesOf(description).filter((line) => !line.trim().startsWith(start));
   return `${[...kept, ...volumes.map((volume) => start + volume)].join('\n')}\n`;
@@ -52,6 +52,6 @@ function linesOf(description: Description): readonly string[] {
     .split('\n');
 }
 
-function markOf({ cluster, node }: Owner): string {
+function ownershipMarker({ cluster, node }: Owner): string {
   return `${PREFIX}cluster=${cluster} node=${node}`;
 }

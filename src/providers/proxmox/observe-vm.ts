@@ -120,7 +120,10 @@ async function readAfterFailover(work: VmContext, failure: unknown): Promise<VmR
  * Reads the VM's config, or returns undefined if access is denied. A token that is limited to a pool is denied access to a VM that is outside
  * the pool or does not exist yet.
  */
-async function configIfSeen({ session, vmid, signal }: VmContext, host: string): Promise<VmOptions | undefined> {
+async function readConfigIfPermitted(
+  { session, vmid, signal }: VmContext,
+  host: string,
+): Promise<VmOptions | undefined> {
   try {
     return await session.config(host, vmid, { signal, timeoutMs: READ_TIMEOUT_MS });
   } catch (reason) {
@@ -131,7 +134,7 @@ async function configIfSeen({ session, vmid, signal }: VmContext, host: string):
 
 async function readAt(work: VmContext, host: string): Promise<VmReading | undefined> {
   const { cluster, node, vm, vmid, session, signal, hasGuestAgent } = work;
-  const config = await configIfSeen(work, host);
+  const config = await readConfigIfPermitted(work, host);
   if (config === undefined) return undefined;
   const options = { signal, timeoutMs: READ_TIMEOUT_MS };
   const [status, pending, snapshots, replicationJobs] = await Promise.all([

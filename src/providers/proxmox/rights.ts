@@ -82,8 +82,8 @@ async function missingPathPrivileges(
 ): Promise<readonly string[]> {
   const lacks = await Promise.all(
     needed.map(async ({ path, rights }) => {
-      const held = await session.rights(path, { signal });
-      const lacking = rights.filter((right) => !held.includes(right));
+      const grantedPrivileges = await session.rights(path, { signal });
+      const lacking = rights.filter((right) => !grantedPrivileges.includes(right));
       return lacking.length === 0 ? [] : [`${lacking.join(', ')} on ${path}`];
     }),
   );
@@ -96,8 +96,8 @@ async function missingStorageReadPrivileges(
   path: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const held = await session.rights(path, { signal });
-  return held.includes('Datastore.Audit') || held.includes('Datastore.AllocateSpace')
+  const grantedPrivileges = await session.rights(path, { signal });
+  return grantedPrivileges.includes('Datastore.Audit') || grantedPrivileges.includes('Datastore.AllocateSpace')
     ? []
     : [`Datastore.Audit on ${path}`];
 }
@@ -121,6 +121,7 @@ async function missingDownloadPrivileges(
 ): Promise<readonly string[]> {
   const path = `/nodes/${host}`;
   const [ofHost, ofAll] = await Promise.all([session.rights(path, { signal }), session.rights('/', { signal })]);
-  const may = ofHost.includes('Sys.AccessNetwork') || (ofAll.includes('Sys.Modify') && ofAll.includes('Sys.Audit'));
-  return may ? [] : [`Sys.AccessNetwork on ${path}`];
+  const canDownload =
+    ofHost.includes('Sys.AccessNetwork') || (ofAll.includes('Sys.Modify') && ofAll.includes('Sys.Audit'));
+  return canDownload ? [] : [`Sys.AccessNetwork on ${path}`];
 }

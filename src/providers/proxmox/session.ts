@@ -3,7 +3,14 @@ import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { withDeadline, type Clock } from '../../base/system.ts';
 import { socketKey } from '../../base/world.ts';
-import { errorOfReply, isMissing, isTaken, proxmoxErrorFrom, textOf, type ProxmoxCall } from './errors.ts';
+import {
+  errorOfReply,
+  isVmMissing,
+  isVmIdTaken,
+  proxmoxErrorFrom,
+  replyErrorText,
+  type ProxmoxCall,
+} from './errors.ts';
 import type { ProxmoxCallOptions, ProxmoxConnector, ProxmoxSession, ProxmoxTarget, TaskState } from './port.ts';
 import type { OpenTransport, ProxmoxReply, ProxmoxRequest, ProxmoxTransport } from './transport.ts';
 
@@ -60,7 +67,7 @@ const pendingRows = z.array(
 );
 
 function createSession(caller: Caller): ProxmoxSession {
-  return { ...clusterCalls(caller), ...machineCalls(caller), ...changingCalls(caller), ...storageCalls(caller) };
+  return { ...clusterCalls(caller), ...machineCalls(caller), ...mutatingCalls(caller), ...storageCalls(caller) };
 }
 
 type Calls<Name extends keyof ProxmoxSession> = Pick<ProxmoxSession, Name>;
@@ -100,7 +107,7 @@ function clusterCalls(
     async isFree(vmid, options) {
       const path = `/cluster/nextid?vmid=${vmid}`;
       const reply = await caller.send({ method: 'GET', path }, options);
-      if (isTaken(reply)) return false;
+      if (isVmIdTaken(reply)) return false;
       caller.read(reply, { method: 'GET', path }, z.unknown());
       return true;
     },
@@ -117,7 +124,7 @@ function clusterCalls(
     async task(id, options) {
       // The path must name the task's host, which is the second field of `UPID:atlas:…`.
       const host = id.split(':')[1] ?? '';
-      return stateOf(
+      return toTaskState(
         await caller.get(`/nodes/${encodeSegment(host)}/tasks/${encodeSegment(id)}/status`, task, options),
       );
     },
@@ -136,7 +143,7 @@ function machineCalls(
       // Without `current` Proxmox merges the pending values in, and a change that is not in effect looks done.
       const request: ProxmoxRequest = { method: 'GET', path: `${vm(host, vmid)}/config?current=1` };
       const reply = await caller.send(request, options);
-      return isMissing(reply) ? undefined : caller.read(reply, request, vmOptions);
+      return isVmMissing(reply) ? undefined : caller.read(reply, request, vmOptions);
     },
     async snapshots(host, vmid, options) {
       const saved = new Map<string, z.output<typeof vmOptions>>();
@@ -172,13 +179,13 @@ function machineCalls(
     async create(host, vmid, wanted, options) {
       const request = post(`/nodes/${encodeSegment(host)}/qemu`, { vmid, ...wanted });
       const reply = await caller.send(request, options);
-      if (isTaken(reply)) return { kind: 'taken', why: textOf(reply) };
+      if (isVmIdTaken(reply)) return { kind: 'taken', why: replyErrorText(reply) };
       return { kind: 'begun', task: caller.read(reply, request, upid) };
     },
   };
 }
 
-function changingCalls(caller: Caller): Calls<'start' | 'stop' | 'shutdown' | 'reset' | 'update' | 'grow' | 'destroy'> {
+function mutatingCalls(caller: Caller): Calls<'start' | 'stop' | 'shutdown' | 'reset' | 'update' | 'grow' | 'destroy'> {
   const ask = async <T>(request: ProxmoxRequest, shape: z.ZodType<T>, options?: ProxmoxCallOptions): Promise<T> =>
     caller.read(await caller.send(request, options), request, shape);
   return {
@@ -234,7 +241,7 @@ function storageCalls(caller: Caller): Calls<'storages' | 'volumes' | 'sizeOfUrl
 }
 
 /** `WARNINGS: 2` is a success (pve-common RESTEnvironment.pm). */
-function stateOf({ status: state, exitstatus }: z.output<typeof task>): TaskState {
+function toTaskState({ status: state, exitstatus }: z.output<typeof task>): TaskState {
   if (state !== 'stopped') return { kind: 'running' };
   if (exitstatus === 'OK' || exitstatus?.startsWith('WARNINGS:') === true) return { kind: 'done' };
   return { kind: 'failed', why: exitstatus ?? 'it ended without an exit status' };
@@ -279,13 +286,13 @@ class Caller {
     if (parsed.success) return parsed.data.data;
     throw new IchorError(
       'unsupported',
-      `Proxmox API at ${this.#server}: the answer to ${nameOf(request)} has an unexpected format: ${z.prettifyError(parsed.error)}`,
+      `Proxmox API at ${this.#server}: the answer to ${describeRequest(request)} has an unexpected format: ${z.prettifyError(parsed.error)}`,
       { hint: 'Check `proxmox.url`: something else may answer there.' },
     );
   }
 
   #callOf(request: ProxmoxRequest, signal: AbortSignal): ProxmoxCall {
-    return { server: this.#server, call: nameOf(request), signal };
+    return { server: this.#server, call: describeRequest(request), signal };
   }
 }
 
@@ -297,7 +304,7 @@ function post(path: string, form: Form): ProxmoxRequest {
   return { method: 'POST', path, form: fields.toString() };
 }
 
-function nameOf({ method, path }: ProxmoxRequest): string {
+function describeRequest({ method, path }: ProxmoxRequest): string {
   return `${method} ${path.replace(/\?.*/, '')}`;
 }
 

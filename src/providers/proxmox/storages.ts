@@ -21,12 +21,12 @@ export async function checkStorages(
     { key: 'isoStorage', name: vm.isoStorage ?? DEFAULTS.isoStorage, ...source },
   ];
   for (const { key, name, content, what } of needs) {
-    const problem = problemOf(
+    const problem = findStorageProblem(
       storages.find((storage) => storage.name === name),
       content,
     );
     if (problem === undefined) continue;
-    const fit = storages.filter((storage) => problemOf(storage, content) === undefined);
+    const fit = storages.filter((storage) => findStorageProblem(storage, content) === undefined);
     const others =
       fit.length === 0
         ? 'No other storage is suitable'
@@ -49,7 +49,7 @@ async function checkImport(session: ProxmoxSession, signal: AbortSignal): Promis
   });
 }
 
-function problemOf(
+function findStorageProblem(
   storage: Storage | undefined,
   content: string,
 ): { readonly why: string; readonly fixedContent?: string } | undefined {

@@ -1,6 +1,6 @@
 /** Stops a VM, deletes it, or replaces its system disk. Each call reads the VM again first, and continues what a killed run has begun. */
 import { IchorError } from '../../base/errors.ts';
-import { edit, follow, requireVm, start, stop, update } from './calls.ts';
+import { edit, awaitVmTask, requireVm, start, stop, update } from './calls.ts';
 import { bootOrderOf, freeKey, isCsiVolume, ownedVolumes } from './disks.ts';
 import {
   readPlanned,
@@ -12,7 +12,7 @@ import {
 } from './guard.ts';
 import type { VmReading, VmContext } from './observe-vm.ts';
 import { ACCEPTED, prepare, retryIfLocked, type VmOutcome } from './make.ts';
-import { withReplaced } from './marker.ts';
+import { withReplacedVolumes } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { systemDisk } from './vm-options.ts';
 
@@ -36,7 +36,7 @@ export async function deletePlanned(work: VmContext, planned: PlannedVm): Promis
   if (locked !== undefined) return locked;
   const { host } = reading;
   work.report(`${host} deletes VM ${vmid}`);
-  await follow(work, `deleting VM ${vmid} on ${host}`, await session.destroy(host, vmid, { signal }));
+  await awaitVmTask(work, `deleting VM ${vmid} on ${host}`, await session.destroy(host, vmid, { signal }));
   await refuseLeftovers(work, host, planned.volumes);
   return ACCEPTED;
 }
@@ -89,7 +89,7 @@ export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { 
 function newSystemDiskOptions({ vm }: VmContext, { config, machine: { disks } }: VmReading, source: string): VmOptions {
   const key = disks.find(({ role }) => role === 'system')?.key ?? 'scsi0';
   const old = ownedVolumes(disks.filter(({ role }) => role === 'system' || role === 'replaced'));
-  const disk = { description: withReplaced(config['description'], old), [key]: systemDisk(vm, source, key) };
+  const disk = { description: withReplacedVolumes(config['description'], old), [key]: systemDisk(vm, source, key) };
   if (vm.source === 'qcow2') return disk;
   const keys = Object.keys(config);
   const isDrive = (name: string): boolean => /^(none|cdrom|[^,]+:iso\/[^,]+),.*media=cdrom/.test(String(config[name]));
@@ -110,7 +110,7 @@ async function deleteReplaced(
     });
   const old = disks.filter(({ role, volume }) => role === 'replaced' && volumes.includes(volume));
   if (old.length === 0) return reading;
-  const description = withReplaced(reading.config['description'], []);
+  const description = withReplacedVolumes(reading.config['description'], []);
   await update(work, reading, { set: { description }, delete: old.map(({ key }) => key) });
   return requireVm(work);
 }

@@ -4,7 +4,7 @@ import { dataDiskSlot } from '../../spec/data-disk.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { CardSettings, VirtualMachine, VmDataDisk } from '../../spec/virtual-machine.ts';
 import { mappingsOf, pciOption } from './devices.ts';
-import { describeOwned, ICHOR_TAG } from './marker.ts';
+import { ownedVmDescription, ICHOR_TAG } from './marker.ts';
 import type { VmOptions } from './port.ts';
 import { renderProperties } from './property-string.ts';
 
@@ -39,7 +39,7 @@ export function vmOptions(desired: DesiredVm): VmOptions {
   const address = firstAddress(cluster, node);
   return {
     name: node.name,
-    description: describeOwned({ cluster: cluster.name, node: node.name }),
+    description: ownedVmDescription({ cluster: cluster.name, node: node.name }),
     tags: [ICHOR_TAG, ...vm.tags].join(';'),
     ostype: 'l26',
     ...(vm.machine === 'i440fx' ? { machine: 'pc' } : { machine: 'q35' }),

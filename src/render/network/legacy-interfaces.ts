@@ -4,7 +4,7 @@ import type { Addressing, LinkChoice, DesiredRoute } from '../../spec/network/li
 import type { DesiredLink, DesiredPort, DesiredVlan } from '../../spec/network/wanted-links.ts';
 import { isRecord } from '../../spec/patch-facts.ts';
 import { compact, type Fragment } from '../setting.ts';
-import { RENAMED_BOND_KEYS, requireLinkName, renamed } from './link-documents.ts';
+import { RENAMED_BOND_KEYS, requireLinkName, renameKeys } from './link-documents.ts';
 import { deviceSelector } from './selector.ts';
 
 export function legacyInterfaces(links: readonly DesiredLink[]): readonly Fragment[] {
@@ -22,10 +22,10 @@ function legacyInterface(link: DesiredLink): Fragment {
   if (link.isIgnored) return { ...linkIdentity, ignore: true };
   return compact({
     ...linkIdentity,
-    ...addressing(link),
-    bond: type === 'bond' ? bond(link) : undefined,
-    bridge: type === 'bridge' ? bridge(link) : undefined,
-    bridgePort: master(link, found !== undefined),
+    ...addressingFields(link),
+    bond: type === 'bond' ? bondFields(link) : undefined,
+    bridge: type === 'bridge' ? bridgeFields(link) : undefined,
+    bridgePort: bridgePortFields(link, found !== undefined),
     vlans: link.vlans.length > 0 ? link.vlans.map(legacyVlan) : undefined,
     dummy: type === 'dummy' ? true : undefined,
     wireguard: type === 'wireguard' ? link.options : undefined,
@@ -33,7 +33,7 @@ function legacyInterface(link: DesiredLink): Fragment {
   });
 }
 
-function addressing(holder: Addressing): Fragment {
+function addressingFields(holder: Addressing): Fragment {
   const { addresses, routes, mtu, dhcp, dhcpOptions, vips } = holder;
   const [vip, second] = vips;
   if (second !== undefined)
@@ -56,7 +56,7 @@ function addressing(holder: Addressing): Fragment {
 }
 
 function legacyVlan(vlan: DesiredVlan): Fragment {
-  return compact({ vlanId: vlan.id, ...addressing(vlan), ...vlan.rest });
+  return compact({ vlanId: vlan.id, ...addressingFields(vlan), ...vlan.rest });
 }
 
 function legacyRoute({ destination, gateway, rest }: DesiredRoute): Fragment {
@@ -64,11 +64,11 @@ function legacyRoute({ destination, gateway, rest }: DesiredRoute): Fragment {
   return compact({ network: destination ?? everywhere, gateway, ...rest });
 }
 
-function bond(link: DesiredLink): Fragment {
+function bondFields(link: DesiredLink): Fragment {
   const legacyKeys = Object.fromEntries(
     Object.entries(RENAMED_BOND_KEYS).map(([legacy, document]) => [document, legacy]),
   );
-  const options = renamed(link.options, legacyKeys);
+  const options = renameKeys(link.options, legacyKeys);
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
   const selectors = link.ports.flatMap(({ choice }) => deviceSelector(choice, true) ?? []);
   if (names.length > 0 && selectors.length > 0)
@@ -82,18 +82,18 @@ function bond(link: DesiredLink): Fragment {
   return selectors.length > 0 ? { deviceSelectors: selectors, ...options } : { interfaces: names, ...options };
 }
 
-function bridge(link: DesiredLink): Fragment {
+function bridgeFields(link: DesiredLink): Fragment {
   const { vlan } = link.options;
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
   return {
     ...(names.length > 0 && { interfaces: names }),
     ...link.options,
-    ...(isRecord(vlan) && { vlan: renamed(vlan, { filtering: 'vlanFiltering' }) }),
+    ...(isRecord(vlan) && { vlan: renameKeys(vlan, { filtering: 'vlanFiltering' }) }),
   };
 }
 
 /** A bridge can list ports only by name, so a link selected by MAC must name its bridge itself. */
-function master(link: DesiredLink, isFound: boolean): Fragment | undefined {
+function bridgePortFields(link: DesiredLink, isFound: boolean): Fragment | undefined {
   const parentBridge =
     link.master ?? (isFound && link.masterName !== undefined && link.isBridgePort ? link.masterName : undefined);
   return parentBridge === undefined ? undefined : { master: parentBridge };

@@ -36,7 +36,7 @@ function aliasDocuments(link: DesiredLink): readonly Fragment[] {
 
 function mainDocument(link: DesiredLink): Fragment {
   const { name, type } = link;
-  const body = { up: true, ...settingsOf(link) };
+  const body = { up: true, ...addressingFields(link) };
   const ports = link.ports.map((port) => port.name);
   switch (type) {
     case 'physical':
@@ -65,7 +65,7 @@ export function requireLinkName({ name, type }: DesiredLink): string {
   });
 }
 
-function settingsOf({ addresses, routes, mtu, rest }: Addressing): Fragment {
+function addressingFields({ addresses, routes, mtu, rest }: Addressing): Fragment {
   return compact({
     mtu,
     addresses: addresses.length > 0 ? addresses.map((address) => ({ address })) : undefined,
@@ -105,7 +105,7 @@ function vipDocuments(link: string, { vips }: Addressing): readonly Fragment[] {
 function vlanDocuments(parent: string, vlan: DesiredVlan): readonly Fragment[] {
   const { name, id } = vlan;
   return [
-    talosDocument('VLANConfig', { name, vlanID: id, parent, ...settingsOf(vlan) }),
+    talosDocument('VLANConfig', { name, vlanID: id, parent, ...addressingFields(vlan) }),
     ...dhcpDocuments(name, vlan),
     ...vipDocuments(name, vlan),
   ];
@@ -132,14 +132,14 @@ function bondOptions({ name, options }: DesiredLink): Fragment {
     );
   }
   // v1alpha1 defaults to balance-rr, but BondConfig needs an explicit mode.
-  return { bondMode: 'balance-rr', ...renamed(options, RENAMED_BOND_KEYS) };
+  return { bondMode: 'balance-rr', ...renameKeys(options, RENAMED_BOND_KEYS) };
 }
 
 function bridgeOptions(options: Fragment): Fragment {
   const { vlan } = options;
-  return isRecord(vlan) ? { ...options, vlan: renamed(vlan, { vlanFiltering: 'filtering' }) } : options;
+  return isRecord(vlan) ? { ...options, vlan: renameKeys(vlan, { vlanFiltering: 'filtering' }) } : options;
 }
 
-export function renamed(fragment: Fragment, keyMap: Readonly<Record<string, string>>): Fragment {
+export function renameKeys(fragment: Fragment, keyMap: Readonly<Record<string, string>>): Fragment {
   return Object.fromEntries(Object.entries(fragment).map(([key, value]) => [keyMap[key] ?? key, value]));
 }

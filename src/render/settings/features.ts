@@ -52,7 +52,7 @@ export function featureSettings(
     from.push(source.at(-1) ?? '');
   }
   if (from.length > 1)
-    settings.push({ from: from.slice(0, 2), fragments: [containerdPart(renderToml(tables), minor)] });
+    settings.push({ from: from.slice(0, 2), fragments: [containerdFragment(renderToml(tables), minor)] });
   return node.role === 'controlplane' ? [...settings, ...manifestSettings(cluster, minor)] : settings;
 }
 
@@ -68,7 +68,7 @@ function manifestSettings(cluster: Cluster, minor: TalosMinor): readonly Setting
   });
 }
 
-function containerdPart(content: string, minor: TalosMinor): Fragment {
+function containerdFragment(content: string, minor: TalosMinor): Fragment {
   if (isAtLeastMinor(minor, '1.14')) return talosDocument('CRICustomizationConfig', { name: 'features', content });
   const file = { path: '/etc/cri/conf.d/20-customization.part', op: 'create', permissions: 0o644, content };
   return { machine: { files: [file] } };

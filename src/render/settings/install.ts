@@ -48,7 +48,7 @@ export function installSetting(
       {
         machine: {
           install: compact({
-            ...legacyTarget(node),
+            ...legacyInstallDisk(node),
             image: installer,
             wipe,
             extraKernelArgs: isAtLeastMinor(minor, '1.12') || kernelArgs.length === 0 ? undefined : kernelArgs,
@@ -70,11 +70,11 @@ function hasPatchedDisk(node: NodeSpec): boolean {
   });
 }
 
-function legacyTarget(node: NodeSpec): Fragment {
+function legacyInstallDisk(node: NodeSpec): Fragment {
   const { disk, device } = node.install;
   if (device !== undefined) return { disk: device };
   if (disk === undefined) return {};
-  if (disk.name !== undefined) return byName(node.name, disk);
+  if (disk.name !== undefined) return installDiskByName(node.name, disk);
   const diskSelector = installDiskSelector(disk);
   if (diskSelector !== undefined) return { diskSelector };
   // The legacy selector has no virtio type. Such VMs have one virtio disk, so match it by bus path.
@@ -83,7 +83,7 @@ function legacyTarget(node: NodeSpec): Fragment {
 }
 
 /** Up to Talos 1.13, an install disk has either a name or a selector, but not both. */
-function byName(node: string, { name, ...others }: DiskSelector): Fragment {
+function installDiskByName(node: string, { name, ...others }: DiskSelector): Fragment {
   const [other] = Object.keys(others);
   if (other === undefined) return { disk: name };
   throw new IchorError(

@@ -24,13 +24,13 @@ export function registrationSetting(node: NodeSpec, minor: TalosMinor): Setting 
   const machine = compact({
     nodeLabels: labels,
     nodeAnnotations: annotations,
-    ...(isWorker ? { kubelet: registeringKubelet(node) } : { nodeTaints: taints }),
+    ...(isWorker ? { kubelet: kubeletTaintConfig(node) } : { nodeTaints: taints }),
   });
   // Use a single fragment: a patch may contain only one v1alpha1 document.
   return { from, fragments: Object.keys(machine).length > 0 ? [{ machine }] : [] };
 }
 
-function registeringKubelet({ taints }: NodeSpec): Fragment | undefined {
+function kubeletTaintConfig({ taints }: NodeSpec): Fragment | undefined {
   const registerWithTaints = Object.entries(taints).map(([key, taint]) => compact({ key, ...taint }));
   return registerWithTaints.length === 0 ? undefined : { extraConfig: { registerWithTaints } };
 }

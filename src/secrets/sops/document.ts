@@ -182,7 +182,7 @@ function commentsOf(walk: Walk, metadata: SopsDocument['metadata']): Comment[] {
   const tokens = commentTokens(walk.text);
   for (const [index, [start, source]] of tokens.entries()) {
     if (metadata !== undefined && start >= metadata.start && start < metadata.end) continue;
-    const owner = ownerOf(walk, start, contentBefore(walk.text, tokens.slice(0, index)));
+    const owner = findCommentOwner(walk, start, contentBefore(walk.text, tokens.slice(0, index)));
     comments.push({ path: owner.path, start, end: start + source.length, text: source.slice(1) });
   }
   return comments;
@@ -221,7 +221,7 @@ function contentBefore(text: string, comments: readonly (readonly [number, strin
  * its own line belongs to the next entry's collection, if that entry starts in the same column. Otherwise it belongs to the innermost open
  * collection that is not indented further than the comment.
  */
-function ownerOf(walk: Walk, offset: number, lastContentBefore: (offset: number) => number): Collection {
+function findCommentOwner(walk: Walk, offset: number, lastContentBefore: (offset: number) => number): Collection {
   const { text, collections } = walk;
   const lineStart = text.lastIndexOf('\n', offset - 1) + 1;
   const open = (at: number): Collection[] => collections.filter(({ start, end }) => start <= at && at < end);

@@ -77,8 +77,8 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
     otherKeys: [],
     rule,
     macOnlyEncrypted: encryption.macOnlyEncrypted === true,
-    ...sealed(
-      macOf(
+    ...encryptMac(
+      computeMac(
         document.leaves.map((leaf) => ({ value: leaf.value, isEncrypted: isEncrypted(leaf.path) })),
         encryption.macOnlyEncrypted === true,
       ),
@@ -121,7 +121,7 @@ async function openDocuments(
   const { metadata, dataKey } = key;
   const mac = decryptText(metadata.mac, dataKey, goTime(metadata.lastModified));
   const values = opened.flatMap((one) => one.values);
-  if (mac === undefined || !isSameText(mac.text, macOf(values.filter(isValue), metadata.macOnlyEncrypted))) {
+  if (mac === undefined || !isSameText(mac.text, computeMac(values.filter(isValue), metadata.macOnlyEncrypted))) {
     throw new IchorError('invalid-input', `${file} was changed after it was encrypted: its MAC does not match`, {
       hint: 'Restore the last good version from Git. Ichor does not use values from a modified file.',
     });
@@ -232,7 +232,7 @@ export function resealSops(
 ): string {
   const { document, metadata } = opened;
   if (document.metadata === undefined) throw new IchorError('internal', 'the SOPS file has no sops block');
-  const { mac, lastModified } = sealed(macOf(leaves, metadata.macOnlyEncrypted), opened.dataKey, context);
+  const { mac, lastModified } = encryptMac(computeMac(leaves, metadata.macOnlyEncrypted), opened.dataKey, context);
   const block = opened.text.slice(document.metadata.start, document.metadata.end);
   const renewed = block
     .replace(/^( +)lastmodified: .*$/m, (_, indent: string) => `${indent}lastmodified: "${lastModified}"`)
@@ -348,14 +348,18 @@ function commentItem(text: string, leaf: Leaf, comment: string): Splice {
 const MAC_ONLY_ENCRYPTED_PREFIX = createHash('sha256').update('sops').digest();
 
 /** SHA-512 over all values in order. With `isOnlyEncrypted`, hashes a fixed prefix followed by just the encrypted values. */
-function macOf(leaves: readonly MacLeaf[], isOnlyEncrypted: boolean): string {
+function computeMac(leaves: readonly MacLeaf[], isOnlyEncrypted: boolean): string {
   const hash = createHash('sha512');
   if (isOnlyEncrypted) hash.update(MAC_ONLY_ENCRYPTED_PREFIX);
   for (const { value, isEncrypted } of leaves) if (!isOnlyEncrypted || isEncrypted) hash.update(macBytes(value));
   return hash.digest('hex').toUpperCase();
 }
 
-function sealed(mac: string, dataKey: Uint8Array, context: SopsContext): Pick<SopsMetadata, 'mac' | 'lastModified'> {
+function encryptMac(
+  mac: string,
+  dataKey: Uint8Array,
+  context: SopsContext,
+): Pick<SopsMetadata, 'mac' | 'lastModified'> {
   const lastModified = context.now.toISOString().replace(/\.\d+Z$/, 'Z');
   return { lastModified, mac: encryptText({ type: 'str', text: mac }, dataKey, lastModified, context.random) };
 }

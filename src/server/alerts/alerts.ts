@@ -4,17 +4,17 @@ import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import type { Watch } from '../../app/watch/watch.ts';
 import { ClusterAlerts, type AlertOptions } from './cluster-alerts.ts';
 
-type Watched = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
+type AlertSource = Pick<Watch, 'subscribe' | 'states' | 'sourceError'>;
 
 /** Returns a function that stops alerting. */
-export function raiseAlerts(watch: Watched, options: AlertOptions): () => Promise<void> {
-  const ofClusters = new Map<string, ClusterAlerts>();
+export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Promise<void> {
+  const alertsByCluster = new Map<string, ClusterAlerts>();
   const running = new Map<ClusterAlerts, string>();
   const open = (name: string): ClusterAlerts => {
     // Stop the old instance if the cluster was removed and added again.
     for (const [other, cluster] of running) if (cluster === name) other.stop();
     const alerts = new ClusterAlerts(options, name);
-    ofClusters.set(name, alerts);
+    alertsByCluster.set(name, alerts);
     running.set(alerts, name);
     void alerts.ended.then(() => running.delete(alerts));
     return alerts;
@@ -22,10 +22,10 @@ export function raiseAlerts(watch: Watched, options: AlertOptions): () => Promis
   const unsubscribe = watch.subscribe((event) => {
     if (event.kind === 'note' || event.kind === 'source') return;
     const { state } = event;
-    const known = ofClusters.get(state.name);
+    const known = alertsByCluster.get(state.name);
     if (event.kind !== 'removed' && state.isMine)
       return (known ?? open(state.name)).update(state, [...problemsOf(state), ...sourceProblems(watch, state)]);
-    ofClusters.delete(state.name);
+    alertsByCluster.delete(state.name);
     if (event.kind === 'removed') known?.remove();
     else known?.stop();
   });
@@ -37,7 +37,7 @@ export function raiseAlerts(watch: Watched, options: AlertOptions): () => Promis
 }
 
 /** A failure to read the cluster files affects all clusters. Its alert is attached to the first cluster, so that only one replica reports it. */
-function sourceProblems(watch: Watched, { name }: ClusterState): readonly Problem[] {
+function sourceProblems(watch: AlertSource, { name }: ClusterState): readonly Problem[] {
   const error = watch.sourceError;
   if (error === undefined || watch.states()[0]?.name !== name) return [];
   const summary = `The cluster files cannot be read: ${error.message}`;

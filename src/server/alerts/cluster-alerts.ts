@@ -9,7 +9,7 @@ import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { Records } from '../../store/records.ts';
 import type { Log } from '../log.ts';
 import { nextAlertState, storedAlerts, without, type Alerts, type AlertState } from './alert.ts';
-import { RESEND_MS, type Applied } from './formats.ts';
+import { RESEND_MS, type AppliedRevision } from './formats.ts';
 import type { Webhook } from './webhook.ts';
 
 export interface AlertOptions {
@@ -25,7 +25,7 @@ export interface AlertOptions {
 }
 
 const FIRST_RETRY_MS = 5_000;
-const LAST_RETRY_MS = 5 * 60_000;
+const MAX_RETRY_MS = 5 * 60_000;
 
 export class ClusterAlerts {
   readonly #options: AlertOptions;
@@ -36,7 +36,7 @@ export class ClusterAlerts {
   #alertState: AlertState = { pending: new Map(), firing: new Map() };
   #isRemoved = false;
   /** Pending "applied" notifications, per webhook. */
-  readonly #applied = new Map<Webhook, Applied>();
+  readonly #applied = new Map<Webhook, AppliedRevision>();
   #apply: ClusterState['apply'];
   /** Resolves after `stop`, or once a removed cluster's last notifications are sent. */
   readonly ended: Promise<unknown>;
@@ -60,14 +60,14 @@ export class ClusterAlerts {
         this.#applied.set(webhook, { revision: apply.revision, summary: apply.message });
     this.#apply = apply;
     const input = { state, problems, now: this.#options.clock.now(), afterMs: this.#options.afterMs };
-    void this.#loaded.then(() => this.#set(nextAlertState(this.#alertState, input)));
+    void this.#loaded.then(() => this.#setAlertState(nextAlertState(this.#alertState, input)));
   }
 
   /** Tells the receivers that the cluster is no longer watched, and ends. Alertmanager can only be told that the alerts are over. */
   remove(): void {
     void this.#loaded.then(() => {
       this.#isRemoved = true;
-      this.#set({ pending: new Map(), firing: new Map() });
+      this.#setAlertState({ pending: new Map(), firing: new Map() });
     });
   }
 
@@ -76,7 +76,7 @@ export class ClusterAlerts {
     this.#stop.abort();
   }
 
-  #set(alertState: AlertState): void {
+  #setAlertState(alertState: AlertState): void {
     const { log } = this.#options;
     const [before, cluster] = [this.#alertState.firing, this.#cluster];
     this.#alertState = alertState;
@@ -102,7 +102,7 @@ export class ClusterAlerts {
         webhook.kind === 'alertmanager' && firing.size > 0 ? sentAt + RESEND_MS - monotonic(clock) : Infinity;
       if (!isChange && resendInMs > 0) {
         if (isRemoved) return;
-        await sleeper.wait(clock, Math.min(resendInMs, LAST_RETRY_MS), signal);
+        await sleeper.wait(clock, Math.min(resendInMs, MAX_RETRY_MS), signal);
         continue;
       }
       const refusal = await webhook.send({
@@ -122,9 +122,9 @@ export class ClusterAlerts {
         if (isRemoved) return;
         continue;
       }
-      const longest = webhook.kind === 'alertmanager' ? RESEND_MS : LAST_RETRY_MS;
-      const asked = Math.min(refusal.retryAfterMs ?? 0, 3_600_000);
-      const retryInMs = Math.max(Math.min(FIRST_RETRY_MS * 2 ** failures, longest), asked);
+      const maxDelayMs = webhook.kind === 'alertmanager' ? RESEND_MS : MAX_RETRY_MS;
+      const requestedDelayMs = Math.min(refusal.retryAfterMs ?? 0, 3_600_000);
+      const retryInMs = Math.max(Math.min(FIRST_RETRY_MS * 2 ** failures, maxDelayMs), requestedDelayMs);
       failures += 1;
       const logFields = { event: 'webhook-failed', cluster, webhook: webhook.name, retryInMs };
       log.warn(logFields, `The ${webhook.name} webhook failed: ${refusal.why}.`);

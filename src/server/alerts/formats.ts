@@ -12,14 +12,14 @@ export interface Change {
   /** All firing alerts, including those in `started`. */
   readonly firing: readonly Alert[];
   /** Set after an `--apply` run completes a revision. It is not an alert, so Alertmanager does not receive it. */
-  readonly applied?: Applied | undefined;
+  readonly applied?: AppliedRevision | undefined;
   /** True if the cluster's file was removed. `resolved` then holds the alerts that were still firing. */
   readonly isRemoved?: boolean;
   /** The wall-clock time, even in a simulation. */
   readonly now: number;
 }
 
-export interface Applied {
+export interface AppliedRevision {
   readonly revision: string;
   readonly summary: string;
 }
@@ -59,9 +59,9 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
     )
     .digest('hex')
     .slice(0, 32);
-  const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: timeOf(alert.since) }));
+  const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: isoTime(alert.since) }));
   return {
-    body: JSON.stringify({ v: 1, id, time: timeOf(now), cluster, alerts, applied, removed: isRemoved || undefined }),
+    body: JSON.stringify({ v: 1, id, time: isoTime(now), cluster, alerts, applied, removed: isRemoved || undefined }),
     headers: { ...JSON_TYPE, 'idempotency-key': id },
   };
 }
@@ -96,8 +96,8 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
   const postable = ({ name, node, subject, severity, summary, fix, since }: Alert, endsAt: number) => ({
     labels: { alertname: `Ichor${name}`, cluster, node, subject, severity },
     annotations: { summary, fix },
-    startsAt: timeOf(Math.min(since, now)),
-    endsAt: timeOf(endsAt),
+    startsAt: isoTime(Math.min(since, now)),
+    endsAt: isoTime(endsAt),
   });
   const alerts = [...firing.map((one) => postable(one, now + VALID_MS)), ...resolved.map((one) => postable(one, now))];
   return { body: JSON.stringify(alerts), headers: JSON_TYPE };
@@ -105,12 +105,12 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
 
 /** Merges drift alerts into one for chat messages. Other receivers get one per node, since they route and silence by `node`. */
 function withMergedDrift(change: Change): Change {
-  return { ...change, started: withOneDrift(change.started), resolved: withOneDrift(change.resolved) };
+  return { ...change, started: mergeDriftAlerts(change.started), resolved: mergeDriftAlerts(change.resolved) };
 }
 
 const MAX_DIFFERENCES = 3;
 
-function withOneDrift(alerts: readonly Alert[]): readonly Alert[] {
+function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const drift = alerts.filter(({ name }) => name === 'Drift');
   if (drift[0] === undefined || drift.length === 1) return alerts;
   const names = [
@@ -146,6 +146,6 @@ function linesOf({ started, resolved, applied, isRemoved }: Change): readonly st
   return shown.length === all.length ? shown : [...shown, `and ${all.length - shown.length} more`];
 }
 
-function timeOf(ms: number): string {
+function isoTime(ms: number): string {
   return new Date(ms).toISOString();
 }

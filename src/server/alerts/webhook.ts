@@ -16,10 +16,10 @@ export interface Webhook {
   /** An id that is stable across restarts and flag order. */
   readonly id: string;
   /** Resolves with undefined on successful delivery. Never rejects. */
-  send(change: Change): Promise<Refusal | undefined>;
+  send(change: Change): Promise<DeliveryFailure | undefined>;
 }
 
-export interface Refusal {
+export interface DeliveryFailure {
   readonly why: string;
   readonly retryAfterMs?: number;
 }
@@ -36,7 +36,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
     if (!isKind(kind)) throw new IchorError('invalid-input', `unknown --webhook kind ${kind}`, { hint: HINT });
     const count = kinds.filter((other) => other === kind).length + 1;
     kinds.push(kind);
-    urlOf(host, kind, place);
+    resolveWebhookUrl(host, kind, place);
     return {
       kind,
       name: count === 1 ? kind : `${kind}-${count}`,
@@ -44,7 +44,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
       async send(change) {
         let target: ReturnType<typeof targetOf>;
         try {
-          target = targetOf(kind, urlOf(host, kind, place));
+          target = targetOf(kind, resolveWebhookUrl(host, kind, place));
         } catch (reason) {
           return { why: reason instanceof IchorError ? reason.message : 'its URL is not valid' };
         }
@@ -55,7 +55,10 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
           headers: { ...headers, ...target.headers },
           redirect: 'manual',
         } as const;
-        return fetch(target.url, { ...request, signal: timeoutSignal(REQUEST_TIMEOUT_MS) }).then(refusalOf, failureOf);
+        return fetch(target.url, { ...request, signal: timeoutSignal(REQUEST_TIMEOUT_MS) }).then(
+          failureFromResponse,
+          failureFromError,
+        );
       },
     };
   });
@@ -65,7 +68,7 @@ function isKind(word: string): word is WebhookKind {
   return Object.hasOwn(FORMATS, word);
 }
 
-function urlOf(host: Host, kind: WebhookKind, place: string): URL {
+function resolveWebhookUrl(host: Host, kind: WebhookKind, place: string): URL {
   const [, source, name = ''] = /^(env|file):(?!https?:)(.+)$/.exec(place) ?? [];
   const text = source === undefined ? place : source === 'env' ? host.env[name] : readUrl(host, name);
   const what = source === undefined ? `the ${kind} webhook` : `${source}:${name} of the ${kind} webhook`;
@@ -107,7 +110,7 @@ function targetOf(kind: WebhookKind, url: URL): { readonly url: string; readonly
 }
 
 /** Ignores the response body, which may contain the secret URL. */
-async function refusalOf({ ok, status, headers, body }: Response): Promise<Refusal | undefined> {
+async function failureFromResponse({ ok, status, headers, body }: Response): Promise<DeliveryFailure | undefined> {
   await body?.cancel().catch(() => undefined);
   const seconds = Number(headers.get('retry-after'));
   return ok
@@ -116,7 +119,7 @@ async function refusalOf({ ok, status, headers, body }: Response): Promise<Refus
 }
 
 /** Reports only the innermost error's code, since error messages contain the URL. */
-function failureOf(reason: unknown): Refusal {
+function failureFromError(reason: unknown): DeliveryFailure {
   const causes = [reason];
   for (const cause of causes) if (cause instanceof Error && cause.cause !== undefined) causes.push(cause.cause);
   const code: unknown = Reflect.get(Object(causes.at(-1)), 'code');

@@ -16,7 +16,7 @@ const FOR_DURATIONS: Readonly<Record<string, string>> = {
   BackupOld: '15m',
   BackupsUnreadable: '15m',
 };
-const ABOUT =
+const SUBJECT_TEMPLATE =
   '{{ $labels.cluster }}{{ with $labels.node }}, {{ . }}{{ end }}{{ with $labels.subject }}, {{ . }}{{ end }}';
 
 /** These rules drop the `instance` label, so that an alert continues when another replica takes over. */
@@ -25,7 +25,7 @@ function clusterRules(): readonly Rule[] {
     alert: `Ichor${name}`,
     expr: `max by (cluster, node, subject, severity) (ichor_problem{problem="${name}"})`,
     for: FOR_DURATIONS[name] ?? '3m',
-    annotations: { summary, description: `${ABOUT}: ${summary}` },
+    annotations: { summary, description: `${SUBJECT_TEMPLATE}: ${summary}` },
   }));
   const ofTasks = {
     alert: 'IchorTaskFailed',
@@ -33,7 +33,7 @@ function clusterRules(): readonly Rule[] {
     for: '3m',
     annotations: {
       summary: 'A backup or a change needs manual action.',
-      description: `${ABOUT}: {{ $labels.problem }}. The log of ichor watch says why.`,
+      description: `${SUBJECT_TEMPLATE}: {{ $labels.problem }}. The log of ichor watch says why.`,
     },
   };
   return [...known, ofTasks];

@@ -5,8 +5,8 @@ import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
 import { createRedactors } from '../../app/watch/redactors.ts';
 import type { Host } from '../../app/environment/host.ts';
 import type { Environment } from '../../app/environment/environment.ts';
-import { bounded } from '../../app/watch/bounded.ts';
-import type { Opened } from '../../app/watch/session.ts';
+import { runWithTimeLimit } from '../../app/watch/bounded.ts';
+import type { OpenedClusterContext } from '../../app/watch/session.ts';
 import { troubleOf, type ClusterState, type PollResult } from '../../app/watch/state.ts';
 import type { Watch } from '../../app/watch/watch.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
@@ -27,7 +27,7 @@ import {
 import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
 import { differenceOf, planView } from './plan-view.ts';
-import { perObject, ExpiringCache } from './recent.ts';
+import { memoizeByObject, ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
@@ -47,9 +47,9 @@ export interface ViewSources {
 const OTHER_REPLICA_POLL_MS = 15_000;
 /** After this time, the fleet page drops the last observation of another replica's cluster. */
 const FORGET_MS = 2 * 60_000;
-const NODE_MS = 2_000;
-const USAGE_MS = 15_000;
-const DOCTOR_MS = 60_000;
+const NODE_CACHE_MS = 2_000;
+const USAGE_CACHE_MS = 15_000;
+const DOCTOR_CACHE_MS = 60_000;
 const REQUEST_TIMEOUT_MS = 2 * 60_000;
 const FLEET_TIMEOUT_MS = 2_000;
 
@@ -66,7 +66,7 @@ export class ViewApi {
   readonly #history: ViewHistory;
   readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #polledAt = new Map<string, number>();
-  readonly #configs = perObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
+  readonly #configs = memoizeByObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
 
   constructor(sources: ViewSources) {
     const { environment, wall } = sources;
@@ -122,7 +122,7 @@ export class ViewApi {
 
   async usage(name: string): Promise<model.UsageView> {
     const { opened, poll } = await this.#requirePoll(name);
-    const loads = await this.#loads.get([name], USAGE_MS, () =>
+    const loads = await this.#loads.get([name], USAGE_CACHE_MS, () =>
       this.#withRequestTimeout(opened, `reading the load of ${name}`, (host) =>
         readLoads(host, opened, poll.observation, nodesToQueryForLoad(poll)),
       ),
@@ -132,7 +132,7 @@ export class ViewApi {
 
   async pods(name: string, node: string): Promise<model.PodsView> {
     const { opened, poll } = await this.#requirePoll(name);
-    return this.#pods.get([name, nodeOf(poll, node).node], NODE_MS, async () => {
+    return this.#pods.get([name, requireObservedNode(poll, node).node], NODE_CACHE_MS, async () => {
       const pods = await this.#withRequestTimeout(opened, `listing the pods of ${node}`, (host) =>
         readNodePods(host, opened, poll.observation, node),
       );
@@ -154,8 +154,10 @@ export class ViewApi {
     const { opened, poll } = await this.#requirePoll(name);
     // Include the failures in the cache key, so that a change reruns the doctor at once.
     const failing = poll.conditions.flatMap((one) => (one.state === 'failed' ? one.name : []));
-    const away = poll.observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
-    return this.#diagnoses.get([name, failing, away], DOCTOR_MS, async () => {
+    const unreachableNodes = poll.observation.nodes.flatMap(({ node, reached }) =>
+      reached.kind === 'secure' ? [] : node,
+    );
+    return this.#diagnoses.get([name, failing, unreachableNodes], DOCTOR_CACHE_MS, async () => {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
       const evidence = await this.#withRequestTimeout(opened, `examining ${name}`, (host) =>
         examine(host, opened, opened.bundle),
@@ -169,14 +171,14 @@ export class ViewApi {
 
   async node(name: string, node: string): Promise<model.NodeView> {
     const { opened, poll } = await this.#requirePoll(name);
-    const seen = nodeOf(poll, node);
+    const seen = requireObservedNode(poll, node);
     const read = (): Promise<MachineDetails> =>
       this.#withRequestTimeout(opened, `asking ${node}`, (host) =>
         readMachineDetails(host, pinToObservedAddress(opened, seen), node),
       );
     const details = isReachable(seen)
       ? await this.#details
-          .get([name, node], NODE_MS, read)
+          .get([name, node], NODE_CACHE_MS, read)
           .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
       : { unread: [] };
     return nodeView(poll, seen, details);
@@ -184,9 +186,9 @@ export class ViewApi {
 
   async log(name: string, node: string, log: string | undefined): Promise<model.LogView> {
     const { opened, poll } = await this.#requirePoll(name);
-    const seen = nodeOf(poll, node);
+    const seen = requireObservedNode(poll, node);
     if (!isReachable(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
-    const tail = await this.#logs.get([name, node, log], NODE_MS, () =>
+    const tail = await this.#logs.get([name, node, log], NODE_CACHE_MS, () =>
       this.#withRequestTimeout(opened, `reading the log of ${node}`, (host) =>
         readLogTail(host, pinToObservedAddress(opened, seen), node, log),
       ),
@@ -196,7 +198,7 @@ export class ViewApi {
 
   async config(name: string, node: string): Promise<model.ConfigView> {
     const { opened, poll } = await this.#requirePoll(name);
-    const { facts } = nodeOf(poll, node);
+    const { facts } = requireObservedNode(poll, node);
     const [known, spec] = [this.#configs(poll.spec), poll.spec.nodes.find((one) => one.name === node)];
     if (spec !== undefined && !known.has(node)) known.set(node, shownConfig(opened.host, poll.spec, spec));
     return {
@@ -217,7 +219,7 @@ export class ViewApi {
 
   boots(name: string): Promise<model.BootsView> {
     const { store, clock } = this.#sources.environment;
-    return this.#boots.get([this.#state(name).name], NODE_MS / 2, async () =>
+    return this.#boots.get([this.#state(name).name], NODE_CACHE_MS / 2, async () =>
       bootsView(await readBootTimelines(store, name), clock.now()),
     );
   }
@@ -240,7 +242,7 @@ export class ViewApi {
       signal: new AbortController().signal,
       what: 'it',
     };
-    return bounded(bound, answer).catch(() => undefined);
+    return runWithTimeLimit(bound, answer).catch(() => undefined);
   }
 
   #states(): readonly ClusterState[] {
@@ -268,7 +270,7 @@ export class ViewApi {
 
   async #requirePoll(
     name: string,
-  ): Promise<{ readonly state: ClusterState; readonly poll: PollResult; readonly opened: Opened }> {
+  ): Promise<{ readonly state: ClusterState; readonly poll: PollResult; readonly opened: OpenedClusterContext }> {
     const current = (): ClusterState | undefined => this.#states().find((one) => one.name === name);
     const known = this.#state(name);
     if (current()?.poll === undefined && (known.error === undefined || !known.isMine)) await this.#poll(name);
@@ -280,9 +282,9 @@ export class ViewApi {
     throw new IchorError(code, message, more);
   }
 
-  #withRequestTimeout<T>({ host }: Opened, what: string, task: (own: Host) => Promise<T>): Promise<T> {
+  #withRequestTimeout<T>({ host }: OpenedClusterContext, what: string, task: (own: Host) => Promise<T>): Promise<T> {
     const bound = { clock: this.#sources.wall, ms: REQUEST_TIMEOUT_MS, signal: host.signal, what };
-    return bounded(bound, (signal) => task({ ...host, signal, say() {} }));
+    return runWithTimeLimit(bound, (signal) => task({ ...host, signal, say() {} }));
   }
 }
 
@@ -291,7 +293,7 @@ function withoutObservation(state: ClusterState): ClusterState {
   return { ...state, poll: undefined, error: undefined, reports: {}, apply: undefined };
 }
 
-function nodeOf({ observation, spec }: PollResult, node: string): NodeObservation {
+function requireObservedNode({ observation, spec }: PollResult, node: string): NodeObservation {
   const seen = nodeIn(observation, node);
   if (seen === undefined) throw new IchorError('not-found', `${spec.name} has no node ${node}`);
   return seen;
@@ -303,7 +305,7 @@ function isReachable({ reached }: NodeObservation): boolean {
 
 /** Pins the node to its last observed address, so that a page never triggers a network scan. */
 function pinToObservedAddress(
-  opened: Opened,
+  opened: OpenedClusterContext,
   { node, reached }: NodeObservation,
 ): Parameters<typeof readMachineDetails>[1] {
   return { ...opened, at: 'address' in reached ? [{ node, host: reached.address }] : [] };

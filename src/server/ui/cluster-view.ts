@@ -6,7 +6,7 @@ import { shortCommit, troubleText, type ClusterState, type PollResult, type Trou
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
-import { isNotAsked } from '../../health/check.ts';
+import { isNotChecked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
@@ -24,13 +24,13 @@ import type {
   RunSummary,
 } from './model.ts';
 import { planBadge } from './plan-view.ts';
-import { perObject } from './recent.ts';
+import { memoizeByObject } from './recent.ts';
 
 function healthViewInput({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes };
 }
 
-const observedNodes = perObject((result: PollResult): readonly NodeSummary[] => {
+const observedNodes = memoizeByObject((result: PollResult): readonly NodeSummary[] => {
   const specs = new Map(result.spec.nodes.map((one) => [one.name, one]));
   const seen = new Map(result.observation.nodes.map((one) => [one.node, one]));
   return nodeRows(healthViewInput(result), result.observation.nodes).map(
@@ -81,7 +81,7 @@ export function causeNote({ severity, summary, remedy }: Cause): Note {
   return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
 }
 
-const observedNotes = perObject((result: PollResult): readonly Note[] => [
+const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => [
   ...listedCauses(result.causes).map(causeNote),
   ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({
     tone: CHECKS[one.state].tone,
@@ -213,14 +213,14 @@ export function clusterView(state: ClusterState, result: PollResult): ClusterVie
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({
-        ...(isNotAsked(one) ? NOT_CHECKED : CHECKS[one.state]),
+        ...(isNotChecked(one) ? NOT_CHECKED : CHECKS[one.state]),
         title: one.title,
         message: one.message,
       })),
   };
 }
 
-const addonsOf = perObject(({ spec, observation }: PollResult): ClusterView['addons'] => {
+const addonsOf = memoizeByObject(({ spec, observation }: PollResult): ClusterView['addons'] => {
   const recipes = wantedRecipes(spec, observation);
   return addonRows(observation).map(({ name, version, owner, state: word, tone }) => {
     const { title = name } = recipes.find((recipe) => recipe.name === name) ?? {};
@@ -230,9 +230,9 @@ const addonsOf = perObject(({ spec, observation }: PollResult): ClusterView['add
 
 function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView['etcd'] {
   if (etcd.size === 0)
-    return etcd.exists === undefined
+    return etcd.existenceEvidence === undefined
       ? { word: 'not seen', tone: 'idle', detail: 'no node reports a member' }
-      : { word: 'no answer', tone: 'bad', detail: etcd.exists };
+      : { word: 'no answer', tone: 'bad', detail: etcd.existenceEvidence };
   const healthy = etcd.voters.filter((voter) => voter.healthy).length;
   const spare = healthy - (Math.floor(etcd.size / 2) + 1);
   const alarms = etcdAlarms(observation);

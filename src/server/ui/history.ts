@@ -9,7 +9,7 @@ import type { AlertsView, AlertView } from './model.ts';
 const MAX_RESOLVED_ALERTS = 50;
 
 /** Problems shorter than this are shown but not kept in the history, because a node that dies during a poll briefly fails many checks. */
-const KEPT_AFTER_MS = 60_000;
+const MIN_RECORDED_DURATION_MS = 60_000;
 
 interface ClusterHistory extends AlertState {
   readonly watchedSince: number;
@@ -31,7 +31,7 @@ export class ViewHistory {
   }
 
   alerts(cluster: string): AlertsView {
-    const { watchedSince, firing, pending, ended } = this.#of(cluster);
+    const { watchedSince, firing, pending, ended } = this.#historyFor(cluster);
     const viewOf = ({
       name,
       node,
@@ -54,10 +54,10 @@ export class ViewHistory {
 
   /** The MACs that the node reported when it last answered. */
   macs(cluster: string, node: string): readonly string[] {
-    return this.#of(cluster).macs.get(node) ?? [];
+    return this.#historyFor(cluster).macs.get(node) ?? [];
   }
 
-  #of(cluster: string, now = this.#clock.now()): ClusterHistory {
+  #historyFor(cluster: string, now = this.#clock.now()): ClusterHistory {
     return (
       this.#clusters.get(cluster) ?? {
         watchedSince: now,
@@ -71,12 +71,12 @@ export class ViewHistory {
 
   #update(state: ClusterState): void {
     const now = this.#clock.now();
-    const before = this.#of(state.name, now);
+    const before = this.#historyFor(state.name, now);
     const { firing, pending } = nextAlertState(before, {
       state,
       problems: problemsOf(state),
       now,
-      afterMs: KEPT_AFTER_MS,
+      afterMs: MIN_RECORDED_DURATION_MS,
     });
     const ended = [...without(before.firing, firing).map((alert) => ({ ...alert, endedAt: now })), ...before.ended];
     const macs = state.poll?.observation.nodes.map(

@@ -36,7 +36,7 @@ export function nodeView(result: PollResult, seen: NodeObservation, details: Mac
   };
 }
 
-function known(facts: Readonly<Record<string, string | undefined>>): Facts {
+function nonEmptyFacts(facts: Readonly<Record<string, string | undefined>>): Facts {
   return Object.entries(facts).flatMap(([label, value]) =>
     value === undefined || value === '' ? [] : [[label, value] as const],
   );
@@ -50,7 +50,7 @@ function hardwareOf(facts: NodeFacts, { system, processors = [], version }: Mach
     processors.filter(({ cores }) => cores > 0),
     ({ model, cores, threads }) => `${model}, ${cores} cores${threads > cores ? `, ${threads} threads` : ''}`,
   );
-  return known({
+  return nonEmptyFacts({
     Model: product.startsWith(maker) ? product : `${maker} ${product}`.trim(),
     'Serial number': identity?.serial,
     UUID: identity?.uuid,
@@ -61,7 +61,7 @@ function hardwareOf(facts: NodeFacts, { system, processors = [], version }: Mach
 
 function softwareOf(facts: NodeFacts, { version }: MachineDetails): Facts {
   const registered = valueOf(facts.kubernetesNode);
-  return known({
+  return nonEmptyFacts({
     Talos: [valueOf(facts.talos) ?? [], version?.platform || [], valueOf(facts.stage)?.stage ?? []].flat().join(', '),
     Kubernetes: registered ? [registered.kubelet, registered.why ?? []].flat().join(', ') : undefined,
     Addresses: valueOf(facts.addresses)?.join(', '),

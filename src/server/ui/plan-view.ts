@@ -19,7 +19,7 @@ import {
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
-import { perObject } from './recent.ts';
+import { memoizeByObject } from './recent.ts';
 
 /** Shows `in sync` only if every node was compared. */
 export function planBadge({ plan, observation }: PollResult): Badge {
@@ -36,7 +36,7 @@ export function planBadge({ plan, observation }: PollResult): Badge {
     : { word: 'in sync', tone: 'good' };
 }
 
-export const planView = perObject((result: PollResult): PlanView => {
+export const planView = memoizeByObject((result: PollResult): PlanView => {
   const { plan, spec: cluster, observation } = result;
   const input: PlanViewInput = { plan, cluster, observation, isVerbose: true };
   const hasSteps = plan.steps.length > 0;

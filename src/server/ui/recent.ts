@@ -24,7 +24,7 @@ export class ExpiringCache<T> {
 }
 
 /** Memoises a function by object identity, in a WeakMap. */
-export function perObject<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+export function memoizeByObject<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const known = new WeakMap<Key, { readonly value: Value }>();
   return (key) => {
     const found = known.get(key) ?? { value: compute(key) };

@@ -11,9 +11,9 @@ import { ExpiringCache } from './recent.ts';
 import { RunViewBuilder, runSummary, type RunBounds } from './run-view.ts';
 
 const MAX_RUNS = 100;
-const FRESH_MS = 700;
+const JOURNAL_CACHE_MS = 700;
 /** Interval for rereading a run that seems dead, since it may only be waiting at a prompt. */
-const SILENT_MS = 10_000;
+const IDLE_RUN_CACHE_MS = 10_000;
 const MAX_BUILDERS = 8;
 
 export class RunReader {
@@ -22,7 +22,7 @@ export class RunReader {
   readonly #isSimulated: boolean;
   readonly #ids: ExpiringCache<readonly string[]>;
   readonly #events: ExpiringCache<readonly RunEvent[]>;
-  readonly #silent: ExpiringCache<readonly RunEvent[]>;
+  readonly #idleRunEvents: ExpiringCache<readonly RunEvent[]>;
   /** Keyed by cluster, then run id. Null marks records that are not a run, such as a boot server's. */
   readonly #bounds = new Map<string, Map<string, RunBounds | null>>();
   readonly #builders = new Map<string, { readonly builder: RunViewBuilder; isComplete: boolean }>();
@@ -34,7 +34,7 @@ export class RunReader {
     this.#clock = clock;
     this.#ids = new ExpiringCache(wall);
     this.#events = new ExpiringCache(wall);
-    this.#silent = new ExpiringCache(wall);
+    this.#idleRunEvents = new ExpiringCache(wall);
   }
 
   async current(cluster: string): Promise<RunSummary | undefined> {
@@ -75,7 +75,7 @@ export class RunReader {
 
   /** Newest first. */
   #idsOf(cluster: string): Promise<readonly string[]> {
-    return this.#ids.get([cluster], FRESH_MS, async () => {
+    return this.#ids.get([cluster], JOURNAL_CACHE_MS, async () => {
       const ids = (await this.#journal.runs(cluster)).map(({ runId }) => runId);
       const [known, kept] = [this.#bounds.get(cluster), new Set(ids)];
       for (const id of known?.keys() ?? []) if (!kept.has(id)) known?.delete(id);
@@ -90,7 +90,7 @@ export class RunReader {
     if (before === null || before?.finished !== undefined) return before;
     const isSilent = before !== undefined && runSummary(before, this.#clock.now(), isNewest).endedAt !== undefined;
     const read = (): Promise<readonly RunEvent[]> => this.#read(cluster, id);
-    const events = await (isSilent ? this.#silent.get([cluster, id], SILENT_MS, read) : read());
+    const events = await (isSilent ? this.#idleRunEvents.get([cluster, id], IDLE_RUN_CACHE_MS, read) : read());
     const [first, last] = [events[0], events.at(-1)];
     // The run's first record is not written yet.
     if (first === undefined || last === undefined) return null;
@@ -117,7 +117,7 @@ export class RunReader {
   }
 
   #read(cluster: string, id: string): Promise<readonly RunEvent[]> {
-    return this.#events.get([cluster, id], FRESH_MS, async () =>
+    return this.#events.get([cluster, id], JOURNAL_CACHE_MS, async () =>
       (await this.#journal.read(cluster, id)).filter(isEvent).map(bindEvent),
     );
   }

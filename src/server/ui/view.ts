@@ -50,7 +50,7 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
   const send = async (context: Context, answer: () => unknown): Promise<Response> => {
     const [status, shown] = await outcomeOf(answer)
       .then(async ([code, value]) => [code, await answers.redacted(context.req.param('cluster') ?? '', value)] as const)
-      .catch(failureOf);
+      .catch(errorOutcome);
     // The page renders text safely, but bidirectional control characters still need escaping.
     const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
@@ -82,11 +82,11 @@ async function outcomeOf(answer: () => unknown): Promise<Outcome> {
   try {
     return [200, await answer()];
   } catch (reason) {
-    return failureOf(reason);
+    return errorOutcome(reason);
   }
 }
 
-function failureOf(reason: unknown): Outcome {
+function errorOutcome(reason: unknown): Outcome {
   const trouble = troubleOf(reason);
   const { http } = ERROR_CODES[trouble.code];
   return [http === 200 || http === 499 ? 503 : http, errorNote(trouble)];

@@ -10,7 +10,7 @@ const READER = ['os:admin', 'os:operator', 'os:reader'];
 const BACKUP = ['os:etcd:backup'];
 
 /** The roles that each method requires. Methods not listed here are open to readers. */
-const ACCESS: Readonly<Record<string, readonly string[]>> = {
+const ROLES_BY_METHOD: Readonly<Record<string, readonly string[]>> = {
   ApplyConfiguration: ADMIN,
   Bootstrap: ADMIN,
   Copy: ADMIN,
@@ -55,14 +55,14 @@ const ACCESS: Readonly<Record<string, readonly string[]>> = {
 const OPEN_IN_MAINTENANCE = ['ApplyConfiguration', 'BlockDeviceWipe'];
 
 /** The methods of the small API server that Talos 1.11 and 1.12 run in maintenance mode. */
-const SMALL_SERVER: Readonly<Record<string, readonly string[]>> = {
+const LEGACY_MAINTENANCE_METHODS: Readonly<Record<string, readonly string[]>> = {
   'machine.MachineService': ['ApplyConfiguration', 'GenerateConfiguration'],
   'cosi.resource.State': ['Get', 'List', 'Watch', 'Create', 'Update', 'Destroy'],
   'storage.StorageService': ['Disks', 'BlockDeviceWipe'],
 };
-const SMALL_SERVER_ADMIN = ['Version', 'Upgrade', 'Reset', 'MetaWrite', 'MetaDelete'];
+const LEGACY_MAINTENANCE_ADMIN_METHODS = ['Version', 'Upgrade', 'Reset', 'MetaWrite', 'MetaDelete'];
 
-const LATE_SERVICES = ['machine.LifecycleService', 'machine.ImageService', 'machine.DebugService'];
+const NEWER_SERVICES = ['machine.LifecycleService', 'machine.ImageService', 'machine.DebugService'];
 
 export interface MethodName {
   readonly service: string;
@@ -72,11 +72,12 @@ export interface MethodName {
 /** Returns a refusal if the caller may not invoke the method. */
 export function checkAccess(view: RunningView, caller: Caller, name: MethodName): Refusal | undefined {
   const { version, api } = view.run;
-  if (!hasLifecycleService(version) && LATE_SERVICES.includes(name.service))
+  if (!hasLifecycleService(version) && NEWER_SERVICES.includes(name.service))
     return refuse('Unimplemented', `unknown service ${name.service}`);
   if (api.kind === 'maintenance') return checkMaintenance(view, name);
   const roles = effectiveRoles(caller, version);
-  const allowed = ACCESS[`${name.service.replace('machine.', '')}/${name.method}`] ?? ACCESS[name.method] ?? READER;
+  const allowed =
+    ROLES_BY_METHOD[`${name.service.replace('machine.', '')}/${name.method}`] ?? ROLES_BY_METHOD[name.method] ?? READER;
   return roles.some((role) => allowed.includes(role)) ? undefined : refuse('PermissionDenied', 'not authorized');
 }
 
@@ -86,17 +87,18 @@ export function isAdmin(view: RunningView, caller: Caller): boolean {
 
 function checkMaintenance({ run: { version } }: RunningView, { service, method }: MethodName): Refusal | undefined {
   if (maintenanceIsFullApi(version)) {
-    const allowed = ACCESS[`${service.replace('machine.', '')}/${method}`] ?? ACCESS[method] ?? READER;
+    const allowed =
+      ROLES_BY_METHOD[`${service.replace('machine.', '')}/${method}`] ?? ROLES_BY_METHOD[method] ?? READER;
     const isOpen = OPEN_IN_MAINTENANCE.includes(method) || allowed.includes('os:reader') || method === 'Verify';
     return isOpen ? undefined : refuse('PermissionDenied', 'not authorized');
   }
-  if (SMALL_SERVER[service] === undefined) return refuse('Unimplemented', `unknown service ${service}`);
-  if (SMALL_SERVER[service].includes(method)) return undefined;
+  if (LEGACY_MAINTENANCE_METHODS[service] === undefined) return refuse('Unimplemented', `unknown service ${service}`);
+  if (LEGACY_MAINTENANCE_METHODS[service].includes(method)) return undefined;
   if (method === 'GenerateClientConfiguration')
     return refuse('Unimplemented', "client configuration (talosconfig) can't be generated in the maintenance mode");
   return refuse(
     'Unimplemented',
-    SMALL_SERVER_ADMIN.includes(method)
+    LEGACY_MAINTENANCE_ADMIN_METHODS.includes(method)
       ? 'API is not implemented in maintenance mode'
       : `method ${method} not implemented`,
   );

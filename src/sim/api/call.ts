@@ -41,8 +41,8 @@ export class ResourceStores {
   readonly #stores = new Map<string, { readonly bootId: string; readonly store: ResourceStore }>();
 
   of(view: RunningView): ResourceStore {
-    const held = this.#stores.get(view.name);
-    if (held?.bootId === view.run.bootId) return held.store;
+    const cached = this.#stores.get(view.name);
+    if (cached?.bootId === view.run.bootId) return cached.store;
     const store = new ResourceStore(view);
     this.#stores.set(view.name, { bootId: view.run.bootId, store });
     return store;
@@ -97,7 +97,7 @@ export function unary<Q, M extends object>(
   handler: (call: Call, request: Q) => M | Promise<M>,
 ): Unary<Q, M> {
   return async (request, context) => {
-    const targets = routeOf(served, context, name);
+    const targets = resolveTargets(served, context, name);
     if (targets.kind === 'one') {
       const element = await runWithFaults({ served, context, name, machine: targets.machine }, (call) =>
         handler(call, request),
@@ -106,7 +106,9 @@ export function unary<Q, M extends object>(
     }
     const messages = await Promise.all(
       targets.machines.map((target) =>
-        fannedOut({ served, context, name, machine: target.machine }, target.address, (call) => handler(call, request)),
+        runOnFanOutTarget({ served, context, name, machine: target.machine }, target.address, (call) =>
+          handler(call, request),
+        ),
       ),
     );
     return { messages };
@@ -114,13 +116,13 @@ export function unary<Q, M extends object>(
 }
 
 /** Wraps a unary handler whose call can target only one node, as in COSI and the newer services. */
-export function plain<Q, M>(
+export function singleNodeUnary<Q, M>(
   served: ServedNode,
   name: MethodName,
   handler: (call: Call, request: Q) => M | Promise<M>,
 ): (request: Q, context: HandlerContext) => Promise<M> {
   return async (request, context) => {
-    const targets = routeOf(served, context, name);
+    const targets = resolveTargets(served, context, name);
     if (targets.kind === 'many')
       throw new ConnectError(
         `one-2-many proxying is not supported for method /${name.service}/${name.method}`,
@@ -137,7 +139,7 @@ export function streaming<Q, M extends object>(
   handler: (call: Call, request: Q) => AsyncIterable<M>,
 ): (request: Q, context: HandlerContext) => AsyncGenerator<M> {
   return async function* stream(request, context) {
-    const targets = routeOf(served, context, name);
+    const targets = resolveTargets(served, context, name);
     const machines = targets.kind === 'one' ? [targets.machine] : targets.machines.map((target) => target.machine);
     for (const machine of machines)
       yield* streamWithFaults(
@@ -155,7 +157,7 @@ interface Invocation {
   readonly machine: string | undefined;
 }
 
-async function fannedOut<M extends object>(
+async function runOnFanOutTarget<M extends object>(
   invocation: Invocation,
   address: string,
   run: (call: Call) => M | Promise<M>,
@@ -176,7 +178,7 @@ async function fannedOut<M extends object>(
 
 async function runWithFaults<M>(invocation: Invocation, run: (call: Call) => M | Promise<M>): Promise<M> {
   const { context } = invocation;
-  const { call, fault } = await enter(invocation);
+  const { call, fault } = await beginCall(invocation);
   const value = await run(call);
   await applyReplyFault(call, fault, context);
   return value;
@@ -188,7 +190,7 @@ async function* streamWithFaults<M extends object>(
   address: string | undefined,
 ): AsyncGenerator<M> {
   const { context, served, machine } = invocation;
-  const { call, fault } = await enter(invocation);
+  const { call, fault } = await beginCall(invocation);
   const isMaintenance = call.view().run.api.kind === 'maintenance';
   if (isMaintenance && machine !== undefined) served.streams.opened(machine);
   let count = 0;
@@ -213,10 +215,12 @@ function closeStream(served: ServedNode, machine: string): void {
   }
 }
 
-async function enter(invocation: Invocation): Promise<{ readonly call: Call; readonly fault: CallFault | undefined }> {
+async function beginCall(
+  invocation: Invocation,
+): Promise<{ readonly call: Call; readonly fault: CallFault | undefined }> {
   const { served, context, name, machine } = invocation;
   const { simulation } = served;
-  if (machine === undefined) throw unreachable('no such node');
+  if (machine === undefined) throw dialError('no such node');
   const fault = simulation.faults.next(machine, name.method);
   if (fault?.kind === 'silent' || simulation.view(machine).machine.isSilent) await hang(context.signal);
   await sleep(simulation.clock, fault?.kind === 'slow' ? fault.ms : simulation.latencies.call, context.signal);
@@ -224,7 +228,7 @@ async function enter(invocation: Invocation): Promise<{ readonly call: Call; rea
   if (fault?.kind === 'refused') throw new ConnectError(fault.message, CODES[fault.code]);
   const call = createCall(invocation, machine);
   const refusal = checkAccess(call.view(), call.caller, name);
-  if (refusal !== undefined) throw errorOf(refusal);
+  if (refusal !== undefined) throw refusalToError(refusal);
   return { call, fault };
 }
 
@@ -243,7 +247,7 @@ function createCall({ served, context, name }: Invocation, machine: string): Cal
       !isRunningView(found) ||
       (found.run.api.kind === 'down' && found.run.stage === 'booting' && found.run.config === undefined)
     )
-      throw unreachable('connection refused');
+      throw dialError('connection refused');
     return found;
   };
   return {
@@ -271,9 +275,9 @@ export function hang(signal: AbortSignal): Promise<never> {
 /** Identifies the caller. The `talos-role` header overrides its roles only if it has os:impersonator, as other nodes do. */
 function callerOf(served: ServedNode, context: HandlerContext): Caller {
   const { caller } = peerOf(served, context);
-  const asserted = context.requestHeader.get('talos-role');
+  const assertedRoles = context.requestHeader.get('talos-role');
   const mayAssert = caller.kind === 'certificate' && caller.roles.includes('os:impersonator');
-  return mayAssert && asserted !== null ? { kind: 'certificate', roles: asserted.split(', ') } : caller;
+  return mayAssert && assertedRoles !== null ? { kind: 'certificate', roles: assertedRoles.split(', ') } : caller;
 }
 
 function peerOf(served: ServedNode, context: HandlerContext): Peer {
@@ -282,18 +286,18 @@ function peerOf(served: ServedNode, context: HandlerContext): Peer {
 
 function breakConnection(peer: Peer): never {
   peer.break();
-  throw unreachable('error reading from server: EOF');
+  throw dialError('error reading from server: EOF');
 }
 
 /** The error that ends a stream when its server stops. */
-export function gracefulStop(): ConnectError {
+export function gracefulStopError(): ConnectError {
   return new ConnectError(
     'closing transport due to: connection error: desc = "error reading from server: EOF", received prior goaway: code: NO_ERROR, debug data: "graceful_stop"',
     Code.Unavailable,
   );
 }
 
-function unreachable(why: string): ConnectError {
+function dialError(why: string): ConnectError {
   return new ConnectError(`connection error: desc = "transport: Error while dialing: ${why}"`, Code.Unavailable);
 }
 
@@ -310,7 +314,7 @@ const CODES: Readonly<Record<RefusalCode, Code>> = {
   ResourceExhausted: Code.ResourceExhausted,
 };
 
-export function errorOf(refusal: Refusal): ConnectError {
+export function refusalToError(refusal: Refusal): ConnectError {
   return new ConnectError(refusal.message, CODES[refusal.code]);
 }
 
@@ -329,7 +333,7 @@ const FAN_OUT_SERVICES = [
   'time.TimeService',
 ];
 
-function routeOf(served: ServedNode, context: HandlerContext, name: MethodName): Targets {
+function resolveTargets(served: ServedNode, context: HandlerContext, name: MethodName): Targets {
   const own = served.simulation.view(served.machine);
   if (own.run === undefined || own.run.api.kind === 'maintenance') return { kind: 'one', machine: served.machine };
   const nodes = context.requestHeader.get('nodes');
@@ -360,14 +364,14 @@ function routeOf(served: ServedNode, context: HandlerContext, name: MethodName):
       Code.Unavailable,
     );
   }
-  return { kind: 'one', machine: resolve(served, node) };
+  return { kind: 'one', machine: findMachineByAddress(served, node) };
 }
 
 /** Up to Talos 1.12, the API certificate is not valid for 127.0.0.1, so a node cannot proxy to itself at that address. */
 function fanOutTarget(served: ServedNode, address: string): string | undefined {
   const own = served.simulation.view(served.machine);
   const fails = address === '127.0.0.1' && own.run !== undefined && !loopbackIsInCertificate(own.run.version);
-  return fails ? undefined : resolve(served, address);
+  return fails ? undefined : findMachineByAddress(served, address);
 }
 
 function isOwnAddress(served: ServedNode, address: string): boolean {
@@ -380,7 +384,7 @@ function isOwnAddress(served: ServedNode, address: string): boolean {
 }
 
 /** Finds the node of this cluster whose secured API answers at the address, if any. */
-function resolve(served: ServedNode, address: string): string | undefined {
+function findMachineByAddress(served: ServedNode, address: string): string | undefined {
   if (isOwnAddress(served, address)) return served.machine;
   const own = served.simulation.view(served.machine);
   if (own.run?.config?.facts.role === 'worker') throw new ConnectError('no request forwarding', Code.PermissionDenied);

@@ -50,11 +50,11 @@ export function hasOnlyClientAuth(certificate: X509Certificate): boolean {
 }
 
 /** Caches roles, since the in-process transport checks the certificate on every call. */
-const known = new WeakMap<X509Certificate, readonly string[]>();
+const rolesCache = new WeakMap<X509Certificate, readonly string[]>();
 
 export function rolesOf(certificate: X509Certificate): readonly string[] {
-  const roles = known.get(certificate) ?? readRoles(certificate);
-  known.set(certificate, roles);
+  const roles = rolesCache.get(certificate) ?? readRoles(certificate);
+  rolesCache.set(certificate, roles);
   return roles;
 }
 

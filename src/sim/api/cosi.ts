@@ -18,7 +18,7 @@ import type { RunningView } from '../machine/resources/resource.ts';
 import { dependsOnOthers, type StoredResource } from '../machine/resources/store.ts';
 import { maintenanceIsFullApi, watchWorksWithoutOptions } from '../versions.ts';
 import { isAdmin } from './access.ts';
-import { gracefulStop, hang, plain, streaming, type Call, type ServedNode } from './call.ts';
+import { gracefulStopError, hang, singleNodeUnary, streaming, type Call, type ServedNode } from './call.ts';
 
 const SERVICE = 'cosi.resource.State';
 
@@ -29,8 +29,10 @@ export function stateService(served: ServedNode): ServiceImpl<typeof State> {
     throw new ConnectError(isPlainRefusal ? 'write access is not allowed' : 'not authorized', Code.PermissionDenied);
   };
   return {
-    get: plain(served, name('Get'), (call, request) => {
-      const found = readable(call, request.namespace, request.type).find((resource) => resource.id === request.id);
+    get: singleNodeUnary(served, name('Get'), (call, request) => {
+      const found = readableResources(call, request.namespace, request.type).find(
+        (resource) => resource.id === request.id,
+      );
       if (found === undefined)
         throw new ConnectError(
           `resource ${request.type}(${request.namespace}/${request.id}@undefined) doesn't exist`,
@@ -39,31 +41,31 @@ export function stateService(served: ServedNode): ServiceImpl<typeof State> {
       return getReply(found);
     }),
     list: streaming(served, name('List'), async function* list(call, request) {
-      const idQuery = compile(request.options?.idQuery?.regexp);
-      for (const resource of readable(call, request.namespace, request.type)) {
+      const idQuery = compileRegexp(request.options?.idQuery?.regexp);
+      for (const resource of readableResources(call, request.namespace, request.type)) {
         if (matches(resource, request.options?.labelQuery ?? [], idQuery)) yield listReply(resource);
       }
     }),
     watch: streaming(served, name('Watch'), watch),
-    create: plain(served, name('Create'), refuseWrite),
-    update: plain(served, name('Update'), (call, request) => {
+    create: singleNodeUnary(served, name('Create'), refuseWrite),
+    update: singleNodeUnary(served, name('Update'), (call, request) => {
       if (request.options === undefined && !lacksWriteAccess(call))
         throw new ConnectError('runtime error: invalid memory address or nil pointer dereference', Code.Internal);
       return refuseWrite(call);
     }),
-    destroy: plain(served, name('Destroy'), refuseWrite),
+    destroy: singleNodeUnary(served, name('Destroy'), refuseWrite),
   };
 }
 
 /** Whether the caller lacks write permission. The maintenance server of Talos 1.11 and 1.12 does not check this (recordings 03, 08). */
 function lacksWriteAccess(call: Call): boolean {
   const view = call.view();
-  const isSmallServer = view.run.api.kind === 'maintenance' && !maintenanceIsFullApi(view.run.version);
-  return !isSmallServer && !isAdmin(view, call.caller);
+  const isLegacyMaintenanceServer = view.run.api.kind === 'maintenance' && !maintenanceIsFullApi(view.run.version);
+  return !isLegacyMaintenanceServer && !isAdmin(view, call.caller);
 }
 
 /** The resources of a type as this caller may see them. */
-function readable(call: Call, namespace: string, type: string): readonly StoredResource[] {
+function readableResources(call: Call, namespace: string, type: string): readonly StoredResource[] {
   const view = call.view();
   const store = call.store();
   if (!store.namespaces.has(namespace))
@@ -84,12 +86,12 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
   if (options === undefined && !watchWorksWithoutOptions(opened.version))
     throw new ConnectError('runtime error: invalid memory address or nil pointer dereference', Code.Internal);
   checkWatch(request);
-  const idQuery = compile(options?.idQuery?.regexp);
+  const idQuery = compileRegexp(options?.idQuery?.regexp);
   const queries = options?.labelQuery ?? [];
   const selects = (resource: StoredResource): boolean =>
     request.id === undefined ? matches(resource, queries, idQuery) : resource.id === request.id;
   let known = new Map(
-    readable(call, request.namespace, request.type)
+    readableResources(call, request.namespace, request.type)
       .filter(selects)
       .map((resource) => [resource.id, resource]),
   );
@@ -113,7 +115,7 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
   else for (const event of first) yield { event: [event] };
   const scope = dependsOnOthers(request.type) ? undefined : call.machine;
   for (;;) {
-    endWithNode(call, opened);
+    endWatchIfApiStopped(call, opened);
     const next = new Map(
       call
         .store()
@@ -121,7 +123,7 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
         .filter(selects)
         .map((resource) => [resource.id, resource]),
     );
-    const events = [...difference(known, next)];
+    const events = [...changeEvents(known, next)];
     known = next;
     for (const event of events) {
       bookmark += 1;
@@ -135,14 +137,14 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
 }
 
 /** Ends a watch when the API that it was opened on stops. */
-function endWithNode(call: Call, opened: RunningView['run']): void {
+function endWatchIfApiStopped(call: Call, opened: RunningView['run']): void {
   const { run } = call.simulation.view(call.machine);
   const isGone =
     run === undefined ||
     run.bootId !== opened.bootId ||
     (run.api.kind === 'down' && run.stage !== 'booting' && run.stage !== 'installing');
   if (isGone || (opened.api.kind === 'maintenance' && run.api.kind === 'secure')) {
-    throw gracefulStop();
+    throw gracefulStopError();
   }
 }
 
@@ -156,7 +158,7 @@ function checkWatch(request: WatchRequest): void {
     throw new ConnectError('invalid watch bookmark', Code.FailedPrecondition);
 }
 
-function* difference(
+function* changeEvents(
   before: ReadonlyMap<string, StoredResource>,
   after: ReadonlyMap<string, StoredResource>,
 ): Generator<EventInit> {
@@ -169,7 +171,7 @@ function* difference(
   for (const [id, old] of before) if (!after.has(id)) yield { eventType: EventType.DESTROYED, resource: encode(old) };
 }
 
-interface Bookkeeping {
+interface ControlEventOptions {
   readonly eventType: EventType;
   readonly bookmark: number;
   readonly id?: string;
@@ -179,7 +181,7 @@ interface Bookkeeping {
 function watchControlEvent(
   call: Call,
   request: WatchRequest,
-  { eventType, bookmark, id = '' }: Bookkeeping,
+  { eventType, bookmark, id = '' }: ControlEventOptions,
 ): EventInit {
   const now = timestampFromMs(call.view().now);
   const { namespace, type } = request;
@@ -199,7 +201,7 @@ function bookmarkBytes(position: number): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-function compile(regexp: string | undefined): RegExp | undefined {
+function compileRegexp(regexp: string | undefined): RegExp | undefined {
   if (regexp === undefined || regexp === '') return undefined;
   try {
     return new RegExp(regexp);
@@ -246,10 +248,10 @@ function matchesTerm(value: string | undefined, operation: LabelTerm_Operation, 
 function cachedReplyBuilder<Reply>(
   make: (resource: MessageInitShape<typeof ResourceSchema>) => Reply,
 ): (resource: StoredResource) => Reply {
-  const made = new WeakMap<StoredResource, Reply>();
+  const replyCache = new WeakMap<StoredResource, Reply>();
   return (resource) => {
-    const reply = made.get(resource) ?? make(encode(resource));
-    made.set(resource, reply);
+    const reply = replyCache.get(resource) ?? make(encode(resource));
+    replyCache.set(resource, reply);
     return reply;
   };
 }

@@ -10,17 +10,17 @@ import { sleep } from '../../base/system.ts';
 import { encodeSnapshot, readDatabase } from '../cluster/etcd-database.ts';
 import {
   hasQuorum,
-  isServed,
+  canServeRequests,
   LEAVE_TIMEOUT_MS,
   listedMembers,
   moveLeadership,
   raiseAlarms,
   removeMember,
-  sizesOf,
-  successorOf,
+  databaseSizes,
+  nextLeader,
   UNHEALTHY,
   updateMember,
-  whyNotRemoved,
+  memberRemovalError,
   type EtcdCluster,
   type EtcdMember,
 } from '../cluster/etcd.ts';
@@ -37,16 +37,16 @@ const LEAVE_PERIOD_MS = 10_000;
 
 export async function listMembers(call: Call, isLocal: boolean): Promise<MessageInitShape<typeof EtcdMembersSchema>> {
   const { run, cluster, member } = requireControlPlane(call, 'member list');
-  const isHere = run.etcd === 'running' && member !== undefined;
-  if (isHere && isLocal && member.isLearner)
+  const hasLocalMember = run.etcd === 'running' && member !== undefined;
+  if (hasLocalMember && isLocal && member.isLearner)
     throw new ConnectError('etcdserver: rpc not supported for learner', Code.Unknown);
-  const asked = isLocal ? (isHere ? cluster : undefined) : anyEtcd(call);
-  if (asked === undefined) return hang(call.signal);
-  if (isLocal ? !isServed(asked.etcd, call.machine) : !hasQuorum(asked.etcd)) {
+  const queriedCluster = isLocal ? (hasLocalMember ? cluster : undefined) : findRunningEtcd(call);
+  if (queriedCluster === undefined) return hang(call.signal);
+  if (isLocal ? !canServeRequests(queriedCluster.etcd, call.machine) : !hasQuorum(queriedCluster.etcd)) {
     await sleep(call.simulation.clock, NO_LEADER_MS, call.signal);
     throw new ConnectError('etcdserver: no leader', Code.Unknown);
   }
-  const members = listedMembers(asked.etcd);
+  const members = listedMembers(queriedCluster.etcd);
   return { legacyMembers: members.map((other) => other.name), members: members.map(encodeMember) };
 }
 
@@ -54,7 +54,7 @@ export async function listMembers(call: Call, isLocal: boolean): Promise<Message
  * The running etcd cluster, if any, that answers a query to all control planes. After a split, real Talos reaches either cluster by chance; the
  * simulator prefers the older.
  */
-function anyEtcd(call: Call): ClusterState | undefined {
+function findRunningEtcd(call: Call): ClusterState | undefined {
   const { run, world } = call.view();
   const running = clustersOf(world, run.config?.facts.clusterKey ?? '').filter(({ etcd }) =>
     etcd.members.some(({ isUp }) => isUp),
@@ -84,9 +84,9 @@ export async function memberStatus(call: Call): Promise<MessageInitShape<typeof 
   return {
     memberStatus: {
       protocolVersion: call.view().run.version.minor >= 14 ? '3.7.1' : '3.6.12',
-      dbSize: BigInt(sizesOf(etcd, member).file),
-      dbSizeInUse: BigInt(sizesOf(etcd, member).used),
-      leader: etcd.leader === undefined || !isServed(etcd, call.machine) ? 0n : BigInt(`0x${etcd.leader}`),
+      dbSize: BigInt(databaseSizes(etcd, member).file),
+      dbSizeInUse: BigInt(databaseSizes(etcd, member).used),
+      leader: etcd.leader === undefined || !canServeRequests(etcd, call.machine) ? 0n : BigInt(`0x${etcd.leader}`),
       raftIndex: BigInt(etcd.raftIndex),
       raftTerm: BigInt(etcd.raftTerm),
       raftAppliedIndex: BigInt(etcd.raftIndex),
@@ -133,7 +133,7 @@ export async function disarmAlarms(call: Call): Promise<Alarms> {
 /** Shrinks only this member's database file, and does not clear alarms. */
 export async function defragment(call: Call): Promise<Record<string, never>> {
   const { member } = await requireEtcd(call, 'etcd defragment');
-  changeEtcd(call, (etcd) => updateMember(etcd, member.id, { fileBytes: sizesOf(etcd, member).used }));
+  changeEtcd(call, (etcd) => updateMember(etcd, member.id, { fileBytes: databaseSizes(etcd, member).used }));
   return {};
 }
 
@@ -149,17 +149,17 @@ export async function leaveCluster(call: Call): Promise<Record<string, never>> {
   const since = call.simulation.clock.now();
   for (;;) {
     const { member, cluster } = localEtcd(call) ?? (await hang(call.signal));
-    const why = whyNotRemoved(cluster.etcd, member.id);
+    const why = memberRemovalError(cluster.etcd, member.id);
     if (why === undefined) break;
     if (why !== UNHEALTHY || call.simulation.clock.now() - since >= LEAVE_TIMEOUT_MS)
-      throw new ConnectError(`failed to leave cluster: ${removalText(member.id, why)}`, Code.Unknown);
+      throw new ConnectError(`failed to leave cluster: ${removalErrorText(member.id, why)}`, Code.Unknown);
     await sleep(call.simulation.clock, LEAVE_PERIOD_MS, call.signal);
   }
   call.act(leaveEtcdCluster);
   return {};
 }
 
-function removalText(id: string, why: string): string {
+function removalErrorText(id: string, why: string): string {
   return `failed to remove member ${BigInt(`0x${id}`)}: ${why}`;
 }
 
@@ -167,16 +167,16 @@ export async function removeMemberById(call: Call, id: bigint): Promise<Record<s
   const { cluster } = await requireEtcd(call, 'etcd remove member');
   const hex = id.toString(16).padStart(16, '0');
   const found = cluster.etcd.members.find((member) => member.id === hex);
-  if (found === undefined) throw new ConnectError(removalText(hex, 'etcdserver: member not found'), Code.NotFound);
-  const why = whyNotRemoved(cluster.etcd, hex);
-  if (why !== undefined) throw new ConnectError(`failed to remove member: ${removalText(hex, why)}`, Code.Unknown);
+  if (found === undefined) throw new ConnectError(removalErrorText(hex, 'etcdserver: member not found'), Code.NotFound);
+  const why = memberRemovalError(cluster.etcd, hex);
+  if (why !== undefined) throw new ConnectError(`failed to remove member: ${removalErrorText(hex, why)}`, Code.Unknown);
   changeEtcd(call, (etcd) => removeMember(etcd, hex));
   return {};
 }
 
-export async function forfeit(call: Call): Promise<{ member?: string }> {
+export async function forfeitLeadership(call: Call): Promise<{ member?: string }> {
   const { member, cluster } = await requireEtcd(call, 'etcd forfeit leadership');
-  const next = successorOf(cluster.etcd);
+  const next = nextLeader(cluster.etcd);
   if (cluster.etcd.members.length === 1)
     throw new ConnectError('failed to forfeit leadership: cannot forfeit leadership, only one member', Code.Unknown);
   if (cluster.etcd.leader !== member.id || next === undefined) return {};

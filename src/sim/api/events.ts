@@ -20,17 +20,17 @@ import {
 } from '../../gen/proto/machine/events_pb.ts';
 import type { EventSchema, EventsRequest } from '../../gen/proto/machine/machine_pb.ts';
 import type { Stage, ServiceState, TalosEvent, TalosEventData } from '../machine/state.ts';
-import { gracefulStop, hang, type Call } from './call.ts';
+import { gracefulStopError, hang, type Call } from './call.ts';
 import { Code, ConnectError } from '@connectrpc/connect';
 
 type EventInit = MessageInitShape<typeof EventSchema>;
 
 export async function* streamEvents(call: Call, request: EventsRequest): AsyncGenerator<EventInit> {
   const { bootId, api: openedOn } = call.view().run;
-  yield { id: helloId(call), data: { typeUrl: '', value: new Uint8Array() } };
+  yield { id: latestEventId(call), data: { typeUrl: '', value: new Uint8Array() } };
   if (request.tailId !== '' && !/^[0-9a-v]{20}$/.test(request.tailId))
     throw new ConnectError('error parsing tail_id: xid: invalid ID', Code.Unknown);
-  let last = startingPoint(call, request);
+  let last = startAfterEventId(call, request);
   for (;;) {
     const { run } = call.simulation.view(call.machine);
     if (run === undefined || run.bootId !== bootId) return;
@@ -43,7 +43,7 @@ export async function* streamEvents(call: Call, request: EventsRequest): AsyncGe
     // When the node goes down, the stream sends the event that announces this and then ends without an error.
     if (run.api.kind === 'down' && run.stage !== 'booting' && run.stage !== 'installing') return;
     // A stream opened on the maintenance API ends when that API stops.
-    if (openedOn.kind === 'maintenance' && run.api.kind === 'secure') throw gracefulStop();
+    if (openedOn.kind === 'maintenance' && run.api.kind === 'secure') throw gracefulStopError();
     // If more events arrived while this batch was being sent, send them without waiting.
     if (call.simulation.view(call.machine).run !== run) continue;
     await call.simulation.nextChange(call.signal, call.machine);
@@ -51,12 +51,12 @@ export async function* streamEvents(call: Call, request: EventsRequest): AsyncGe
   }
 }
 
-function helloId(call: Call): string {
+function latestEventId(call: Call): string {
   return call.view().run.events.at(-1)?.id ?? '0'.repeat(20);
 }
 
 /** Returns the id of the last event to skip, based on the request's tail options. */
-function startingPoint(call: Call, request: EventsRequest): string {
+function startAfterEventId(call: Call, request: EventsRequest): string {
   const { events } = call.view().run;
   const newest = events.at(-1)?.id ?? '';
   if (request.tailId !== '') return request.tailId;
@@ -73,16 +73,16 @@ function encodeEvent(event: TalosEvent): EventInit {
   return { id: event.id, ...(event.actor === undefined ? {} : { actorId: event.actor }), data: encodeData(event.data) };
 }
 
-interface Packed {
+interface ProtobufAny {
   readonly typeUrl: string;
   readonly value: Uint8Array;
 }
 
-function pack<D extends DescMessage>(schema: D, init: MessageInitShape<D>): Packed {
+function pack<D extends DescMessage>(schema: D, init: MessageInitShape<D>): ProtobufAny {
   return { typeUrl: `talos/runtime/${schema.typeName}`, value: toBinary(schema, create(schema, init)) };
 }
 
-function encodeData(data: TalosEventData): Packed {
+function encodeData(data: TalosEventData): ProtobufAny {
   switch (data.kind) {
     case 'sequence': {
       const error =

@@ -43,7 +43,7 @@ async function* runCheck(
   let shown = '...';
   yield { message: `waiting for ${check.name}: ...` };
   for (;;) {
-    const problem = check.problem(viewsOf(call, nodes));
+    const problem = check.problem(nodesToCheck(call, nodes));
     if (problem === undefined) {
       yield { message: `waiting for ${check.name}: OK` };
       return;
@@ -60,7 +60,7 @@ async function* runCheck(
   }
 }
 
-function viewsOf(call: Call, nodes: readonly string[]): readonly RunningView[] {
+function nodesToCheck(call: Call, nodes: readonly string[]): readonly RunningView[] {
   if (nodes.length === 0) return knownViews(call.view());
   return call.simulation
     .views()
@@ -115,10 +115,10 @@ const CHECKS: readonly Check[] = [
     name: 'all nodes memory sizes',
     problem: (views) =>
       firstProblem(views, ({ machine, run }) => {
-        const least = run.config?.facts.role === 'worker' ? GIB - 150 * MIB : 1848 * MIB - 150 * MIB;
-        return machine.definition.memoryBytes >= least
+        const minMemoryBytes = run.config?.facts.role === 'worker' ? GIB - 150 * MIB : 1848 * MIB - 150 * MIB;
+        return machine.definition.memoryBytes >= minMemoryBytes
           ? undefined
-          : `node memory size (${Math.round(machine.definition.memoryBytes / MIB)} MiB) is less than the recommended minimum (${Math.round(least / MIB)} MiB)`;
+          : `node memory size (${Math.round(machine.definition.memoryBytes / MIB)} MiB) is less than the recommended minimum (${Math.round(minMemoryBytes / MIB)} MiB)`;
       }),
   },
   {

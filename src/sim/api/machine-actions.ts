@@ -23,13 +23,13 @@ import { readConfig } from '../machine/config.ts';
 import { presentDisks } from '../machine/disk-selector.ts';
 import { bootstrap } from '../machine/etcd.ts';
 import { imageOf, pullError } from '../machine/install.ts';
-import { keepImage } from '../machine/reconcile.ts';
+import { storePulledImage } from '../machine/reconcile.ts';
 import { startSequence } from '../machine/sequences.ts';
 import { setHealth, setService } from '../machine/services.ts';
 import { volumeViews } from '../machine/volume-views.ts';
 import { logLine, machineOf, runOf, startJob, updateMachine, updateRun } from '../machine/turn.ts';
 import { listsPullErrors, preserveSkipsEtcdChecks } from '../versions.ts';
-import { errorOf, hang, type Call } from './call.ts';
+import { refusalToError, hang, type Call } from './call.ts';
 
 const MODES: ReadonlyMap<ApplyConfigurationRequest_Mode, ApplyMode> = new Map([
   [ApplyConfigurationRequest_Mode.REBOOT, 'reboot'],
@@ -60,7 +60,7 @@ export async function apply(
       call.simulation.validator,
     );
   });
-  if (reply.kind === 'refused') throw errorOf(reply);
+  if (reply.kind === 'refused') throw refusalToError(reply);
   return { mode: encodeMode(reply.mode, request.mode), modeDetails: reply.details, warnings: [...reply.warnings] };
 }
 
@@ -84,7 +84,7 @@ export function bootstrapNode(call: Call, request: BootstrapRequest): Record<str
   const result = call.act((turn) =>
     bootstrap(turn, { recoverEtcd: request.recoverEtcd, skipsHashCheck: request.recoverSkipHashCheck }),
   );
-  if (result.kind === 'refused') throw errorOf(result);
+  if (result.kind === 'refused') throw refusalToError(result);
   return {};
 }
 
@@ -174,10 +174,10 @@ export function rollback(call: Call): Record<string, never> {
 export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ack: string; actorId: string }> {
   refuseInContainer(call);
   // Always pull, since this call uses the in-memory image store and ignores the node's other stores.
-  await pullImage(call, request.image, (why) => refusedInstaller(request.image, why));
+  await pullImage(call, request.image, (why) => invalidInstallerError(request.image, why));
   const { run } = call.view();
-  const isUnchecked = request.force || (request.preserve && preserveSkipsEtcdChecks(run.version));
-  if (run.config?.facts.role === 'controlplane' && !isUnchecked) await checkEtcdMembers(call);
+  const skipsEtcdChecks = request.force || (request.preserve && preserveSkipsEtcdChecks(run.version));
+  if (run.config?.facts.role === 'controlplane' && !skipsEtcdChecks) await checkEtcdMembers(call);
   const image = imageOf(request.image, run.image, call.view().world.images);
   const actorId = call.act((turn) =>
     startSequence(turn, 'upgrade', {
@@ -188,12 +188,12 @@ export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ac
   return { ack: 'Upgrade request received', actorId };
 }
 
-function refusedInstaller(image: string, why: string): ConnectError {
+function invalidInstallerError(image: string, why: string): ConnectError {
   return new ConnectError(`error validating installer image "${image}": ${why}`, Code.Unknown);
 }
 
 /** How long Talos waits for one member to answer. */
-const MEMBER_ANSWER_MS = 15_000;
+const MEMBER_TIMEOUT_MS = 15_000;
 
 async function checkEtcdMembers(call: Call): Promise<void> {
   const refusal = (why: string): ConnectError =>
@@ -207,7 +207,7 @@ async function checkEtcdMembers(call: Call): Promise<void> {
     if (name === '')
       throw refusal(`etcd member ${id} is not started, all members must be running to perform an upgrade`);
     if (isUp) continue;
-    await sleep(call.simulation.clock, MEMBER_ANSWER_MS, call.signal);
+    await sleep(call.simulation.clock, MEMBER_TIMEOUT_MS, call.signal);
     throw refusal(
       `etcd member ${id} is not healthy; all members must be healthy to perform an upgrade: context deadline exceeded`,
     );
@@ -217,9 +217,9 @@ async function checkEtcdMembers(call: Call): Promise<void> {
 /** Looks up an image's content on its first pull, and caches it. */
 export async function cacheImageContent(call: Call, reference: string | undefined): Promise<void> {
   if (reference === undefined || call.simulation.world().images[reference] !== undefined) return;
-  const named = await call.simulation.imageSource(reference);
+  const contentByName = await call.simulation.imageSource(reference);
   const pulled = call.simulation.pull(reference);
-  const content = pulled.kind === 'there' ? (pulled.content ?? named) : undefined;
+  const content = pulled.kind === 'there' ? (pulled.content ?? contentByName) : undefined;
   if (content === undefined) return;
   call.act((turn) => {
     turn.world = { ...turn.world, images: { ...turn.world.images, [reference]: content } };
@@ -228,7 +228,7 @@ export async function cacheImageContent(call: Call, reference: string | undefine
 
 export function startService(call: Call, id: string): { resp: string } {
   const service = requireService(call, id);
-  if (STOPPED.includes(service.state)) {
+  if (STOPPED_STATES.includes(service.state)) {
     if (!isControllable(id, true))
       throw new ConnectError(`service "${id}" doesn't support start operation via API`, Code.Unknown);
     restart(call, id);
@@ -274,7 +274,7 @@ function requireService(call: Call, id: string): { readonly state: string } {
 }
 
 /** Service states that count as stopped. All others count as running, including etcd waiting for bootstrap. */
-const STOPPED = ['Initialized', 'Finished', 'Failed', 'Skipped'];
+const STOPPED_STATES = ['Initialized', 'Finished', 'Failed', 'Skipped'];
 
 function isControllable(id: string, includesKubelet: boolean): boolean {
   return id.startsWith('ext-') || (includesKubelet && id === 'kubelet');
@@ -322,7 +322,7 @@ export async function pullImage(
     throw refusal(listsPullErrors(call.view().run.version) ? `1 error(s) occurred:\n\t${why}` : why);
   }
   call.act((turn) => {
-    keepImage(turn, reference);
+    storePulledImage(turn, reference);
     runOf(turn);
   });
   return reference;

@@ -188,7 +188,7 @@ export function runningPods({ run, network }: RunningView): readonly PodContaine
 }
 
 /** Matches a container id, with or without its trailing segments. */
-function isContainer({ id }: PodContainer, wanted: string): boolean {
+function matchesContainerId({ id }: PodContainer, wanted: string): boolean {
   return id === wanted || id.startsWith(`${wanted}:`);
 }
 
@@ -202,7 +202,7 @@ export async function* logs(call: Call, request: LogsRequest): AsyncGenerator<{ 
   }
   if (request.namespace === 'k8s.io' && request.driver === ContainerDriver.CRI) requireCri(view, 'ListContainers');
   if (request.namespace === 'k8s.io' && request.id !== 'kubelet') {
-    const pod = runningPods(view).find((container) => isContainer(container, request.id));
+    const pod = runningPods(view).find((container) => matchesContainerId(container, request.id));
     if (pod === undefined) throw new ConnectError(`container "${request.id}" not found`, Code.Unknown);
     yield* chunks(
       Buffer.from(pod.problem === undefined ? `${pod.name} runs (simulated)\n` : `Error: ${pod.problem}\n`),
@@ -235,7 +235,7 @@ export function requireCri(view: RunningView, what: string): void {
 }
 
 /** The log lines of a kubelet whose Node was deleted after registration, shortened from a real kubelet 1.34. */
-function lostNodeLines({ run, cluster, network: { hostname } }: RunningView): readonly string[] {
+function nodeNotFoundLogLines({ run, cluster, network: { hostname } }: RunningView): readonly string[] {
   if (!run.hasRegistered || cluster === undefined || hostname in cluster.kubernetes.nodes) return [];
   const err = `error getting node "${hostname}": nodes "${hostname}" not found`;
   return [`${JSON.stringify({ msg: 'Error updating node status, will retry', err })}\n`];
@@ -247,7 +247,7 @@ function logLines(view: RunningView, id: string): readonly string[] {
   if (service !== undefined && id !== 'machined')
     return [
       ...service.notes.map((note) => `${stamp(note.at)} ${id}: ${note.message}\n`),
-      ...(id === 'kubelet' ? lostNodeLines(view) : []),
+      ...(id === 'kubelet' ? nodeNotFoundLogLines(view) : []),
     ];
   const events = view.run.events.map(({ at, data }) => [at, `[talos] ${eventText(data)}`] as const);
   const lines = view.run.log.map(({ at, text }) => [at, `[talos] ${text}`] as const);

@@ -2,13 +2,13 @@
 import { Code, ConnectError, type HandlerContext, type ServiceImpl } from '@connectrpc/connect';
 import { ContainerDriver, ContainerdNamespace } from '../../gen/proto/common/common_pb.ts';
 import type { MachineService } from '../../gen/proto/machine/machine_pb.ts';
-import { hang, plain, streaming, unary, type Call, type ServedNode, type Unary } from './call.ts';
+import { hang, singleNodeUnary, streaming, unary, type Call, type ServedNode, type Unary } from './call.ts';
 import { generateClientConfiguration, kubeconfigArchive } from './credentials.ts';
 import {
   checkDowngrade,
   defragment,
   disarmAlarms,
-  forfeit,
+  forfeitLeadership,
   leaveCluster,
   listAlarms,
   listMembers,
@@ -54,10 +54,10 @@ import {
 const SERVICE = 'machine.MachineService';
 
 export function machineService(served: ServedNode): ServiceImpl<typeof MachineService> {
-  return { ...changingMethods(served), ...readingMethods(served), ...etcdMethods(served), ...streamingMethods(served) };
+  return { ...mutatingMethods(served), ...readingMethods(served), ...etcdMethods(served), ...streamingMethods(served) };
 }
 
-type ChangingMethod =
+type MutatingMethod =
   | 'applyConfiguration'
   | 'bootstrap'
   | 'reboot'
@@ -85,29 +85,31 @@ type StreamingMethod =
   | 'kubeconfig'
   | 'imageList';
 
-type ReadingMethod = Exclude<keyof ServiceImpl<typeof MachineService>, ChangingMethod | StreamingMethod | EtcdMethod>;
+type ReadingMethod = Exclude<keyof ServiceImpl<typeof MachineService>, MutatingMethod | StreamingMethod | EtcdMethod>;
 
-function changingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, ChangingMethod> {
-  const one = <Q, M extends object>(method: string, handler: (call: Call, request: Q) => M | Promise<M>): Unary<Q, M> =>
-    unary(served, { service: SERVICE, method }, handler);
+function mutatingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, MutatingMethod> {
+  const unaryMethod = <Q, M extends object>(
+    method: string,
+    handler: (call: Call, request: Q) => M | Promise<M>,
+  ): Unary<Q, M> => unary(served, { service: SERVICE, method }, handler);
   return {
-    applyConfiguration: one('ApplyConfiguration', apply),
-    bootstrap: one('Bootstrap', bootstrapNode),
-    reboot: one('Reboot', reboot),
-    shutdown: one('Shutdown', shutdown),
-    reset: one('Reset', reset),
-    rollback: one('Rollback', rollback),
-    upgrade: one('Upgrade', upgrade),
-    metaWrite: one('MetaWrite', writeMeta),
-    metaDelete: one('MetaDelete', deleteMeta),
-    generateClientConfiguration: one('GenerateClientConfiguration', generateClientConfiguration),
-    serviceStart: one('ServiceStart', (call, request) => startService(call, request.id)),
-    serviceStop: one('ServiceStop', (call, request) => stopService(call, request.id)),
-    serviceRestart: one('ServiceRestart', (call, request) => restartService(call, request.id)),
-    restart: one('Restart', (_call, request) => {
+    applyConfiguration: unaryMethod('ApplyConfiguration', apply),
+    bootstrap: unaryMethod('Bootstrap', bootstrapNode),
+    reboot: unaryMethod('Reboot', reboot),
+    shutdown: unaryMethod('Shutdown', shutdown),
+    reset: unaryMethod('Reset', reset),
+    rollback: unaryMethod('Rollback', rollback),
+    upgrade: unaryMethod('Upgrade', upgrade),
+    metaWrite: unaryMethod('MetaWrite', writeMeta),
+    metaDelete: unaryMethod('MetaDelete', deleteMeta),
+    generateClientConfiguration: unaryMethod('GenerateClientConfiguration', generateClientConfiguration),
+    serviceStart: unaryMethod('ServiceStart', (call, request) => startService(call, request.id)),
+    serviceStop: unaryMethod('ServiceStop', (call, request) => stopService(call, request.id)),
+    serviceRestart: unaryMethod('ServiceRestart', (call, request) => restartService(call, request.id)),
+    restart: unaryMethod('Restart', (_call, request) => {
       throw new ConnectError(`container "${request.id}" not found`, Code.Unknown);
     }),
-    imagePull: one('ImagePull', async (call, request) => {
+    imagePull: unaryMethod('ImagePull', async (call, request) => {
       await pullImage(call, request.reference);
       return {};
     }),
@@ -115,24 +117,26 @@ function changingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineSer
 }
 
 function readingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, ReadingMethod> {
-  const one = <Q, M extends object>(method: string, handler: (call: Call, request: Q) => M | Promise<M>): Unary<Q, M> =>
-    unary(served, { service: SERVICE, method }, handler);
+  const unaryMethod = <Q, M extends object>(
+    method: string,
+    handler: (call: Call, request: Q) => M | Promise<M>,
+  ): Unary<Q, M> => unary(served, { service: SERVICE, method }, handler);
   return {
-    serviceList: one('ServiceList', serviceList),
-    version: one('Version', version),
-    hostname: one('Hostname', (call) => ({ hostname: call.view().network.hostname })),
-    memory: one('Memory', memory),
-    mounts: one('Mounts', mounts),
-    loadAvg: one('LoadAvg', () => ({ load1: 0.1, load5: 0.1, load15: 0.1 })),
-    systemStat: one('SystemStat', (call) => ({
+    serviceList: unaryMethod('ServiceList', serviceList),
+    version: unaryMethod('Version', version),
+    hostname: unaryMethod('Hostname', (call) => ({ hostname: call.view().network.hostname })),
+    memory: unaryMethod('Memory', memory),
+    mounts: unaryMethod('Mounts', mounts),
+    loadAvg: unaryMethod('LoadAvg', () => ({ load1: 0.1, load5: 0.1, load15: 0.1 })),
+    systemStat: unaryMethod('SystemStat', (call) => ({
       bootTime: BigInt(Math.round(call.view().run.startedAt / 1000)),
       processCreated: 1000n,
       processRunning: 1n,
       processBlocked: 0n,
     })),
-    processes: one('Processes', () => ({ processes: [] })),
-    containers: one('Containers', (call, request) => containers(call, request.namespace, request.driver)),
-    stats: one('Stats', (call, request) => ({
+    processes: unaryMethod('Processes', () => ({ processes: [] })),
+    containers: unaryMethod('Containers', (call, request) => containers(call, request.namespace, request.driver)),
+    stats: unaryMethod('Stats', (call, request) => ({
       stats: containers(call, request.namespace, request.driver).containers.map((container) => ({
         namespace: container.namespace,
         id: container.id,
@@ -140,31 +144,31 @@ function readingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineServ
         podId: container.podId,
       })),
     })),
-    logsContainers: one('LogsContainers', logIds),
+    logsContainers: unaryMethod('LogsContainers', logIds),
   };
 }
 
 function streamingMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService>, StreamingMethod> {
-  const many = <Q, M extends object>(
+  const streamingMethod = <Q, M extends object>(
     method: string,
     handler: (call: Call, request: Q) => AsyncIterable<M>,
   ): ((request: Q, context: HandlerContext) => AsyncGenerator<M>) =>
     streaming(served, { service: SERVICE, method }, handler);
   return {
-    events: many('Events', streamEvents),
-    logs: many('Logs', logs),
-    dmesg: many('Dmesg', dmesg),
-    read: many('Read', (call, request) => readFile(call, request.path)),
-    copy: many('Copy', (call, request) => copy(call, request.rootPath)),
-    list: many('List', (call, request) => list(call, request.root)),
-    diskUsage: many('DiskUsage', async function* usage(_call, request) {
+    events: streamingMethod('Events', streamEvents),
+    logs: streamingMethod('Logs', logs),
+    dmesg: streamingMethod('Dmesg', dmesg),
+    read: streamingMethod('Read', (call, request) => readFile(call, request.path)),
+    copy: streamingMethod('Copy', (call, request) => copy(call, request.rootPath)),
+    list: streamingMethod('List', (call, request) => list(call, request.root)),
+    diskUsage: streamingMethod('DiskUsage', async function* usage(_call, request) {
       const [path = '/'] = request.paths;
       yield { name: path, relativeName: '.', size: 4096n };
     }),
-    kubeconfig: many('Kubeconfig', async function* kubeconfig(call) {
+    kubeconfig: streamingMethod('Kubeconfig', async function* kubeconfig(call) {
       yield { bytes: await kubeconfigArchive(call) };
     }),
-    imageList: many('ImageList', (call, request) => imageList(call, request.namespace)),
+    imageList: streamingMethod('ImageList', (call, request) => imageList(call, request.namespace)),
   };
 }
 
@@ -204,7 +208,7 @@ function etcdMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService
     etcdAlarmDisarm: unary(served, name('EtcdAlarmDisarm'), disarmAlarms),
     etcdDefragment: unary(served, name('EtcdDefragment'), defragment),
     etcdLeaveCluster: unary(served, name('EtcdLeaveCluster'), leaveCluster),
-    etcdForfeitLeadership: unary(served, name('EtcdForfeitLeadership'), forfeit),
+    etcdForfeitLeadership: unary(served, name('EtcdForfeitLeadership'), forfeitLeadership),
     etcdRemoveMemberByID: unary(served, name('EtcdRemoveMemberByID'), (call, request) =>
       removeMemberById(call, request.memberId),
     ),
@@ -215,7 +219,7 @@ function etcdMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService
       return { clusterDowngrade: { clusterVersion: '3.6' } };
     }),
     etcdSnapshot: streaming(served, name('EtcdSnapshot'), snapshot),
-    etcdRecover: plain(served, name('EtcdRecover'), recover),
+    etcdRecover: singleNodeUnary(served, name('EtcdRecover'), recover),
   };
 }
 

@@ -27,7 +27,7 @@ import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
 import { contentOf } from '../machine/volumes.ts';
 import { wipeDisk, wipePartition } from '../machine/wipe.ts';
-import { plain, streaming, unary, type Call, type ServedNode } from './call.ts';
+import { singleNodeUnary, streaming, unary, type Call, type ServedNode } from './call.ts';
 import { requireControlPlane } from './etcd-methods.ts';
 import { healthMessages } from './health.ts';
 import { cacheImageContent, pullImage, refuseInContainer } from './machine-actions.ts';
@@ -221,12 +221,12 @@ export function imageService(served: ServedNode): ServiceImpl<typeof ImageServic
   const service = 'machine.ImageService';
   return {
     list: streaming(served, { service, method: 'List' }, async function* list(call, request) {
-      checkInstance(request.containerd);
+      checkContainerdInstance(request.containerd);
       if (request.containerd?.driver === ContainerDriver.CONTAINERD) return;
       yield* storedImages(call);
     }),
     pull: streaming(served, { service, method: 'Pull' }, async function* pull(call, request) {
-      checkInstance(request.containerd);
+      checkContainerdInstance(request.containerd);
       const progress = {
         status: ImageServicePullLayerProgress_Status.DOWNLOAD_COMPLETE,
         elapsed: durationFromMs(1_000),
@@ -239,8 +239,8 @@ export function imageService(served: ServedNode): ServiceImpl<typeof ImageServic
       yield { response: { case: 'pullProgress' as const, value: { layerId: 'layer-0', progress } } };
       yield { response: { case: 'name' as const, value: name } };
     }),
-    import: plain(served, { service, method: 'Import' }, importImage),
-    remove: plain(served, { service, method: 'Remove' }, (call, request) => {
+    import: singleNodeUnary(served, { service, method: 'Import' }, importImage),
+    remove: singleNodeUnary(served, { service, method: 'Remove' }, (call, request) => {
       const { installation } = call.view().machine;
       if (installation?.images.includes(request.imageRef) !== true)
         throw new ConnectError(`image ${request.imageRef} not found`, Code.NotFound);
@@ -251,7 +251,10 @@ export function imageService(served: ServedNode): ServiceImpl<typeof ImageServic
       );
       return {};
     }),
-    verify: plain(served, { service, method: 'Verify' }, () => ({ verified: false, message: 'no matched rule' })),
+    verify: singleNodeUnary(served, { service, method: 'Verify' }, () => ({
+      verified: false,
+      message: 'no matched rule',
+    })),
   };
 }
 
@@ -261,7 +264,7 @@ async function importImage(_call: Call, request: AsyncIterable<ImageServiceImpor
   throw new ConnectError('failed to import image: unrecognized image format', Code.Internal);
 }
 
-function checkInstance(instance: ContainerdInstance | undefined): void {
+function checkContainerdInstance(instance: ContainerdInstance | undefined): void {
   if (instance === undefined || instance.namespace === ContainerdNamespace.NS_UNKNOWN)
     throw new ConnectError('invalid containerd namespace NS_UNKNOWN', Code.InvalidArgument);
   if (instance.driver === ContainerDriver.CONTAINERD && instance.namespace === ContainerdNamespace.NS_CRI) {

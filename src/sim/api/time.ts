@@ -15,12 +15,16 @@ const TIMEOUT_MS = 5_000;
 export function timeService(served: ServedNode): ServiceImpl<typeof TimeService> {
   const service = 'time.TimeService';
   return {
-    time: unary(served, { service, method: 'Time' }, (call) => ask(call, call.view().network.timeservers[0] ?? '')),
-    timeCheck: unary(served, { service, method: 'TimeCheck' }, (call, request) => ask(call, request.server)),
+    time: unary(served, { service, method: 'Time' }, (call) =>
+      queryTimeServer(call, call.view().network.timeservers[0] ?? ''),
+    ),
+    timeCheck: unary(served, { service, method: 'TimeCheck' }, (call, request) =>
+      queryTimeServer(call, request.server),
+    ),
   };
 }
 
-async function ask(call: Call, server: string): Promise<MessageInitShape<typeof TimeSchema>> {
+async function queryTimeServer(call: Call, server: string): Promise<MessageInitShape<typeof TimeSchema>> {
   const why = whyUnanswered(call.view(), server);
   if (why !== undefined) {
     if (!why.endsWith('no such host')) await sleep(call.simulation.clock, TIMEOUT_MS, call.signal);
@@ -39,7 +43,7 @@ function whyUnanswered({ network, machine }: MachineView, server: string): strin
     return `lookup ${server} on 127.0.0.53:53: server misbehaving`;
   }
   if (server.endsWith('.invalid.')) return `lookup ${server} on 127.0.0.53:53: no such host`;
-  const isNear = own !== undefined && isInside(server, `${own.ip}/${own.prefix}`);
+  const isInLocalSubnet = own !== undefined && isInside(server, `${own.ip}/${own.prefix}`);
   const isSilent = machine.silentTimeServers?.includes(server) === true;
-  return (hasWayOut || isNear) && !isSilent ? undefined : `${from}->${server}:123: i/o timeout`;
+  return (hasWayOut || isInLocalSubnet) && !isSilent ? undefined : `${from}->${server}:123: i/o timeout`;
 }

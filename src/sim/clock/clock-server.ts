@@ -15,7 +15,7 @@ export interface ClockServer {
 }
 
 /** Timeout for a follower's reply, so that a suspended process cannot freeze the simulation. */
-const LONGEST_ANSWER_MS = 20_000;
+const REPLY_TIMEOUT_MS = 20_000;
 
 const HOST = '127.0.0.1';
 
@@ -23,7 +23,7 @@ export async function openClockServer(clock: PacedClock): Promise<ClockServer> {
   const open = new Set<Socket>();
   const server = createServer({ noDelay: true }, (socket) => {
     open.add(socket);
-    const { follower, end } = followerAt(socket, clock);
+    const { follower, end } = createSocketFollower(socket, clock);
     const leave = clock.join(follower);
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
@@ -44,32 +44,32 @@ export async function openClockServer(clock: PacedClock): Promise<ClockServer> {
   };
 }
 
-const ABSENT: FollowerState = { wasBusy: false };
+const IDLE_STATE: FollowerState = { wasBusy: false };
 
-function followerAt(socket: Socket, clock: PacedClock): { readonly follower: Follower; end(): void } {
+function createSocketFollower(socket: Socket, clock: PacedClock): { readonly follower: Follower; end(): void } {
   let answer: ((state: FollowerState) => void) | undefined;
   /** Set when the follower times out. It is skipped until it sends a message again. */
-  let isStopped = false;
+  let hasTimedOut = false;
   const settle = (state: FollowerState): void => {
     const settled = answer;
     answer = undefined;
     settled?.(state);
   };
   readLines(socket, clock.watch, (message) => {
-    isStopped = false;
+    hasTimedOut = false;
     if ('wake' in message) clock.wake();
-    else settle({ wasBusy: message['wasBusy'] === true, ...nextOf(message['next']) });
+    else settle({ wasBusy: message['wasBusy'] === true, ...parseNextTimer(message['next']) });
   });
   return {
-    end: () => settle(ABSENT),
+    end: () => settle(IDLE_STATE),
     follower: {
       ask(now) {
-        if (isStopped || socket.destroyed) return Promise.resolve(ABSENT);
+        if (hasTimedOut || socket.destroyed) return Promise.resolve(IDLE_STATE);
         return new Promise((resolve) => {
           const timer = setTimeout(() => {
-            isStopped = true;
-            settle(ABSENT);
-          }, LONGEST_ANSWER_MS);
+            hasTimedOut = true;
+            settle(IDLE_STATE);
+          }, REPLY_TIMEOUT_MS);
           answer = (state) => {
             clearTimeout(timer);
             resolve(state);
@@ -81,6 +81,6 @@ function followerAt(socket: Socket, clock: PacedClock): { readonly follower: Fol
   };
 }
 
-function nextOf(value: unknown): Pick<FollowerState, 'next'> {
+function parseNextTimer(value: unknown): Pick<FollowerState, 'next'> {
   return typeof value === 'number' ? { next: value } : {};
 }

@@ -4,7 +4,7 @@ import { monotonic, wallClock } from '../../base/system.ts';
 /** The process counts as idle after this many event loop turns without I/O. */
 const QUIET_TURNS = 4;
 /** Stop waiting for an I/O request after this long (a read from a pipe, for example). */
-const LONGEST_REQUEST_MS = 2_000;
+const MAX_REQUEST_WAIT_MS = 2_000;
 
 export interface EventLoopWatch {
   /** Resolves when all ready work has run. The result is true if any I/O occurred since the last call. */
@@ -35,7 +35,7 @@ export function watchEventLoop(): EventLoopWatch {
     ignoredRequests = Math.min(ignoredRequests, open);
     if (open === ignoredRequests) return false;
     while (open > ignoredRequests) {
-      if (monotonic(wallClock) - startedAt > LONGEST_REQUEST_MS) ignoredRequests = open;
+      if (monotonic(wallClock) - startedAt > MAX_REQUEST_WAIT_MS) ignoredRequests = open;
       else {
         await new Promise((resolve) => setTimeout(resolve, 1));
         open = countRequests();

@@ -10,12 +10,12 @@ import { readLines } from './lines.ts';
 import { Timers, type Timer } from './timers.ts';
 
 /** One clock per simulation. Two clocks in the same process would each wait for the other to be idle, and time would stop. */
-const following = new Map<string, Clock>();
+const clocksBySimulation = new Map<string, Clock>();
 
 export function createFollowingClock(address: SocketAddress, speed: number): Clock {
   const key = socketKey(address.host, address.port);
-  const clock = following.get(key) ?? new FollowingTime(address, speed, () => following.delete(key));
-  following.set(key, clock);
+  const clock = clocksBySimulation.get(key) ?? new FollowingTime(address, speed, () => clocksBySimulation.delete(key));
+  clocksBySimulation.set(key, clock);
   return clock;
 }
 
@@ -41,9 +41,9 @@ class FollowingTime implements Clock {
   #now: number = wallClock.now();
   /** The simulation's time minus this clock's time. */
   #offset: number | undefined;
-  #isAsked = false;
+  #isHandlingPoll = false;
   /** The fallback clock, set once the simulation has ended. */
-  #wall: Clock | undefined;
+  #fallbackClock: Clock | undefined;
 
   constructor(address: SocketAddress, speed: number, onEnd: () => void) {
     this.#speed = speed;
@@ -52,19 +52,19 @@ class FollowingTime implements Clock {
     this.#socket.once('close', () => this.#fallBackToWallClock());
     this.#socket.once('close', onEnd);
     readLines(this.#socket, this.#watch, ({ now }) => {
-      if (typeof now === 'number') void this.#answer(now);
+      if (typeof now === 'number') void this.#handlePoll(now);
     });
     this.#socket.unref();
   }
 
   now(): number {
-    return this.#wall?.now() ?? this.#now;
+    return this.#fallbackClock?.now() ?? this.#now;
   }
 
   setTimer(ms: number, callback: () => void): () => void {
-    if (this.#wall !== undefined) return this.#wall.setTimer(ms, callback);
+    if (this.#fallbackClock !== undefined) return this.#fallbackClock.setTimer(ms, callback);
     const waiting: PendingTimer = { ms: Math.ceil(Math.max(0, ms)), callback, cancel: () => undefined };
-    if (this.#isAsked) this.#schedule(waiting);
+    if (this.#isHandlingPoll) this.#schedule(waiting);
     else {
       if (this.#unscheduled.size === 0) this.#send({ wake: true });
       this.#unscheduled.add(waiting);
@@ -82,17 +82,17 @@ class FollowingTime implements Clock {
     waiting.cancel = this.#timers.add({ at: this.#now + ms, callback, waiting });
   }
 
-  async #answer(worldNow: number): Promise<void> {
+  async #handlePoll(worldNow: number): Promise<void> {
     this.#offset ??= worldNow - this.#now;
     this.#now = Math.max(this.#now, worldNow - this.#offset);
-    this.#isAsked = true;
+    this.#isHandlingPoll = true;
     for (const waiting of this.#unscheduled) this.#schedule(waiting);
     this.#unscheduled.clear();
     for (let due = this.#timers.takeDue(this.#now); due !== undefined; due = this.#timers.takeDue(this.#now))
       due.callback();
     this.#keepAlive();
     const wasBusy = await this.#watch.settle();
-    this.#isAsked = false;
+    this.#isHandlingPoll = false;
     const next = this.#timers.next();
     this.#send({ wasBusy, ...(next === undefined ? {} : { next: next.at + this.#offset }) });
   }
@@ -109,7 +109,7 @@ class FollowingTime implements Clock {
 
   #fallBackToWallClock(): void {
     const wall = createScaledClock(this.#speed, this.#now);
-    this.#wall = wall;
+    this.#fallbackClock = wall;
     for (const waiting of this.#unscheduled) waiting.cancel = wall.setTimer(waiting.ms, waiting.callback);
     for (const { at, callback, waiting } of this.#timers.takeAll())
       waiting.cancel = wall.setTimer(at - this.#now, callback);

@@ -34,7 +34,7 @@ export interface FollowerState {
 /** How far the simulation may fall behind the wall clock and still catch up. */
 const MAX_LAG_MS = 1_000;
 /** Shorter waits are skipped, since the timer overhead would exceed them. */
-const SHORTEST_WAIT_MS = 0.5;
+const MIN_WAIT_MS = 0.5;
 
 export function createPacedClock(speed: number): PacedClock {
   return new PacedTime(speed);
@@ -53,7 +53,7 @@ class PacedTime implements PacedClock {
   /** Set while all processes are idle and time is passing. */
   #sleep: { readonly until: number; end(): void } | undefined;
   #isClosed = false;
-  #isDriven = false;
+  #isLoopRunning = false;
 
   constructor(speed: number) {
     this.#speed = speed;
@@ -67,14 +67,14 @@ class PacedTime implements PacedClock {
   setTimer(ms: number, callback: () => void): () => void {
     const at = this.now() + Math.ceil(Math.max(0, ms));
     const cancel = this.#timers.add({ at, callback });
-    this.#drive();
+    this.#startLoop();
     return cancel;
   }
 
   join(follower: Follower): () => void {
     this.#followers.add(follower);
     this.wake();
-    this.#drive();
+    this.#startLoop();
     return () => {
       this.#followers.delete(follower);
       this.wake();
@@ -96,19 +96,19 @@ class PacedTime implements PacedClock {
     this.wake();
   }
 
-  #drive(): void {
-    if (this.#isDriven || this.#isClosed) return;
-    this.#isDriven = true;
+  #startLoop(): void {
+    if (this.#isLoopRunning || this.#isClosed) return;
+    this.#isLoopRunning = true;
     void this.#run().finally(() => {
-      this.#isDriven = false;
+      this.#isLoopRunning = false;
     });
   }
 
   async #run(): Promise<void> {
     while (!this.#isClosed) {
       const next = await this.#settle();
-      const waitMs = next === undefined ? Number.POSITIVE_INFINITY : this.#wallUntil(next);
-      if (next === undefined || waitMs > SHORTEST_WAIT_MS) {
+      const waitMs = next === undefined ? Number.POSITIVE_INFINITY : this.#wallMsUntil(next);
+      if (next === undefined || waitMs > MIN_WAIT_MS) {
         await this.#sleepUntil(next ?? Number.POSITIVE_INFINITY, waitMs);
         continue;
       }
@@ -136,7 +136,7 @@ class PacedTime implements PacedClock {
     }
   }
 
-  #wallUntil(time: number): number {
+  #wallMsUntil(time: number): number {
     const waitMs = this.#wallStart + (time - this.#start) / this.#speed - monotonic(wallClock);
     if (waitMs < -MAX_LAG_MS) this.#wallStart += -MAX_LAG_MS - waitMs;
     return waitMs;

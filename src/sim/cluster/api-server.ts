@@ -18,12 +18,12 @@ import { jobObjects } from './jobs.ts';
 import { longhornNodes, storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
 import { budgetObjects, deletePod, evictionRefusal } from './evictions.ts';
-import { servedByKubelet } from './pod-logs.ts';
+import { answerKubeletRequest } from './pod-logs.ts';
 import { podObjects, systemWorkloads } from './system-pods.ts';
 import { reconcilePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { isAuthenticated } from './other-users.ts';
-import { isTooLong, readsUndecryptableSecret } from './secret-objects.ts';
+import { exceedsDataLimit, readsUndecryptableSecret } from './secret-objects.ts';
 import { apiServices, endpointSlices } from './services.ts';
 import { HELM_COMMANDS, runHelm, runHelmPod } from './helm.ts';
 
@@ -58,9 +58,9 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   const organizations =
     request.clientCertificate === undefined ? [] : certificateOrganizations(request.clientCertificate);
   if (url.pathname === '/version') return json(200, versionOf(simulation, machine));
-  const isOtherUser = isAuthenticated(simulation.view(machine), request);
-  if (organizations.length === 0 && !isOtherUser) return status(401, 'Unauthorized', 'Unauthorized');
-  if (!organizations.includes('system:masters') && !(isOtherUser && /^\/apis?$/.test(url.pathname)))
+  const hasOtherCredentials = isAuthenticated(simulation.view(machine), request);
+  if (organizations.length === 0 && !hasOtherCredentials) return status(401, 'Unauthorized', 'Unauthorized');
+  if (!organizations.includes('system:masters') && !(hasOtherCredentials && /^\/apis?$/.test(url.pathname)))
     return status(403, 'Forbidden', `forbidden: User cannot ${request.method.toLowerCase()} path "${url.pathname}"`);
   if (!hasQuorum(cluster.etcd))
     return status(504, 'Timeout', 'Timeout: request did not complete within the allotted timeout');
@@ -71,7 +71,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
       'Internal error occurred: no matching key was found for the provided Secretbox transformer',
     );
   if (url.pathname.endsWith('/subjectaccessreviews')) return json(201, { status: { allowed: true } });
-  if (!acceptsWrites(cluster.etcd) && needsSpace(request.method, url))
+  if (!acceptsWrites(cluster.etcd) && needsEtcdSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
   if (/\/(pods|deployments|statefulsets|poddisruptionbudgets)\b/.test(url.pathname)) {
     const snapshot = currentClusterView(simulation, machine);
@@ -83,7 +83,7 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
 }
 
 /** Whether etcd's NOSPACE alarm blocks the request. Reads and deletes still work, except that deleting a pod starts with a write. */
-function needsSpace(method: string, url: URL): boolean {
+function needsEtcdSpace(method: string, url: URL): boolean {
   if (method === 'GET' || url.searchParams.has('dryRun')) return false;
   return method !== 'DELETE' || url.pathname.includes('/pods/');
 }
@@ -133,7 +133,7 @@ function versionOf(simulation: Simulation, machine: string): Readonly<Record<str
 }
 
 /** Listers for the kinds whose objects the cluster generates itself, in addition to stored ones. */
-const DERIVED: Readonly<Record<string, (snapshot: ClusterSnapshot) => readonly KubernetesObject[]>> = {
+const DERIVED_OBJECT_LISTERS: Readonly<Record<string, (snapshot: ClusterSnapshot) => readonly KubernetesObject[]>> = {
   nodes: nodeObjects,
   pods: (snapshot) => [...podObjects(snapshot), ...workloadPods(snapshot)],
   customresourcedefinitions: (snapshot) =>
@@ -166,11 +166,11 @@ function answerRead(snapshot: ClusterSnapshot, url: URL): ApiReply {
   const kinds = servedKinds(snapshot.cluster, snapshot.now);
   const discovery = answerDiscovery(url.pathname, kinds);
   if (discovery !== undefined) return json(200, discovery);
-  const log = servedByKubelet(snapshot, url.pathname);
+  const log = answerKubeletRequest(snapshot, url.pathname);
   if (log !== undefined)
     return 'text' in log ? { status: 200, contentType: 'text/plain', body: log.text } : status(500, '', log.failure);
   const path = parseObjectPath(decodeURIComponent(url.pathname), kinds);
-  const found = path === undefined ? undefined : objectsOf(snapshot, path.kind);
+  const found = path === undefined ? undefined : listObjects(snapshot, path.kind);
   if (path === undefined || found === undefined)
     return status(404, 'NotFound', 'the server could not find the requested resource');
   const { kind, namespace, name } = path;
@@ -204,11 +204,11 @@ function answerList(
 }
 
 /** Lists the objects of a kind. Returns undefined if the kind does not exist in this cluster. */
-function objectsOf(snapshot: ClusterSnapshot, kind: ObjectKind): readonly KubernetesObject[] | undefined {
+function listObjects(snapshot: ClusterSnapshot, kind: ObjectKind): readonly KubernetesObject[] | undefined {
   if (kind.apiVersion.startsWith('longhorn.io/') && kind.plural === 'nodes') return longhornNodes(snapshot);
   if (kind.apiVersion.startsWith('metrics.k8s.io/')) return nodeMetrics(snapshot);
   return (
-    DERIVED[kind.plural]?.(snapshot) ??
+    DERIVED_OBJECT_LISTERS[kind.plural]?.(snapshot) ??
     storedObjects(snapshot, kind.kind).map((object) => withSyncStatus(object, snapshot))
   );
 }
@@ -260,7 +260,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   const path = parseObjectPath(pathname.replace(/\/status$/, ''), kinds);
   if (path === undefined) return status(404, 'NotFound', 'the server could not find the requested resource');
   if (path.kind.kind === 'Node') return writeNode(simulation, machine, request, url);
-  const conflict = conflictOf(simulation, machine, { method, path, body });
+  const conflict = checkPreconditions(simulation, machine, { method, path, body });
   if (conflict !== undefined) return conflict;
   if (method === 'DELETE' && path.kind.kind === 'Pod') {
     const { namespace = 'default', name = '' } = path;
@@ -280,7 +280,7 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
       : status(404, 'NotFound', `${path.kind.plural} "${path.name ?? ''}" not found`);
   const how = writeMode(request);
   if (how === undefined) return status(415, 'UnsupportedMediaType', 'the body of the request was in an unknown format');
-  if (isTooLong(path, body)) return status(422, 'Invalid', 'data: Too long: may not be more than 1048576 bytes');
+  if (exceedsDataLimit(path, body)) return status(422, 'Invalid', 'data: Too long: may not be more than 1048576 bytes');
   const isDryRun = url.searchParams.get('dryRun') === 'All';
   const answer = simulation.act(machine, (turn) => {
     const before = turn.world;
@@ -357,12 +357,12 @@ interface WriteRequest {
 }
 
 /** Checks preconditions: a POST needs an unused name, and a resourceVersion in a PUT, PATCH or DELETE must match. */
-function conflictOf(simulation: Simulation, machine: string, asked: WriteRequest): ApiReply | undefined {
-  const { method, path, body } = asked;
+function checkPreconditions(simulation: Simulation, machine: string, writeRequest: WriteRequest): ApiReply | undefined {
+  const { method, path, body } = writeRequest;
   const { cluster } = simulation.view(machine);
   const sent = body === '' ? undefined : parseBody(body);
-  const isForVersion = textAt(sent, 'metadata', 'resourceVersion') !== undefined;
-  if (cluster === undefined || (method === 'PATCH' && !isForVersion)) return undefined;
+  const hasResourceVersion = textAt(sent, 'metadata', 'resourceVersion') !== undefined;
+  if (cluster === undefined || (method === 'PATCH' && !hasResourceVersion)) return undefined;
   const name = path.name ?? textAt(sent, 'metadata', 'name') ?? '';
   const present = writtenObject(cluster, { ...path, name });
   const what = `${path.kind.plural} "${name}"`;

@@ -20,11 +20,11 @@ const VERSIONS: Readonly<Record<number, { readonly flannel: string; readonly cor
 };
 
 /** Cached, since the manifests are needed after every state change. */
-const known = new WeakMap<ConfigFacts, Map<string, readonly BootstrapManifest[]>>();
+const manifestCache = new WeakMap<ConfigFacts, Map<string, readonly BootstrapManifest[]>>();
 
 export function bootstrapManifests(facts: ConfigFacts, version: TalosVersion): readonly BootstrapManifest[] {
-  const byVersion = known.get(facts) ?? new Map<string, readonly BootstrapManifest[]>();
-  known.set(facts, byVersion);
+  const byVersion = manifestCache.get(facts) ?? new Map<string, readonly BootstrapManifest[]>();
+  manifestCache.set(facts, byVersion);
   const manifests = byVersion.get(version.text) ?? buildManifests(facts, version);
   byVersion.set(version.text, manifests);
   return manifests;

@@ -7,16 +7,18 @@ import { KINDS, type ObjectKind } from './kinds.ts';
 const ESTABLISHED_AFTER_MS = 1_000;
 
 /** Further delay until the API server's cache for the kind is warm. */
-const CACHE_MS = 1_000;
+const CACHE_WARM_UP_MS = 1_000;
 
 export function isCacheCold(cluster: ClusterState, { apiVersion, plural }: ObjectKind, now: number): boolean {
-  const isIt = (kind: ObjectKind): boolean => kind.apiVersion === apiVersion && kind.plural === plural;
-  return !KINDS.some(isIt) && !servedKinds(cluster, now - CACHE_MS).some(isIt);
+  const isRequestedKind = (kind: ObjectKind): boolean => kind.apiVersion === apiVersion && kind.plural === plural;
+  return !KINDS.some(isRequestedKind) && !servedKinds(cluster, now - CACHE_WARM_UP_MS).some(isRequestedKind);
 }
 
 export function servedKinds({ kubernetes }: ClusterState, now: number): readonly ObjectKind[] {
   const custom = Object.values(kubernetes.written).flatMap((object) =>
-    textAt(object, 'kind') === 'CustomResourceDefinition' && isEstablished(object, now) ? kindsOf(object) : [],
+    textAt(object, 'kind') === 'CustomResourceDefinition' && isEstablished(object, now)
+      ? kindsDefinedByCrd(object)
+      : [],
   );
   return custom.length === 0 ? KINDS : [...KINDS, ...custom];
 }
@@ -35,7 +37,7 @@ function isEstablished(definition: Tree, now: number): boolean {
   return now - Date.parse(textAt(definition, 'metadata', 'creationTimestamp') ?? '') >= ESTABLISHED_AFTER_MS;
 }
 
-function kindsOf(definition: Tree): readonly ObjectKind[] {
+function kindsDefinedByCrd(definition: Tree): readonly ObjectKind[] {
   const spec = treeAt(definition, 'spec');
   const [group = '', plural = '', kind = ''] = [
     textAt(spec, 'group'),

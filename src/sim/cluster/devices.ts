@@ -10,7 +10,7 @@ const PLUGINS = [
   { image: 'gpu-operator', resource: 'nvidia.com/gpu', extension: 'nvidia-container-toolkit' },
 ] as const;
 
-export function devicesOf(snapshot: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
+export function extendedResourcesOf(snapshot: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
   const images = ['DaemonSet', 'Deployment']
     .flatMap((kind) => objectsOfKind(snapshot, kind))
     .map((set) => textAt(listAt(set, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '');
@@ -26,17 +26,17 @@ export function devicesOf(snapshot: ClusterSnapshot, node: KubernetesNode): Read
 
 /** The labels set by the node-feature-discovery that comes with NVIDIA's operator. */
 export function discoveredLabels(snapshot: ClusterSnapshot, node: KubernetesNode): Readonly<Record<string, string>> {
-  const isThere = objectsOfKind(snapshot, 'Deployment').some(
+  const hasGpuOperator = objectsOfKind(snapshot, 'Deployment').some(
     (object) => textAt(object, 'metadata', 'name') === 'gpu-operator',
   );
-  return isThere && 'nvidia.com/gpu' in devicesOf(snapshot, node)
+  return hasGpuOperator && 'nvidia.com/gpu' in extendedResourcesOf(snapshot, node)
     ? { 'feature.node.kubernetes.io/pci-10de.present': 'true' }
     : {};
 }
 
 /** Whether the node offers the devices that the pod needs. Any resource whose name contains a slash counts as a device. */
 export function hasDevicesFor(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
-  const offered = devicesOf(snapshot, node);
+  const offered = extendedResourcesOf(snapshot, node);
   const wanted = listAt(pod, 'spec', 'containers').flatMap((container) =>
     Object.keys(treeAt(container, 'resources', 'limits')),
   );

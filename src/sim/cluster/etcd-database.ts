@@ -17,7 +17,7 @@ const [ROOT_PAGE, KEYS_PAGE] = [2, 3];
 const KEY = '/simulated/kubernetes';
 const VALUE_HEAD = keyValueHead(KEY);
 /** A NOSPACE alarm, encoded as etcd's AlarmMember protobuf message: a member id and the alarm type. */
-const NO_SPACE = Buffer.of(0x08, 0x01, 0x10, 0x01);
+const NO_SPACE_ALARM = Buffer.of(0x08, 0x01, 0x10, 0x01);
 
 /** The inputs for a database file: the cluster's state, and the config of the control plane that serves the file. */
 export interface DatabaseSource {
@@ -49,7 +49,7 @@ function encodePages({ cluster: { kubernetes, etcd }, facts }: DatabaseSource): 
     }),
   );
   const version = Buffer.from(etcd.storage === '3.7' ? '3.7.0' : '3.6.0');
-  const alarms: Entry[] = (etcd.noSpace ?? []).length > 0 ? [[NO_SPACE, Buffer.alloc(0)]] : [];
+  const alarms: Entry[] = (etcd.noSpace ?? []).length > 0 ? [[NO_SPACE_ALARM, Buffer.alloc(0)]] : [];
   const root = leafPage(ROOT_PAGE, [
     [Buffer.from('alarm'), inlineBucket(alarms)],
     [Buffer.from('cluster'), inlineBucket([[Buffer.from('clusterVersion'), version]])],
@@ -123,10 +123,10 @@ export function readDatabase(bytes: Buffer): UploadedDatabase {
   if (pages.readUInt32LE(16) !== MAGIC) return { kind: 'broken', why: 'invalid database' };
   if (pages.length < pages.readUInt32LE(56) * pages.readUInt32LE(24))
     return { kind: 'broken', why: 'snapshot file integrity check failed. 1 errors found.' };
-  const isRight = createHash('sha256').update(pages).digest().equals(bytes.subarray(-CHECKSUM));
+  const checksumMatches = createHash('sha256').update(pages).digest().equals(bytes.subarray(-CHECKSUM));
   return {
     kind: 'readable',
-    checksum: hasChecksum ? (isRight ? 'right' : 'wrong') : 'none',
+    checksum: hasChecksum ? (checksumMatches ? 'right' : 'wrong') : 'none',
     objects: objectsIn(pages),
   };
 }

@@ -23,12 +23,17 @@ export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts 
         .filter(({ isControlPlane }) => isControlPlane)
         .map(({ name }) => [`pods/kube-system/kube-apiserver-${name}`, { image: facts.images.apiServer }]),
     ),
-    ...Object.fromEntries(Object.entries(kubernetes.written).map(([key, object]) => [pathOf(key), object['metadata']])),
+    ...Object.fromEntries(
+      Object.entries(kubernetes.written).map(([key, object]) => [toEtcdPath(key), object['metadata']]),
+    ),
   };
-  const keys = new Map(Object.entries(kubernetes.secretKeys ?? {}).map(([place, key]) => [pathOf(place), key]));
+  const keys = new Map(Object.entries(kubernetes.secretKeys ?? {}).map(([place, key]) => [toEtcdPath(place), key]));
   const stored = Object.entries(objects).map(([path, object]): StoredObject => {
     const plain = Buffer.from(`k8s\0${JSON.stringify(object)}`);
-    return [`/registry/${path}`, path.startsWith('secrets/') ? encrypt(plain, keyOf(facts, keys.get(path))) : plain];
+    return [
+      `/registry/${path}`,
+      path.startsWith('secrets/') ? encrypt(plain, findEncryptionKey(facts, keys.get(path))) : plain,
+    ];
   });
   const authority = Buffer.from(`k8s\0${facts.kubernetesCa?.crt ?? ''}`);
   return [...stored, ['/registry/configmaps/kube-system/kube-root-ca.crt', authority]];
@@ -39,7 +44,7 @@ function clusterText({ documents }: ConfigFacts): string {
 }
 
 /** Converts `apps/v1 deployments NAMESPACE NAME` to an etcd path, which omits built-in API groups. */
-function pathOf(key: string): string {
+function toEtcdPath(key: string): string {
   const [apiVersion = '', ...parts] = key.split(' ');
   const [group = ''] = apiVersion.split('/');
   const isOwn = !group.includes('.') || group.endsWith('.k8s.io');
@@ -47,7 +52,7 @@ function pathOf(key: string): string {
 }
 
 /** Finds the key that encrypted a Secret (`secretbox:key2:DIGEST`). Defaults to the first key. */
-function keyOf(facts: ConfigFacts, used = ''): SecretsKey | undefined {
+function findEncryptionKey(facts: ConfigFacts, used = ''): SecretsKey | undefined {
   const keys = secretsKeysIn(facts.documents);
   return keys.find(({ provider, name }) => used.startsWith(`${provider}:${name}:`)) ?? keys[0];
 }

@@ -54,7 +54,7 @@ export function hasQuorum(etcd: EtcdCluster): boolean {
 }
 
 /** Whether this machine's member can serve requests: etcd has quorum and the member is connected. */
-export function isServed(etcd: EtcdCluster, machine: string): boolean {
+export function canServeRequests(etcd: EtcdCluster, machine: string): boolean {
   return hasQuorum(etcd) && memberOf(etcd, machine)?.isUp !== false;
 }
 
@@ -65,7 +65,7 @@ export function memberOf(etcd: EtcdCluster, machine: string): EtcdMember | undef
 /** A new cluster of one member. */
 export function bootstrapEtcd(etcd: EtcdCluster, member: EtcdMember): EtcdCluster {
   const generation = etcd.generation + 1;
-  return withStorage({ generation, members: [member], leader: member.id, raftTerm: 2, raftIndex: 8 });
+  return withStorageVersion({ generation, members: [member], leader: member.id, raftTerm: 2, raftIndex: 8 });
 }
 
 /** The only etcd error after which `etcd leave` and a graceful reset retry (internal/pkg/etcd/etcd.go LeaveCluster). */
@@ -76,7 +76,7 @@ export const LEAVE_TIMEOUT_MS = 5 * 60_000;
  * etcd's error text if it would refuse to remove the member (siderolabs/talos uses etcd's default, strict-reconfig-check; etcd
  * server/etcdserver/server.go mayRemoveMember).
  */
-export function whyNotRemoved(etcd: EtcdCluster, id: string): string | undefined {
+export function memberRemovalError(etcd: EtcdCluster, id: string): string | undefined {
   if (!hasQuorum(etcd)) return 'etcdserver: no leader';
   const voters = votersOf(etcd);
   const member = voters.find((voter) => voter.id === id);
@@ -88,7 +88,7 @@ export function whyNotRemoved(etcd: EtcdCluster, id: string): string | undefined
 }
 
 /** etcd's error text if it would refuse a new learner (mayAddMember; membership/cluster.go: one learner at a time, no duplicate address). */
-export function whyNoLearner(etcd: EtcdCluster, url?: string): string | undefined {
+export function addLearnerError(etcd: EtcdCluster, url?: string): string | undefined {
   if (!hasQuorum(etcd)) return 'etcdserver: no leader';
   if (votersOf(etcd).some((voter) => !voter.isUp)) return UNHEALTHY;
   if (etcd.members.some(({ peerUrl }) => peerUrl === url)) return 'etcdserver: Peer URLs already exists';
@@ -107,11 +107,11 @@ export function addLearner(etcd: EtcdCluster, member: EtcdMember): EtcdCluster {
 
 export function updateMember(etcd: EtcdCluster, id: string, patch: Partial<EtcdMember>): EtcdCluster {
   const members = etcd.members.map((member) => (member.id === id ? { ...member, ...patch } : member));
-  return withStorage(electLeader({ ...etcd, members, raftIndex: etcd.raftIndex + 1 }));
+  return withStorageVersion(electLeader({ ...etcd, members, raftIndex: etcd.raftIndex + 1 }));
 }
 
 /** The leader raises the storage version to the lowest member version. A downgrade ends when all members run the older version. */
-function withStorage(etcd: EtcdCluster): EtcdCluster {
+function withStorageVersion(etcd: EtcdCluster): EtcdCluster {
   const { storage, ...rest } = etcd;
   const newer = etcd.members.filter(({ isNewer }) => isNewer === true).length;
   if (storage === 'downgraded') return newer === 0 ? rest : etcd;
@@ -132,7 +132,7 @@ export function listedMembers(etcd: EtcdCluster): readonly EtcdMember[] {
 }
 
 /** Talos transfers leadership to the first other member in the list, even if that member is down (internal/pkg/etcd/etcd.go). */
-export function successorOf(etcd: EtcdCluster): EtcdMember | undefined {
+export function nextLeader(etcd: EtcdCluster): EtcdMember | undefined {
   return listedMembers(etcd).find(({ id }) => id !== etcd.leader);
 }
 
@@ -154,7 +154,7 @@ function electLeader(etcd: EtcdCluster): EtcdCluster {
 
 export const DEFAULT_QUOTA_BYTES: number = 2 * 2 ** 30;
 
-export function sizesOf(etcd: EtcdCluster, member: EtcdMember): { readonly file: number; readonly used: number } {
+export function databaseSizes(etcd: EtcdCluster, member: EtcdMember): { readonly file: number; readonly used: number } {
   const used = etcd.usedBytes ?? 4_096_000;
   return { file: Math.max(member.fileBytes ?? 8_192_000, used), used };
 }
@@ -169,7 +169,9 @@ export function raiseAlarms(etcd: EtcdCluster): EtcdCluster {
   const { noSpace = [] } = etcd;
   const over = etcd.members.filter(
     (member) =>
-      member.isUp && !noSpace.includes(member.id) && sizesOf(etcd, member).file > (member.quota?.bytes ?? Infinity),
+      member.isUp &&
+      !noSpace.includes(member.id) &&
+      databaseSizes(etcd, member).file > (member.quota?.bytes ?? Infinity),
   );
   return over.length === 0 || !hasQuorum(etcd) ? etcd : { ...etcd, noSpace: [...noSpace, ...over.map(({ id }) => id)] };
 }

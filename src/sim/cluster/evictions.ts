@@ -6,7 +6,7 @@ import { listAt, numberAt, textAt, textMapAt, treeAt, type Tree } from '../machi
 import { clusterOf, updateCluster, type Turn } from '../machine/turn.ts';
 import { storedObjects } from './manifests.ts';
 import { timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
-import { isLifted } from './operator-budgets.ts';
+import { isBudgetLifted } from './operator-budgets.ts';
 import { podObjects } from './system-pods.ts';
 import { markTerminating, isDeleting, scaleOf, workloadPods } from './workloads.ts';
 
@@ -17,7 +17,11 @@ export function budgetObjects(snapshot: ClusterSnapshot): readonly KubernetesObj
   return storedObjects(snapshot, 'PodDisruptionBudget')
     .filter(
       (budget) =>
-        !isLifted(snapshot, budget, { guarded: pods.filter((pod) => budgetSelectsPod(budget, pod)), ready, all: pods }),
+        !isBudgetLifted(snapshot, budget, {
+          guarded: pods.filter((pod) => budgetSelectsPod(budget, pod)),
+          ready,
+          all: pods,
+        }),
     )
     .map((budget) => ({ ...budget, status: statusOf(snapshot, budget, pods) }));
 }

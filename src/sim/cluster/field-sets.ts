@@ -29,7 +29,7 @@ const LIST_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
 export function fieldsOf(object: Tree): ReadonlySet<FieldPath> {
   const { apiVersion: _, kind: __, metadata, status: ___, ...rest } = object;
   const named = isRecord(metadata) ? ownMetadata(metadata) : {};
-  return new Set(leaves({ ...rest, ...(Object.keys(named).length === 0 ? {} : { metadata: named }) }, []));
+  return new Set(leafPaths({ ...rest, ...(Object.keys(named).length === 0 ? {} : { metadata: named }) }, []));
 }
 
 function ownMetadata({ labels, annotations, finalizers, ownerReferences }: Tree): Tree {
@@ -37,18 +37,18 @@ function ownMetadata({ labels, annotations, finalizers, ownerReferences }: Tree)
   return Object.fromEntries(Object.entries(own).filter(([, value]) => value !== undefined));
 }
 
-function leaves(value: unknown, path: readonly string[]): readonly FieldPath[] {
+function leafPaths(value: unknown, path: readonly string[]): readonly FieldPath[] {
   if (isRecord(value)) {
     const entries = Object.entries(value).filter(([, item]) => item !== undefined);
     if (entries.length === 0) return path.length === 0 ? [] : [JSON.stringify(path)];
-    return entries.flatMap(([key, item]) => leaves(item, [...path, `f:${key}`]));
+    return entries.flatMap(([key, item]) => leafPaths(item, [...path, `f:${key}`]));
   }
-  const keys = Array.isArray(value) ? keysOf(path.at(-1) ?? '', value) : undefined;
+  const keys = Array.isArray(value) ? mergeKeysOf(path.at(-1) ?? '', value) : undefined;
   if (!Array.isArray(value) || keys === undefined) return [JSON.stringify(path)];
-  return value.flatMap((item) => leaves(item, [...path, itemKey(item, keys)]));
+  return value.flatMap((item) => leafPaths(item, [...path, itemKey(item, keys)]));
 }
 
-function keysOf(field: string, items: readonly unknown[]): readonly string[] | undefined {
+function mergeKeysOf(field: string, items: readonly unknown[]): readonly string[] | undefined {
   return LIST_KEYS[field.replace(/^f:/, '')]?.find(
     ([first = '']) => items.length > 0 && items.every((item) => isRecord(item) && item[first] !== undefined),
   );
@@ -88,8 +88,8 @@ export function mergeFields(base: unknown, over: unknown, field = ''): unknown {
       ),
     };
   if (!Array.isArray(base) || !Array.isArray(over)) return over;
-  const keys = keysOf(field, over);
-  if (keys === undefined || keysOf(field, base) !== keys) return over;
+  const keys = mergeKeysOf(field, over);
+  if (keys === undefined || mergeKeysOf(field, base) !== keys) return over;
   const known = new Set(base.map((item) => itemKey(item, keys)));
   const merged = base.map((item) =>
     mergeFields(item, over.find((other) => itemKey(other, keys) === itemKey(item, keys)) ?? {}),
@@ -135,14 +135,14 @@ export function fieldText(field: FieldPath): string {
 /** Converts field paths to the `fieldsV1` format. */
 export function toTree(fields: Iterable<FieldPath>): Tree {
   let tree: Tree = {};
-  for (const field of fields) tree = graft(tree, segmentsOf(field));
+  for (const field of fields) tree = insertPath(tree, segmentsOf(field));
   return tree;
 }
 
-function graft(tree: Tree, [segment, ...rest]: readonly string[]): Tree {
+function insertPath(tree: Tree, [segment, ...rest]: readonly string[]): Tree {
   if (segment === undefined) return tree;
   const below = tree[segment];
-  return { ...tree, [segment]: graft(isRecord(below) ? below : {}, rest) };
+  return { ...tree, [segment]: insertPath(isRecord(below) ? below : {}, rest) };
 }
 
 export function fromTree(tree: unknown, path: readonly string[] = []): readonly FieldPath[] {

@@ -51,7 +51,7 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
 /** The error from fetching the repository, if any. Hosts under `.invalid` never resolve (RFC 6761). */
 function fetchFailure(repository: KubernetesObject, snapshot: ClusterSnapshot): string | undefined {
   const url = textAt(repository, 'spec', 'url') ?? '';
-  const secret = named(snapshot, 'Secret', repository, textAt(repository, 'spec', 'secretRef', 'name'));
+  const secret = findInSameNamespace(snapshot, 'Secret', repository, textAt(repository, 'spec', 'secretRef', 'name'));
   const data = treeAt(secret, 'data');
   const lacking = url.startsWith('ssh://') ? ['identity', 'known_hosts'].find((key) => !(key in data)) : undefined;
   if (lacking !== undefined) return `invalid 'ssh' auth option: '${lacking}' is required`;
@@ -60,17 +60,22 @@ function fetchFailure(repository: KubernetesObject, snapshot: ClusterSnapshot): 
 }
 
 function sourceFailure(kustomization: KubernetesObject, snapshot: ClusterSnapshot): string | undefined {
-  const source = named(snapshot, 'GitRepository', kustomization, textAt(kustomization, 'spec', 'sourceRef', 'name'));
+  const source = findInSameNamespace(
+    snapshot,
+    'GitRepository',
+    kustomization,
+    textAt(kustomization, 'spec', 'sourceRef', 'name'),
+  );
   return source && fetchFailure(source, snapshot) && 'Source artifact not found, retrying in 30s';
 }
 
-function named(
+function findInSameNamespace(
   snapshot: ClusterSnapshot,
   kind: string,
-  beside: KubernetesObject,
+  sibling: KubernetesObject,
   name = '',
 ): KubernetesObject | undefined {
   return storedObjects(snapshot, kind).find(
-    ({ metadata }) => metadata.name === name && metadata.namespace === beside.metadata.namespace,
+    ({ metadata }) => metadata.name === name && metadata.namespace === sibling.metadata.namespace,
   );
 }

@@ -36,7 +36,7 @@ export function runHelmPod(turn: Turn, path: ObjectPath, pod: Tree): void {
   const args = helmArgsOf(pod);
   if (args === undefined || args[0] === 'template') return;
   const name = textAt(pod, 'metadata', 'name');
-  const [secret, binding] = ['Secret', 'ClusterRoleBinding'].map((kind) => named(turn, kind, name));
+  const [secret, binding] = ['Secret', 'ClusterRoleBinding'].map((kind) => findObject(turn, kind, name));
   const values = treeAt(parse(Buffer.from(textAt(secret, 'data', 'values.yaml') ?? '', 'base64').toString()));
   const message = binding === undefined ? 'secrets is forbidden' : runHelm(turn, args, values);
   const body = JSON.stringify({ status: { phase: 'Failed', message } });
@@ -47,7 +47,7 @@ export function runHelmPod(turn: Turn, path: ObjectPath, pod: Tree): void {
 export function runHelm(turn: Turn, args: Args, values: Tree): string | undefined {
   const [verb, name = '', subject = ''] = args;
   const namespace = flag(args, 'namespace') ?? 'default';
-  const history = historyOf(turn, name, namespace);
+  const history = releaseHistory(turn, name, namespace);
   const latest = history.at(-1);
   if (verb === 'uninstall') return uninstall(turn, name, history);
   const version = (numberAt(latest, 'version') ?? 0) + 1;
@@ -68,7 +68,7 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
     config: values,
     manifest: helmOutput(args, values),
   };
-  const foreign = without(objectsOf(record), objectsOf(from)).find((object) => {
+  const foreign = without(releaseObjects(record), releaseObjects(from)).find((object) => {
     const [cluster, path] = [clusterOf(turn), pathOf(turn, object)];
     const live = cluster && path && writtenObject(cluster, path);
     return live !== undefined && textAt(live, 'metadata', 'annotations', 'meta.helm.sh/release-name') !== name;
@@ -84,30 +84,33 @@ interface Deployment {
 }
 
 function deploy(turn: Turn, record: Tree, { history, from, description }: Deployment): string | undefined {
-  const objects = objectsOf(record);
-  const marks = { 'meta.helm.sh/release-name': record['name'], 'meta.helm.sh/release-namespace': record['namespace'] };
+  const objects = releaseObjects(record);
+  const ownershipAnnotations = {
+    'meta.helm.sh/release-name': record['name'],
+    'meta.helm.sh/release-namespace': record['namespace'],
+  };
   const [failure] = objects.flatMap((object) => {
     const metadata = treeAt(object, 'metadata');
     const labels = { ...treeAt(metadata, 'labels'), 'app.kubernetes.io/managed-by': 'Helm' };
-    return put(turn, { ...object, metadata: { ...metadata, labels, annotations: marks } }) ?? [];
+    return put(turn, { ...object, metadata: { ...metadata, labels, annotations: ownershipAnnotations } }) ?? [];
   });
-  put(turn, secretOf({ ...record, info: { status: failure === undefined ? 'deployed' : 'failed', description } }));
+  put(turn, releaseSecret({ ...record, info: { status: failure === undefined ? 'deployed' : 'failed', description } }));
   if (failure !== undefined) return `UPGRADE FAILED: ${failure}`;
-  for (const object of without(objectsOf(from), objects)) remove(turn, object);
+  for (const object of without(releaseObjects(from), objects)) remove(turn, object);
   for (const old of history.filter((other) => textAt(other, 'info', 'status') === 'deployed'))
-    put(turn, secretOf({ ...old, info: { status: 'superseded' } }));
+    put(turn, releaseSecret({ ...old, info: { status: 'superseded' } }));
   return undefined;
 }
 
 /** Uninstalls a release. Longhorn's pre-delete hook fails unless the deletion was confirmed (longhorn-manager app/uninstall.go). */
 function uninstall(turn: Turn, name: string, history: readonly Tree[]): string | undefined {
-  if (name === 'longhorn' && textAt(named(turn, 'Setting', 'deleting-confirmation-flag'), 'value') !== 'true')
+  if (name === 'longhorn' && textAt(findObject(turn, 'Setting', 'deleting-confirmation-flag'), 'value') !== 'true')
     return 'job longhorn-uninstall failed: BackoffLimitExceeded';
-  for (const object of [...objectsOf(history.at(-1)), ...history.map(secretOf)]) remove(turn, object);
+  for (const object of [...releaseObjects(history.at(-1)), ...history.map(releaseSecret)]) remove(turn, object);
   return undefined;
 }
 
-function historyOf(turn: Turn, name: string, namespace: string): readonly Tree[] {
+function releaseHistory(turn: Turn, name: string, namespace: string): readonly Tree[] {
   return Object.entries(clusterOf(turn)?.kubernetes.written ?? {})
     .filter(([key]) => key.startsWith(`v1 secrets ${namespace} sh.helm.release.v1.${name}.v`))
     .map(([, secret]): Tree => {
@@ -117,7 +120,7 @@ function historyOf(turn: Turn, name: string, namespace: string): readonly Tree[]
     .toSorted((one, other) => Number(one['version']) - Number(other['version']));
 }
 
-function secretOf({ labels, ...record }: Tree): Tree {
+function releaseSecret({ labels, ...record }: Tree): Tree {
   const [name, version] = [textAt(record, 'name'), String(numberAt(record, 'version'))];
   return {
     apiVersion: 'v1',
@@ -132,7 +135,7 @@ function secretOf({ labels, ...record }: Tree): Tree {
   };
 }
 
-function objectsOf(record: Tree | undefined): readonly Tree[] {
+function releaseObjects(record: Tree | undefined): readonly Tree[] {
   return parseAllDocuments(textAt(record, 'manifest') ?? '').map((document) => treeAt(document.toJS()));
 }
 
@@ -144,7 +147,7 @@ function without(objects: readonly Tree[], others: readonly Tree[]): readonly Tr
   return objects.filter((object) => !others.some((other) => keyOf(other) === keyOf(object)));
 }
 
-function named(turn: Turn, kind: string, name: string | undefined): Tree | undefined {
+function findObject(turn: Turn, kind: string, name: string | undefined): Tree | undefined {
   return Object.values(clusterOf(turn)?.kubernetes.written ?? {}).find(
     (object) => keyOf(object) === `${kind} "${name}"`,
   );

@@ -72,7 +72,7 @@ export function reconcileKubeVip(turn: Turn): void {
   startJob(turn, 'kube-vip', Math.max(startMs, (shared?.freeAt ?? 0) - turn.now));
 }
 
-export function claimShared(turn: Turn): void {
+export function claimSharedAddress(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
   const { kubernetes, etcd } = cluster;

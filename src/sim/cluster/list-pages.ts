@@ -2,7 +2,7 @@
 import type { KubernetesObject } from './objects.ts';
 
 /** etcd's compaction interval, after which a continue token expires. */
-const TOKEN_MS = 5 * 60_000;
+const TOKEN_LIFETIME_MS = 5 * 60_000;
 
 export type ListPage =
   | { readonly kind: 'page'; readonly items: readonly KubernetesObject[]; readonly next?: string }
@@ -15,7 +15,7 @@ export function pageOf(all: readonly KubernetesObject[], query: URLSearchParams,
     /^(\d+) (.*)$/.exec(token === '' ? `${Math.floor(now)} ` : Buffer.from(token, 'base64url').toString()) ?? [];
   if (since === undefined)
     return { kind: 'refused', code: 400, reason: 'BadRequest', message: 'invalid continue token' };
-  if (now - Number(since) > TOKEN_MS)
+  if (now - Number(since) > TOKEN_LIFETIME_MS)
     return { kind: 'refused', code: 410, reason: 'Expired', message: 'The provided continue parameter is too old' };
   const rest = all
     .filter((object) => keyOf(object) > after)

@@ -35,12 +35,12 @@ export interface Conflict {
   readonly manager: string;
 }
 
-export type Applied = { readonly object: Tree } | { readonly conflicts: readonly Conflict[] };
+export type ApplyResult = { readonly object: Tree } | { readonly conflicts: readonly Conflict[] };
 
 /** Server-side apply. */
-export function applied(live: Tree | undefined, sent: Tree, writer: Writer, force: boolean): Applied {
+export function serverSideApply(live: Tree | undefined, sent: Tree, writer: Writer, force: boolean): ApplyResult {
   const base = live ?? {};
-  const entries = entriesOf(base);
+  const entries = readManagedFields(base);
   const own = entries.find(({ manager, operation }) => manager === writer.manager && operation === 'Apply');
   const others = entries.filter((entry) => entry !== own);
   const fields = fieldsOf(sent);
@@ -75,12 +75,12 @@ export function applied(live: Tree | undefined, sent: Tree, writer: Writer, forc
 }
 
 /** Handles any write other than server-side apply. The writer becomes the owner of each field that it changes. */
-export function updated(before: Tree | undefined, after: Tree, { manager, time }: Writer): Tree {
+export function recordUpdateOwnership(before: Tree | undefined, after: Tree, { manager, time }: Writer): Tree {
   const base = before ?? {};
   const present = fieldsOf(after);
   const changed = [...present].filter((field) => valueAt(base, field) !== valueAt(after, field));
-  const own = entriesOf(after).find((entry) => entry.manager === manager && entry.operation === 'Update');
-  const others = entriesOf(after)
+  const own = readManagedFields(after).find((entry) => entry.manager === manager && entry.operation === 'Update');
+  const others = readManagedFields(after)
     .filter((entry) => entry !== own)
     .map((entry) => ({
       ...entry,
@@ -91,7 +91,7 @@ export function updated(before: Tree | undefined, after: Tree, { manager, time }
   return withEntries(after, [...others, { manager, operation: 'Update', time, fields }]);
 }
 
-function entriesOf(object: Tree): readonly Entry[] {
+function readManagedFields(object: Tree): readonly Entry[] {
   return listAt(object, 'metadata', 'managedFields').flatMap((entry): readonly Entry[] => {
     const manager = textAt(entry, 'manager');
     if (manager === undefined) return [];
@@ -110,7 +110,7 @@ function entriesOf(object: Tree): readonly Entry[] {
 const trees = createMemo<Tree>(256);
 const fieldsOfTrees = new WeakMap<Tree, readonly FieldPath[]>();
 
-function treeOf(fields: readonly FieldPath[]): Tree {
+function cachedFieldTree(fields: readonly FieldPath[]): Tree {
   return trees(fields.join(), () => {
     const tree = toTree(fields);
     fieldsOfTrees.set(tree, fromTree(tree));
@@ -127,7 +127,7 @@ function withEntries(object: Tree, entries: readonly Entry[]): Tree {
       apiVersion: textAt(object, 'apiVersion') ?? '',
       time,
       fieldsType: 'FieldsV1',
-      fieldsV1: treeOf(fields),
+      fieldsV1: cachedFieldTree(fields),
     }));
   return { ...object, metadata: { ...treeAt(object, 'metadata'), managedFields } };
 }

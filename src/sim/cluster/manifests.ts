@@ -20,24 +20,24 @@ export function applyManifests(turn: Turn): void {
   const { config, version } = runOf(turn);
   if (config === undefined) return;
   const hasInventory = existsIn(version, 13);
-  const noted = hasInventory ? inventoryOf(turn) : {};
+  const inventoryEntries = hasInventory ? inventoryOf(turn) : {};
   const added: string[] = [];
   for (const object of bootstrapManifests(config.facts, version).flatMap(({ objects }) => objects)) {
     const cluster = clusterOf(turn);
     const path = pathOf(object);
     if (cluster === undefined || path === undefined) continue;
     const key = inventoryKey(object, path);
-    if (key in noted) continue;
+    if (key in inventoryEntries) continue;
     if (writtenObject(cluster, path) === undefined)
       write(turn, path, {
         how: hasInventory ? 'apply' : 'create',
         manager: 'talos',
-        body: JSON.stringify(hasInventory ? owned(object) : object),
+        body: JSON.stringify(hasInventory ? withInventoryAnnotation(object) : object),
       });
     added.push(key);
   }
   if (!hasInventory || added.length === 0 || CONFIG_MAP === undefined) return;
-  const data = { ...noted, ...Object.fromEntries(added.map((key) => [key, ''])) };
+  const data = { ...inventoryEntries, ...Object.fromEntries(added.map((key) => [key, ''])) };
   const place = { kind: CONFIG_MAP, name: INVENTORY, namespace: 'kube-system' };
   const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: INVENTORY, namespace: 'kube-system' }, data };
   write(turn, place, { how: 'replace', manager: 'talos', body: JSON.stringify(map) });
@@ -68,7 +68,7 @@ function inventoryKey(object: Tree, { kind, name = '', namespace = '' }: ObjectP
   return [namespace, name.replaceAll(':', '__'), version === undefined ? '' : group, textAt(object, 'kind')].join('_');
 }
 
-function owned(object: Tree): Tree {
+function withInventoryAnnotation(object: Tree): Tree {
   const metadata = treeAt(object, 'metadata');
   const annotations = { ...treeAt(metadata, 'annotations'), 'config.k8s.io/owning-inventory': INVENTORY };
   return { ...object, metadata: { ...metadata, annotations } };
@@ -80,11 +80,11 @@ export function storedObjects(snapshot: ClusterSnapshot, kind: string): readonly
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .flatMap(([, object]) => {
       const name = textAt(object, 'metadata', 'name');
-      return name === undefined || textAt(object, 'kind') !== kind ? [] : [objectOf(object, name)];
+      return name === undefined || textAt(object, 'kind') !== kind ? [] : [manifestToObject(object, name)];
     });
 }
 
-function objectOf(manifest: Tree, name: string): KubernetesObject {
+function manifestToObject(manifest: Tree, name: string): KubernetesObject {
   const metadata = isRecord(manifest['metadata']) ? manifest['metadata'] : {};
   const namespace = textAt(metadata, 'namespace');
   const labels = textMapAt(metadata, 'labels');

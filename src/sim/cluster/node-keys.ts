@@ -30,7 +30,7 @@ export interface OwnedKeys {
 export const NOTHING_OWNED: OwnedKeys = { labels: [], annotations: [], taints: [] };
 
 /** Talos' field manager name. client-go defaults it to the program's name. */
-const TALOS = 'machined';
+const TALOS_FIELD_MANAGER = 'machined';
 
 /** Applies the config's labels, annotations and taints to the Node. Returns the same object if nothing changes. */
 export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: number): KubernetesNode {
@@ -47,7 +47,7 @@ export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: numbe
     taints: Object.values(taints.keys),
     owned,
   };
-  return { ...next, writers: writersOf(node, next, TALOS, now) };
+  return { ...next, writers: updateWriters(node, next, TALOS_FIELD_MANAGER, now) };
 }
 
 /** Fast check for the usual no-change case, since this runs after every change to the cluster. */
@@ -75,15 +75,15 @@ export interface NodePatch {
 export function patchNodeKeys(node: KubernetesNode, patch: NodePatch, manager: string, now: number): KubernetesNode {
   const next = {
     ...node,
-    labels: patched(node.labels, patch.labels),
-    annotations: patched(node.annotations, patch.annotations),
+    labels: applyMapPatch(node.labels, patch.labels),
+    annotations: applyMapPatch(node.annotations, patch.annotations),
     taints: patch.taints ?? node.taints,
     unschedulable: patch.unschedulable ?? node.unschedulable,
   };
-  return { ...next, writers: writersOf(node, next, manager, now) };
+  return { ...next, writers: updateWriters(node, next, manager, now) };
 }
 
-interface Merged<T> {
+interface MergeResult<T> {
   readonly keys: Readonly<Record<string, T>>;
   readonly owned: readonly string[];
   readonly isChanged: boolean;
@@ -93,7 +93,7 @@ function merge<T>(
   present: Readonly<Record<string, T>>,
   ownedBefore: readonly string[],
   wanted: Readonly<Record<string, T>>,
-): Merged<T> {
+): MergeResult<T> {
   const kept = Object.entries(present).filter(([key]) => wanted[key] !== undefined || !ownedBefore.includes(key));
   const keys = new Map(kept);
   const owned = new Set(ownedBefore.filter((key) => wanted[key] !== undefined));
@@ -108,7 +108,7 @@ function merge<T>(
   return { keys: merged, owned: sorted, isChanged: !isSame(merged, present) || !isSame(sorted, ownedBefore) };
 }
 
-function patched(
+function applyMapPatch(
   present: Readonly<Record<string, string>>,
   patch: Readonly<Record<string, string | null>> = {},
 ): Readonly<Record<string, string>> {
@@ -116,7 +116,7 @@ function patched(
   return Object.fromEntries(all.flatMap(([key, value]) => (value === null ? [] : [[key, value] as const])));
 }
 
-function writersOf(before: KubernetesNode, after: KubernetesNode, manager: string, at: number): Writers {
+function updateWriters(before: KubernetesNode, after: KubernetesNode, manager: string, at: number): Writers {
   const writers = new Map(Object.entries(before.writers));
   for (const kind of ['labels', 'annotations'] as const) {
     for (const key of new Set([...Object.keys(before[kind]), ...Object.keys(after[kind])])) {

@@ -3,7 +3,7 @@ import type { Latencies } from '../latencies.ts';
 import { seededUuid } from '../seeded.ts';
 import type { ClusterState, World } from '../machine/turn.ts';
 import { imageSpace } from '../machine/image-space.ts';
-import { devicesOf, discoveredLabels } from './devices.ts';
+import { extendedResourcesOf, discoveredLabels } from './devices.ts';
 import { readinessOf, type KubernetesNode, type NodeReadiness } from './kubernetes.ts';
 
 export interface ClusterSnapshot {
@@ -36,7 +36,7 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
     cpu: String(definition?.cores ?? 4),
     memory: `${Math.round((definition?.memoryBytes ?? 0) / 1024)}Ki`,
     pods: world.machines[node.machine]?.run?.following['kubelet']?.maxPods ?? '110',
-    ...devicesOf(snapshot, node),
+    ...extendedResourcesOf(snapshot, node),
   };
   const hasDiskPressure = definition !== undefined && isUnderPressure(node, snapshot);
   const taints = taintsOf(node, readiness, hasDiskPressure);
@@ -49,7 +49,7 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
       resourceVersion: String(cluster.kubernetes.resourceVersion),
       creationTimestamp: timeText(node.registeredAt),
       labels: { ...node.labels, ...discoveredLabels(snapshot, node) },
-      annotations: { ...node.annotations, ...ownershipOf(node) },
+      annotations: { ...node.annotations, ...ownershipAnnotations(node) },
       managedFields: managedFieldsOf(node),
     },
     spec: {
@@ -77,7 +77,7 @@ export function isUnderPressure(node: KubernetesNode, { world }: ClusterSnapshot
   return machine !== undefined && node.isKubeletUp && imageSpace(machine).isUnderPressure;
 }
 
-function ownershipOf({ owned }: KubernetesNode): Readonly<Record<string, string>> {
+function ownershipAnnotations({ owned }: KubernetesNode): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(owned).flatMap(([kind, keys]: [string, readonly string[]]) =>
       keys.length === 0 ? [] : [[`talos.dev/owned-${kind}`, JSON.stringify(keys)] as const],

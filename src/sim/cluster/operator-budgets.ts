@@ -10,7 +10,7 @@ import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
  * Whether the operator has lifted the budget.
  * In `pods`, `guarded` lists the budget's pods, `ready` all ready pods, and `all` every pod, including terminating ones.
  */
-export function isLifted(
+export function isBudgetLifted(
   snapshot: ClusterSnapshot,
   budget: KubernetesObject,
   pods: Readonly<Record<'guarded' | 'ready' | 'all', readonly KubernetesObject[]>>,

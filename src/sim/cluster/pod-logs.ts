@@ -6,7 +6,7 @@ import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { helmArgsOf, helmOutput } from './helm.ts';
 
 /** Serves a pod's log or the kubelet's health. Returns undefined for other paths, and for an unscheduled pod. */
-export function servedByKubelet(
+export function answerKubeletRequest(
   snapshot: ClusterSnapshot,
   pathname: string,
 ): { readonly text: string } | { readonly failure: string } | undefined {
@@ -21,7 +21,7 @@ export function servedByKubelet(
   if (pod === undefined && !node.isKubeletUp)
     return { failure: `dial tcp ${node.addresses[0]}:10250: connect: connection refused` };
   if (hasServingCertificate(snapshot, node.machine))
-    return { text: pod === undefined ? 'ok' : `${linesOf(pod).join('\n')}\n` };
+    return { text: pod === undefined ? 'ok' : `${podLogLines(pod).join('\n')}\n` };
   return {
     failure: `Get "https://${node.addresses[0] ?? name}:10250/containerLogs": remote error: tls: internal error`,
   };
@@ -42,7 +42,7 @@ export function logFile(snapshot: ClusterSnapshot, node: string, path: string): 
     (line.match(CHUNK) ?? ['']).map(
       (chunk, index, all) => `${time} stdout ${index === all.length - 1 ? 'F' : 'P'} ${chunk}\n`,
     );
-  return pod && linesOf(pod).flatMap(entries).join('');
+  return pod && podLogLines(pod).flatMap(entries).join('');
 }
 
 /** containerd splits lines at 16 KiB. The limit is lower here, so that the short stand-in logs are split too. */
@@ -51,14 +51,14 @@ const CHUNK = /.{1,128}/g;
 /** A kubelet that requests its serving certificate from the cluster must wait for a CSR approver. The approver needs the pod network. */
 function hasServingCertificate(snapshot: ClusterSnapshot, machine: string): boolean {
   const { extraArgs, rest } = snapshot.world.machines[machine]?.run?.config?.facts.kubelet ?? {};
-  const asks =
+  const requestsCertificate =
     extraArgs?.['rotate-server-certificates'] === 'true' ||
     ['extraConfig', 'config'].some((key) => at(rest, key, 'serverTLSBootstrap') === true);
   const hasApprover = storedObjects(snapshot, 'Deployment').some(({ metadata }) => metadata.name.includes('approver'));
-  return !asks || (hasApprover && snapshot.cluster.kubernetes.cniInstalledAt !== undefined);
+  return !requestsCertificate || (hasApprover && snapshot.cluster.kubernetes.cniInstalledAt !== undefined);
 }
 
-function linesOf(pod: KubernetesObject): readonly string[] {
+function podLogLines(pod: KubernetesObject): readonly string[] {
   const args = helmArgsOf(pod);
   return args?.[0] === 'template' ? [gzipSync(helmOutput(args, {})).toString('base64')] : [];
 }

@@ -25,7 +25,7 @@ export function schedulePod(snapshot: ClusterSnapshot, pod: Tree, pods: readonly
 function mayRunOn(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const pinned = hostsOfVolumes(snapshot, pod);
   return (
-    isUpFor(snapshot, pod, node) &&
+    isNodeReadyForPod(snapshot, pod, node) &&
     !node.unschedulable &&
     hasDevicesFor(snapshot, pod, node) &&
     hasProvisioners(snapshot, pod, node) &&
@@ -35,7 +35,7 @@ function mayRunOn(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): b
 }
 
 /** Until the pod network is up, only host-network pods that tolerate the not-ready taint can run. */
-export function isUpFor({ now, latencies }: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
+export function isNodeReadyForPod({ now, latencies }: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const readiness = readinessOf(node, now, latencies.nodeMonitorGrace);
   if (readiness !== 'False') return readiness === 'True';
   return flagAt(pod, 'spec', 'hostNetwork') === true && isTolerated(pod, NOT_READY);
@@ -106,7 +106,8 @@ function hostsOfVolumes(snapshot: ClusterSnapshot, pod: Tree): readonly string[]
 function hasRoom({ world }: ClusterSnapshot, pod: Tree, node: KubernetesNode, pods: readonly Tree[]): boolean {
   const machine = world.machines[node.machine]?.definition;
   const others = pods.filter((other) => other !== pod && textAt(other, 'spec', 'nodeName') === node.name);
-  const wanted = (resource: string): number => [pod, ...others].reduce((sum, one) => sum + requestOf(one, resource), 0);
+  const wanted = (resource: string): number =>
+    [pod, ...others].reduce((sum, one) => sum + totalResourceRequest(one, resource), 0);
   return (
     wanted('cpu') <= (machine?.cores ?? 4) && wanted('memory') <= (machine?.memoryBytes ?? Number.POSITIVE_INFINITY)
   );
@@ -114,7 +115,7 @@ function hasRoom({ world }: ClusterSnapshot, pod: Tree, node: KubernetesNode, po
 
 const UNITS: Readonly<Record<string, number>> = { m: 0.001, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30, M: 1e6, G: 1e9 };
 
-function requestOf(pod: Tree, resource: string): number {
+function totalResourceRequest(pod: Tree, resource: string): number {
   return listAt(pod, 'spec', 'containers').reduce<number>((sum, container) => {
     const [, number = '0', unit = ''] =
       /^([\d.]+)(\w*)$/.exec(textAt(treeAt(container, 'resources', 'requests'), resource) ?? '') ?? [];

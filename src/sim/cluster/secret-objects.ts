@@ -35,8 +35,8 @@ export function publishSecrets(turn: Turn): void {
     write(turn, path, { how: 'merge', manager: 'kube-apiserver', body: JSON.stringify(object) });
   };
   const { bootstrapToken: token, ca } = secrets;
-  const made = pathOf('ConfigMap', 'extension-apiserver-authentication');
-  const before = writtenObject(cluster, made);
+  const authConfigMapPath = pathOf('ConfigMap', 'extension-apiserver-authentication');
+  const before = writtenObject(cluster, authConfigMapPath);
   if (
     token !== undefined &&
     writtenObject(cluster, tokenPath(token)) === undefined &&
@@ -53,22 +53,22 @@ export function publishSecrets(turn: Turn): void {
   ] as const) {
     const known = textAt(before, 'data', key) ?? '';
     const missing = own.filter((pem) => !known.includes(pem));
-    if (missing.length > 0) put(made, { data: { [key]: known + missing.join('') } });
+    if (missing.length > 0) put(authConfigMapPath, { data: { [key]: known + missing.join('') } });
   }
   // The controller-manager leader publishes its issuing CA. In the simulator, the leader is the control plane whose name sorts first.
   const root = pathOf('ConfigMap', 'kube-root-ca.crt');
-  const leads = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
-  if (leads && ca !== undefined && textAt(writtenObject(cluster, root), 'data', 'ca.crt') !== ca.crt)
+  const isLeader = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
+  if (isLeader && ca !== undefined && textAt(writtenObject(cluster, root), 'data', 'ca.crt') !== ca.crt)
     put(root, { data: { 'ca.crt': ca.crt } });
 }
 
 /** The values of a Secret or ConfigMap may total at most 1 MiB. */
-export function isTooLong({ kind: { kind } }: ObjectPath, body: string): boolean {
-  const most = 1024 * 1024;
-  if ((kind !== 'Secret' && kind !== 'ConfigMap') || Buffer.byteLength(body) <= most) return false;
+export function exceedsDataLimit({ kind: { kind } }: ObjectPath, body: string): boolean {
+  const maxBytes = 1024 * 1024;
+  if ((kind !== 'Secret' && kind !== 'ConfigMap') || Buffer.byteLength(body) <= maxBytes) return false;
   const values = Object.values(treeAt(parseBody(body), 'data'));
   const encoding = kind === 'Secret' ? 'base64' : 'utf8';
-  return values.reduce<number>((sum, value) => sum + Buffer.byteLength(String(value), encoding), 0) > most;
+  return values.reduce<number>((sum, value) => sum + Buffer.byteLength(String(value), encoding), 0) > maxBytes;
 }
 
 /** Whether a request for this path reads a Secret that the API server cannot decrypt. */
@@ -79,7 +79,7 @@ export function readsUndecryptableSecret({ run, cluster }: MachineView, pathname
   if (isSecrets === undefined || keys === undefined || cluster === undefined) return false;
   return Object.entries(cluster.kubernetes.secretKeys ?? {}).some(([place, key]) => {
     const [, , itsNamespace, itsName] = place.split(' ');
-    const isMeant = (namespace ?? itsNamespace) === itsNamespace && (name ?? itsName) === itsName;
-    return isMeant && place in cluster.kubernetes.written && !keys.includes(key);
+    const isRequested = (namespace ?? itsNamespace) === itsNamespace && (name ?? itsName) === itsName;
+    return isRequested && place in cluster.kubernetes.written && !keys.includes(key);
   });
 }

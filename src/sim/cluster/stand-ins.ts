@@ -6,23 +6,23 @@ import { stringify } from 'yaml';
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 
 /** Returns the stand-in manifests for an add-on, given its release name (such as `cilium`) or its manifest URL. */
-export function standInManifests(named: string, namespace: string, values: Tree = {}): string {
-  if (named.includes('tigera-operator')) return documents(calico());
-  if (named === 'argocd')
+export function standInManifests(releaseOrUrl: string, namespace: string, values: Tree = {}): string {
+  if (releaseOrUrl.includes('tigera-operator')) return documents(calico());
+  if (releaseOrUrl === 'argocd')
     return documents([
       definition('argoproj.io/v1alpha1', 'Application'),
       controller('argocd', 'application-controller', namespace),
     ]);
-  if (named.includes('fluxcd')) return documents(flux());
-  if (named === 'cilium') return documents(cilium(namespace, values));
-  const feature = Object.entries(FEATURES).find(([word]) => named.includes(word));
+  if (releaseOrUrl.includes('fluxcd')) return documents(flux());
+  if (releaseOrUrl === 'cilium') return documents(cilium(namespace, values));
+  const feature = Object.entries(FEATURES).find(([word]) => releaseOrUrl.includes(word));
   if (feature !== undefined) return documents(feature[1](namespace, values));
-  const name = /([a-z0-9-]+)(?:\.ya?ml)?$/.exec(named)?.[1] ?? 'agent';
+  const name = /([a-z0-9-]+)(?:\.ya?ml)?$/.exec(releaseOrUrl)?.[1] ?? 'agent';
   return documents([agent(name, namespace)]);
 }
 
 /** API groups whose operators create their own CRDs at startup. */
-const SELF_DEFINED = /^(?:cilium\.io|(?:crd\.)?projectcalico\.org)\//;
+const OPERATOR_CRD_GROUPS = /^(?:cilium\.io|(?:crd\.)?projectcalico\.org)\//;
 
 /** Adds the objects that a real manifest's operators would create, since operators do not run here. */
 export function withOperators(objects: readonly Tree[]): readonly unknown[] {
@@ -31,7 +31,7 @@ export function withOperators(objects: readonly Tree[]): readonly unknown[] {
     objects.flatMap((object) => {
       const [api = '', kind = ''] = [textAt(object, 'apiVersion'), textAt(object, 'kind')];
       const scope = textAt(object, 'metadata', 'namespace') === undefined ? 'Cluster' : 'Namespaced';
-      return SELF_DEFINED.test(api) ? [[kind, definition(api, kind, scope)] as const] : [];
+      return OPERATOR_CRD_GROUPS.test(api) ? [[kind, definition(api, kind, scope)] as const] : [];
     }),
   );
   const hasTigera = objects.some(

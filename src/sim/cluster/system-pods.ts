@@ -64,7 +64,7 @@ function daemonPods(snapshot: ClusterSnapshot, node: KubernetesNode): readonly K
     const workload = systemWorkload(snapshot, name);
     if (workload === undefined) return [];
     return podObject(snapshot, node, {
-      name: `${name}-${short(node)}`,
+      name: `${name}-${podNameSuffix(node)}`,
       labels: { 'k8s-app': app, tier: 'node' },
       image: imageOf(workload),
       isReady,
@@ -93,6 +93,6 @@ function isReadyPod(object: KubernetesObject): boolean {
   return textAt(object, 'status', 'phase') === 'Running';
 }
 
-function short(node: KubernetesNode): string {
+function podNameSuffix(node: KubernetesNode): string {
   return node.uid.slice(0, 5);
 }

@@ -10,7 +10,7 @@ import type { Simulation } from '../simulation.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import { storedObjects } from './manifests.ts';
 import { podObject, timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
-import { matchesPlacement, isUpFor, schedulePod } from './scheduling.ts';
+import { matchesPlacement, isNodeReadyForPod, schedulePod } from './scheduling.ts';
 import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
 import { probeStatus } from './probe-pods.ts';
@@ -20,7 +20,7 @@ const UNREACHABLE_MS = 300_000;
 /** How long a pod takes to stop, unless its annotation says otherwise. */
 const STOP_MS = 2_000;
 /** A simulator-only annotation: how many seconds the pod takes to stop. */
-const STOPS_AFTER = 'simulated/stops-after';
+const STOPS_AFTER_ANNOTATION = 'simulated/stops-after';
 
 type Pods = Readonly<Record<string, Tree>>;
 
@@ -58,7 +58,7 @@ function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
     if (pod === undefined) pods.delete(key);
     else pods.set(key, pod);
   };
-  const workloads = controlled(snapshot);
+  const workloads = podControllers(snapshot);
   const owners = new Set([
     ...workloads.map(({ owner }) => owner['uid']),
     ...storedObjects(snapshot, 'Job').map(({ metadata }) => metadata['uid']),
@@ -66,7 +66,7 @@ function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
   for (const [key, pod] of pods) {
     const owner = textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid');
     if (hasEnded(snapshot, pod)) put(key, undefined);
-    else if (!isDeleting(pod) && ((owner !== undefined && !owners.has(owner)) || isStranded(snapshot, pod)))
+    else if (!isDeleting(pod) && ((owner !== undefined && !owners.has(owner)) || isOnUnreachableNode(snapshot, pod)))
       put(key, markTerminating(pod, snapshot.now));
   }
   for (const workload of workloads) {
@@ -81,7 +81,7 @@ function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
   return isChanged ? Object.fromEntries(pods) : before;
 }
 
-interface Controlled {
+interface PodController {
   readonly workload: KubernetesObject;
   readonly isStateful: boolean;
   readonly owner: Readonly<Record<string, unknown>>;
@@ -89,7 +89,7 @@ interface Controlled {
   readonly hash: string;
 }
 
-function controlled(snapshot: ClusterSnapshot): readonly Controlled[] {
+function podControllers(snapshot: ClusterSnapshot): readonly PodController[] {
   return [
     ...storedObjects(snapshot, 'Deployment').map((workload) => {
       const { name, namespace } = workload.metadata;
@@ -115,15 +115,15 @@ function controlled(snapshot: ClusterSnapshot): readonly Controlled[] {
  * The pods to write to reach the replica count. A Deployment replaces a terminating pod at once; a StatefulSet waits until it is gone. Surplus
  * pods are marked for deletion.
  */
-function missingPods(snapshot: ClusterSnapshot, set: Controlled, all: readonly Tree[]): readonly Tree[] {
+function missingPods(snapshot: ClusterSnapshot, set: PodController, all: readonly Tree[]): readonly Tree[] {
   const own = all.filter((pod) => textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid') === set.owner['uid']);
   const wanted = numberAt(set.workload, 'spec', 'replicas') ?? 1;
-  const living = set.isStateful ? own : own.filter((pod) => !isDeleting(pod));
-  const surplus = living.slice(wanted).filter((pod) => !isDeleting(pod));
+  const activePods = set.isStateful ? own : own.filter((pod) => !isDeleting(pod));
+  const surplus = activePods.slice(wanted).filter((pod) => !isDeleting(pod));
   if (surplus.length > 0) return surplus.map((pod) => markTerminating(pod, snapshot.now));
   const { name } = set.workload.metadata;
   if (!set.isStateful)
-    return Array.from({ length: wanted - living.length }, (_, index) => {
+    return Array.from({ length: wanted - activePods.length }, (_, index) => {
       const suffix = seededHex(snapshot.world.seed, `${name}/${snapshot.now}/${own.length + index}`, 3).slice(0, 5);
       return newPod(snapshot, set, `${name}-${set.hash}-${suffix}`);
     });
@@ -133,7 +133,7 @@ function missingPods(snapshot: ClusterSnapshot, set: Controlled, all: readonly T
     .map((pod) => newPod(snapshot, set, pod));
 }
 
-function newPod(snapshot: ClusterSnapshot, { workload, owner, hash }: Controlled, name: string): Tree {
+function newPod(snapshot: ClusterSnapshot, { workload, owner, hash }: PodController, name: string): Tree {
   const template = treeAt(workload, 'spec', 'template');
   const { namespace = 'default' } = workload.metadata;
   return {
@@ -180,12 +180,12 @@ function hasEnded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   if (!isDeleting(pod) || listAt(pod, 'metadata', 'finalizers').length > 0) return false;
   if (node === undefined) return true;
   const graceMs = (numberAt(pod, 'metadata', 'deletionGracePeriodSeconds') ?? 0) * 1_000;
-  const asked = Date.parse(textAt(pod, 'metadata', 'deletionTimestamp') ?? '') - graceMs;
-  const stopMs = Number(textMapAt(pod, 'metadata', 'annotations')[STOPS_AFTER] ?? STOP_MS / 1_000) * 1_000;
-  return node.isKubeletUp && now - asked >= Math.min(graceMs, stopMs);
+  const deletionRequestedAt = Date.parse(textAt(pod, 'metadata', 'deletionTimestamp') ?? '') - graceMs;
+  const stopMs = Number(textMapAt(pod, 'metadata', 'annotations')[STOPS_AFTER_ANNOTATION] ?? STOP_MS / 1_000) * 1_000;
+  return node.isKubeletUp && now - deletionRequestedAt >= Math.min(graceMs, stopMs);
 }
 
-function isStranded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
+function isOnUnreachableNode({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   const node = cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
   return node !== undefined && !node.isKubeletUp && now - node.heardAt >= UNREACHABLE_MS;
 }
@@ -198,10 +198,10 @@ export function workloadPods(snapshot: ClusterSnapshot): readonly KubernetesObje
 /** A stored status overrides the computed one, so that a test can mark a pod unhealthy. */
 function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): KubernetesObject {
   const node = snapshot.cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? ''];
-  const isRunning = node !== undefined && isUpFor(snapshot, pod, node);
+  const isRunning = node !== undefined && isNodeReadyForPod(snapshot, pod, node);
   const { name, namespace, labels = {} } = pod.metadata;
   const image = textAt(listAt(pod, 'spec', 'containers')[0], 'image') ?? '';
-  const usual = podObject(snapshot, node, {
+  const basePod = podObject(snapshot, node, {
     name,
     ...(namespace === undefined ? {} : { namespace }),
     labels,
@@ -210,7 +210,7 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
   });
   const over =
     isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...probeStatus(snapshot, pod) } : {};
-  return { ...pod, status: { ...treeAt(usual, 'status'), ...over, ...treeAt(pod, 'status') } };
+  return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 
 /** A run-once pod runs no code, and succeeds after a few seconds. */
@@ -286,7 +286,7 @@ function podsOf(
   pods: readonly KubernetesObject[],
 ): readonly KubernetesObject[] {
   const { name, namespace } = workload.metadata;
-  const set = controlled(snapshot).find(
+  const set = podControllers(snapshot).find(
     (other) =>
       other.workload.metadata.name === name &&
       other.workload.metadata.namespace === namespace &&
@@ -299,6 +299,6 @@ function podsOf(
 
 /** The replica count of a pod's controller. Undefined if the controller has no scale. */
 export function scaleOf(snapshot: ClusterSnapshot, owner: unknown): number | undefined {
-  const set = controlled(snapshot).find((other) => other.owner['uid'] === textAt(owner, 'uid'));
+  const set = podControllers(snapshot).find((other) => other.owner['uid'] === textAt(owner, 'uid'));
   return set === undefined ? undefined : (numberAt(set.workload, 'spec', 'replicas') ?? 1);
 }

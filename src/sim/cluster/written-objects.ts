@@ -8,7 +8,7 @@ import { seededUuid } from '../seeded.ts';
 import { isCniAgent } from './cni-agent.ts';
 import { mergeFields } from './field-sets.ts';
 import type { ObjectKind, ObjectPath } from './kinds.ts';
-import { applied, updated, type Conflict } from './managed-fields.ts';
+import { serverSideApply, recordUpdateOwnership, type Conflict } from './managed-fields.ts';
 import { timeText } from './objects.ts';
 
 export interface ObjectWrite {
@@ -50,20 +50,21 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   const writer = { manager, time: timeText(turn.now) };
   let after: Tree;
   if (Array.isArray(sent)) {
-    const patched = before === undefined ? undefined : patchedBy(before, sent);
+    const patched = before === undefined ? undefined : applyJsonPatch(before, sent);
     if (patched === undefined)
       return { kind: 'refused', why: 'the server rejected our request due to an error in our request' };
-    after = updated(before, patched, writer);
+    after = recordUpdateOwnership(before, patched, writer);
   } else if (how === 'apply') {
-    const outcome = applied(before, sent, writer, force);
+    const outcome = serverSideApply(before, sent, writer, force);
     if ('conflicts' in outcome) return { kind: 'conflicts', conflicts: outcome.conflicts };
     after = outcome.object;
   } else {
-    const merged = how === 'merge' ? mergeFields(before ?? {}, sent) : keptMetadata(before, sent);
-    after = updated(before, isRecord(merged) ? withoutNulls(merged) : {}, writer);
+    const merged = how === 'merge' ? mergeFields(before ?? {}, sent) : preserveManagedFields(before, sent);
+    after = recordUpdateOwnership(before, isRecord(merged) ? withoutNulls(merged) : {}, writer);
   }
-  const fixed = before && changedImmutable(path.kind.kind, before, after);
-  if (fixed !== undefined) return { kind: 'refused', why: `${path.kind.kind} "${name}" is invalid: ${fixed}` };
+  const immutableError = before && immutableFieldError(path.kind.kind, before, after);
+  if (immutableError !== undefined)
+    return { kind: 'refused', why: `${path.kind.kind} "${name}" is invalid: ${immutableError}` };
   const object = withServerMetadata(turn, { path, name, namespace, before, after });
   const [writing] =
     path.kind.kind === 'Secret'
@@ -81,7 +82,7 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   return { kind: 'written', object: stored };
 }
 
-function changedImmutable(kind: string, before: Tree, after: Tree): string | undefined {
+function immutableFieldError(kind: string, before: Tree, after: Tree): string | undefined {
   const differs = (...keys: readonly string[]): boolean =>
     !isDeepStrictEqual(treeAt(before, ...keys), treeAt(after, ...keys));
   if (kind === 'StorageClass' && differs('parameters'))
@@ -99,12 +100,12 @@ function withoutStringData(sent: unknown): unknown {
 }
 
 /** Keeps the old `managedFields` when an object is replaced as a whole. */
-function keptMetadata(before: Tree | undefined, sent: Tree): Tree {
+function preserveManagedFields(before: Tree | undefined, sent: Tree): Tree {
   const managedFields = listAt(before, 'metadata', 'managedFields');
   return { ...sent, metadata: { ...treeAt(sent, 'metadata'), managedFields } };
 }
 
-interface Written {
+interface ObjectChange {
   readonly path: ObjectPath;
   readonly name: string;
   readonly namespace: string | undefined;
@@ -113,7 +114,7 @@ interface Written {
 }
 
 /** Adds the server-assigned metadata, including a generation that counts changes to the spec. */
-function withServerMetadata(turn: Turn, { path, name, namespace, before, after }: Written): Tree {
+function withServerMetadata(turn: Turn, { path, name, namespace, before, after }: ObjectChange): Tree {
   const old = treeAt(before, 'metadata');
   const place = [path.kind.plural, namespace ?? '', name].join('/');
   const generation = numberAt(old, 'generation') ?? 0;
@@ -135,7 +136,7 @@ function withServerMetadata(turn: Turn, { path, name, namespace, before, after }
 }
 
 /** Applies the JSON Patch (RFC 6902) operations that clients use: `test`, `add`, `replace` and `remove`. Undefined if a `test` fails. */
-function patchedBy(object: Tree, operations: readonly unknown[]): Tree | undefined {
+function applyJsonPatch(object: Tree, operations: readonly unknown[]): Tree | undefined {
   let current: Tree | undefined = object;
   for (const operation of operations) {
     const path = (textAt(operation, 'path') ?? '').split('/').slice(1);

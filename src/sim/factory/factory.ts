@@ -19,9 +19,9 @@ import type { Schematic } from '../../talos/schematic/schematic.ts';
 import { assetContent } from './assets.ts';
 import { applyFault, createFaultPlan } from './faults.ts';
 import type { FaultPlan } from './faults.ts';
-import { unknownSchematic, whyNotBuilt, whyNoVersion } from './refusals.ts';
+import { unknownSchematic, buildRefusal, versionRefusal } from './refusals.ts';
 import type { FactoryOffer, FactoryRefusal } from './refusals.ts';
-import { createInstallerRegistry, installerOf } from './registry.ts';
+import { createInstallerRegistry, parseInstallerPath } from './registry.ts';
 import type { InstallerRegistry } from './registry.ts';
 
 export interface SimFactoryOptions {
@@ -74,7 +74,7 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
     built: new Set(),
     faults: createFaultPlan(),
   };
-  if (isPublic) remember(state, 'customization: {}\n');
+  if (isPublic) storeSchematic(state, 'customization: {}\n');
   const requests: string[] = [];
   const app = new Hono();
   app.use(async (context, next) => {
@@ -116,14 +116,14 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
 
 function whyNone({ schematics, offer }: State, id: string, talos: string): FactoryRefusal | undefined {
   const found = schematics.get(id);
-  return found === undefined ? unknownSchematic(id) : whyNotBuilt(found.schematic, talos, offer);
+  return found === undefined ? unknownSchematic(id) : buildRefusal(found.schematic, talos, offer);
 }
 
 function refuse(context: Context, { status, text }: FactoryRefusal): Response {
   return context.text(`${text}\n`, status);
 }
 
-function remember(state: State, text: string): { readonly id: string; readonly canonical: string } {
+function storeSchematic(state: State, text: string): { readonly id: string; readonly canonical: string } {
   const identity = schematicId(text);
   const isOlder = state.options.isOlder === true && identity.idOlder !== undefined;
   const id = isOlder ? (identity.idOlder ?? identity.id) : identity.id;
@@ -135,7 +135,7 @@ function remember(state: State, text: string): { readonly id: string; readonly c
 async function submit(state: State, context: Context): Promise<Response> {
   const text = await context.req.text();
   try {
-    const { id, canonical } = remember(state, text);
+    const { id, canonical } = storeSchematic(state, text);
     return context.json({ id, schematic: canonical }, 201);
   } catch (reason) {
     if (reason instanceof IchorError) return context.text(`error parsing schematic: ${reason.message}\n`, 400);
@@ -152,7 +152,7 @@ function readSchematic(state: State, context: Context): Response {
 
 function listExtensions(state: State, context: Context): Response {
   const talos = tagOf(context.req.param('version') ?? '');
-  const refusal = whyNoVersion(talos, state.offer);
+  const refusal = versionRefusal(talos, state.offer);
   if (refusal !== undefined) return refuse(context, refusal);
   const list = extensionsOf(talos).map((extension) => ({
     name: qualifiedName(extension),
@@ -166,7 +166,7 @@ function listExtensions(state: State, context: Context): Response {
 
 function listOverlays(state: State, context: Context): Response {
   const talos = tagOf(context.req.param('version') ?? '');
-  const refusal = whyNoVersion(talos, state.offer);
+  const refusal = versionRefusal(talos, state.offer);
   if (refusal !== undefined) return refuse(context, refusal);
   const boards = HARDWARE.filter(({ since }) => since === undefined || isAtLeastMinor(talos, since));
   const list = boards.flatMap(({ overlay }) =>
@@ -215,7 +215,7 @@ async function serveImage(state: State, context: Context): Promise<Response> {
 
 function contentOf(wanted: AssetRequest): Buffer {
   const text = wanted.file.startsWith('cmdline-')
-    ? `${argumentsOf(wanted, wanted.file.slice('cmdline-'.length)).join(' ')}\n`
+    ? `${pxeKernelArgs(wanted, wanted.file.slice('cmdline-'.length)).join(' ')}\n`
     : undefined;
   return assetContent({
     schematicId: wanted.id,
@@ -232,7 +232,7 @@ function checksumLine(wanted: AssetRequest): string {
 
 /** Serves an installer image, which is built when its manifest is requested. Errors are plain text, as on the factory's other routes. */
 function serveInstaller(state: State, registry: InstallerRegistry, context: Context): Response {
-  const name = installerOf(context.req.path);
+  const name = parseInstallerPath(context.req.path);
   if (name === undefined) return context.text('404 page not found\n', 404);
   const { schematicId: id, reference } = name;
   const refusal = reference.startsWith('sha256:')
@@ -252,7 +252,7 @@ function servePxe(state: State, context: Context): Response {
     '#!ipxe',
     '',
     'imgfree',
-    `kernel ${base}/kernel-${arch} ${argumentsOf(wanted, wanted.file).join(' ')}`,
+    `kernel ${base}/kernel-${arch} ${pxeKernelArgs(wanted, wanted.file).join(' ')}`,
     `initrd ${base}/initramfs-${arch}.xz`,
     'boot',
     '',
@@ -261,7 +261,7 @@ function servePxe(state: State, context: Context): Response {
 }
 
 /** Builds the kernel arguments for a PXE boot. `profile` has the form `<platform>-<arch>[-secureboot]`. */
-function argumentsOf({ schematic, talos }: AssetRequest, profile: string): readonly string[] {
+function pxeKernelArgs({ schematic, talos }: AssetRequest, profile: string): readonly string[] {
   const match = /^(.+)-(amd64|arm64)(-secureboot)?$/.exec(profile);
   const { extraKernelArgs = [], meta = [] } = schematic.customization ?? {};
   const extra = [...metaKernelArgs(meta, talos), ...extraKernelArgs];

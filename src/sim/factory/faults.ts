@@ -64,20 +64,20 @@ export async function applyFault(
       await sleep(clock, fault.ms);
       return answer();
     case 'flip':
-      return flipped(await answer(), fault.atByte);
+      return corruptByte(await answer(), fault.atByte);
     case 'reset':
     case 'stall':
-      return cut(await answer(), fault);
+      return truncateResponse(await answer(), fault);
   }
 }
 
-async function flipped(answer: Response, atByte: number): Promise<Response> {
+async function corruptByte(answer: Response, atByte: number): Promise<Response> {
   const content = new Uint8Array(await answer.arrayBuffer());
   content[atByte] = (content[atByte] ?? 0) ^ 1;
   return new Response(content, answer);
 }
 
-async function cut(
+async function truncateResponse(
   answer: Response,
   { kind, afterBytes }: { readonly kind: 'reset' | 'stall'; readonly afterBytes: number },
 ): Promise<Response> {

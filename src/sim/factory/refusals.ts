@@ -24,13 +24,13 @@ export function unknownSchematic(id: string): FactoryRefusal {
 }
 
 /** Returns a 404 refusal if the factory does not offer this Talos version. `talos` must have a leading `v`. */
-export function whyNoVersion(talos: string, { versions }: FactoryOffer): FactoryRefusal | undefined {
-  const isThere = versions === undefined ? isWholeVersion(talos) : versions.includes(talos);
-  return isThere ? undefined : { status: 404, text: `version ${talos.replace(/^v/, '')} is not available` };
+export function versionRefusal(talos: string, { versions }: FactoryOffer): FactoryRefusal | undefined {
+  const isAvailable = versions === undefined ? isFullVersion(talos) : versions.includes(talos);
+  return isAvailable ? undefined : { status: 404, text: `version ${talos.replace(/^v/, '')} is not available` };
 }
 
-export function whyNotBuilt(schematic: Schematic, talos: string, offer: FactoryOffer): FactoryRefusal | undefined {
-  const noVersion = whyNoVersion(talos, offer);
+export function buildRefusal(schematic: Schematic, talos: string, offer: FactoryOffer): FactoryRefusal | undefined {
+  const noVersion = versionRefusal(talos, offer);
   if (noVersion !== undefined) return noVersion;
   const { embeddedMachineConfiguration, systemExtensions } = schematic.customization ?? {};
   if (embeddedMachineConfiguration !== undefined && !isAtLeastMinor(talos, '1.12'))
@@ -51,6 +51,6 @@ function hasExtension(name: string, talos: string, { isPublic }: FactoryOffer): 
   return kind === 'unknown' ? !isPublic || !isCatalogued : kind !== 'unavailable';
 }
 
-function isWholeVersion(talos: string): boolean {
+function isFullVersion(talos: string): boolean {
   return /^v\d+\.\d+\.\d+/.test(talos) && tryParseVersion(talos) !== undefined;
 }

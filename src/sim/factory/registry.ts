@@ -14,7 +14,9 @@ export interface InstallerName {
 }
 
 /** Parses a registry path such as `/v2/metal-installer-secureboot/<id>/manifests/v1.13.9`. Undefined if it is not an installer path. */
-export function installerOf(path: string): (InstallerName & { readonly kind: 'manifests' | 'blobs' }) | undefined {
+export function parseInstallerPath(
+  path: string,
+): (InstallerName & { readonly kind: 'manifests' | 'blobs' }) | undefined {
   const match = /^\/v2\/(?:([a-z0-9-]+?)-)?installer(-secureboot)?\/([0-9a-f]{64})\/(manifests|blobs)\/([^/]+)$/.exec(
     path,
   );
@@ -29,7 +31,7 @@ export function installerOf(path: string): (InstallerName & { readonly kind: 'ma
   };
 }
 
-interface Stored {
+interface StoredBlob {
   readonly bytes: Buffer;
   readonly type: string;
 }
@@ -45,8 +47,8 @@ export interface InstallerRegistry {
 }
 
 export function createInstallerRegistry(): InstallerRegistry {
-  const byDigest = new Map<string, Stored>();
-  const keep = (
+  const byDigest = new Map<string, StoredBlob>();
+  const storeBlob = (
     bytes: Buffer,
     type: string,
   ): { readonly mediaType: string; readonly digest: string; readonly size: number } => {
@@ -54,11 +56,11 @@ export function createInstallerRegistry(): InstallerRegistry {
     byDigest.set(digest, { bytes, type });
     return { mediaType: type, digest, size: bytes.length };
   };
-  const json = (value: unknown, type: string): ReturnType<typeof keep> =>
-    keep(Buffer.from(JSON.stringify(value)), type);
+  const json = (value: unknown, type: string): ReturnType<typeof storeBlob> =>
+    storeBlob(Buffer.from(JSON.stringify(value)), type);
   const build = ({ schematicId, platform, secureboot, reference }: InstallerName): string => {
     const manifests = ['amd64', 'arm64'].map((architecture) => {
-      const layer = keep(
+      const layer = storeBlob(
         Buffer.from(
           JSON.stringify({ installer: { schematicId, platform, secureboot, talos: reference, architecture } }),
         ),

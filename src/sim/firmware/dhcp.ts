@@ -111,12 +111,12 @@ export function chooseBoot(offers: readonly DhcpReply[]): BootChoice | undefined
   const plain = leases.find(({ isPxe }) => !isPxe);
   const proxy = proxies.find(({ control }) => control !== undefined);
   if (plain !== undefined && proxy !== undefined) return { kind: 'file', lease: plain, from: proxy };
-  const half = leases.find(({ isPxe }) => isPxe);
-  if (half !== undefined) return { kind: 'ask', lease: half, from: half };
+  const pxeLease = leases.find(({ isPxe }) => isPxe);
+  if (pxeLease !== undefined) return { kind: 'ask', lease: pxeLease, from: pxeLease };
   const [silent] = proxies;
   if (plain !== undefined && silent !== undefined) return { kind: 'ask', lease: plain, from: silent };
-  const named = leases.find(({ file }) => file !== '');
-  return named === undefined ? undefined : { kind: 'file', lease: named, from: named };
+  const leaseWithFile = leases.find(({ file }) => file !== '');
+  return leaseWithFile === undefined ? undefined : { kind: 'file', lease: leaseWithFile, from: leaseWithFile };
 }
 
 function optionsIn(area: Buffer): ReadonlyMap<number, Buffer> {

@@ -50,7 +50,7 @@ type Step =
   | { readonly kind: 'replace'; readonly text: string }
   | IpxeOutcome;
 
-const DEEPEST_CHAIN = 5;
+const MAX_CHAIN_DEPTH = 5;
 
 export async function runIpxe(url: string, machine: IpxeMachine): Promise<IpxeOutcome> {
   const run: Run = {
@@ -66,7 +66,7 @@ export async function runIpxe(url: string, machine: IpxeMachine): Promise<IpxeOu
 }
 
 async function runScript(run: Run, first: string, depth: number): Promise<IpxeOutcome> {
-  if (depth > DEEPEST_CHAIN) throw new Error('scripts chain to each other in an endless loop');
+  if (depth > MAX_CHAIN_DEPTH) throw new Error('scripts chain to each other in an endless loop');
   for (let text = first; ;) {
     const outcome = await runLines(run, text, depth);
     if (outcome.kind !== 'replace') return outcome;
@@ -104,7 +104,7 @@ async function runLine(run: Run, line: string, depth: number): Promise<Step> {
   for (let at = 0; at < parts.length; at += 2) {
     const after = parts[at - 1] ?? ';';
     if (after !== ';' && (after === '&&') !== (step.kind === 'ok')) continue;
-    const words = (parts[at]?.match(/\S+/g) ?? []).map((word) => expanded(run, word));
+    const words = (parts[at]?.match(/\S+/g) ?? []).map((word) => expandSettings(run, word));
     step = words.length === 0 ? { kind: 'ok' } : await runCommand(run, words, depth);
     if (step.kind !== 'ok' && step.kind !== 'failed') return step;
   }
@@ -112,7 +112,7 @@ async function runLine(run: Run, line: string, depth: number): Promise<Step> {
 }
 
 /** Expands `${…}` settings in the text. An unknown setting expands to nothing, as in iPXE. */
-function expanded({ settings }: Run, text: string): string {
+function expandSettings({ settings }: Run, text: string): string {
   return text.replaceAll(/\$\{([^}:]+)(?::(\w+))?\}/g, (_whole, name: string, form?: string) => {
     const value = settings[name] ?? '';
     if (form === 'uristring') return encodeURIComponent(value);
@@ -170,11 +170,11 @@ async function runCommand(run: Run, [name = '', ...words]: readonly string[], de
     case 'exit':
       return { kind: 'exit', status: Number(words[0] ?? 0) };
     default:
-      return { kind: runOnSettings(run, name, words) ? 'ok' : 'failed' };
+      return { kind: runSettingsCommand(run, name, words) ? 'ok' : 'failed' };
   }
 }
 
-function runOnSettings({ settings }: Run, name: string, [first = '', second]: readonly string[]): boolean {
+function runSettingsCommand({ settings }: Run, name: string, [first = '', second]: readonly string[]): boolean {
   if (name === 'isset') return first !== '';
   if (name === 'iseq') return first === second;
   if (name === 'inc') settings[first] = String(Number(settings[first] ?? 0) + 1);

@@ -41,7 +41,7 @@ export interface NetworkBootDependencies {
 }
 
 /** EDK2's timeouts for its four DHCP attempts (PxeBcDhcp4.c, as specified by PXE 2.1). */
-const WAITS_MS = [4_000, 8_000, 16_000, 32_000];
+const DHCP_TIMEOUTS_MS = [4_000, 8_000, 16_000, 32_000];
 
 export async function bootFromNetwork(
   deps: NetworkBootDependencies,
@@ -53,7 +53,7 @@ export async function bootFromNetwork(
   const { lease, from } = choice;
   if (from.isLocalBoot) return { kind: 'next', why: 'PXE-E21: Remote boot cancelled.' };
   if (from.file === '') return { kind: 'next', why: 'PXE-E53: No boot filename received.' };
-  const own = ownAddress(deps, lease);
+  const own = sourceAddress(deps, lease);
   const { clock } = deps;
   const server = from.next === '' ? from.server : from.next;
   const content = await fetchTftp({ server, file: from.file, from: own, clock, signal });
@@ -76,7 +76,7 @@ async function runLoadedIpxe(
   // iPXE accepts a file name only together with a server address (dhcp.c, dhcp_has_pxeopts).
   if (!from.file.startsWith('http://') || from.next === '')
     return { kind: 'next', why: `iPXE: nothing to boot from (${from.file || 'no file'})` };
-  const own = ownAddress(deps, lease);
+  const own = sourceAddress(deps, lease);
   const { mac, uuid, serial, manufacturer, product } = hardware;
   const outcome = await runIpxe(from.file, {
     settings: { 'netX/mac': mac, 'net0/mac': mac, uuid, serial, manufacturer, product },
@@ -110,18 +110,18 @@ async function requestDhcp(
   // Retries resend the same packet (Dhcp4Io.c), so a late reply to an earlier attempt still counts.
   const xid = deps.nextXid();
   const message = encodeDhcpRequest({ ...hardware, xid, isIpxe });
-  for (const ms of WAITS_MS) {
-    const offers = await replies(deps, { xid, message, type: 2, ms }, signal);
+  for (const ms of DHCP_TIMEOUTS_MS) {
+    const offers = await collectReplies(deps, { xid, message, type: 2, ms }, signal);
     const choice = chooseBoot(offers);
     if (choice === undefined) continue;
     const { address = '', server } = choice.lease;
     const accepts = { address, server };
     const request = encodeDhcpRequest({ ...hardware, xid, isIpxe, accepts });
-    const acks = await replies(deps, { xid, message: request, type: 5, ms }, signal);
+    const acks = await collectReplies(deps, { xid, message: request, type: 5, ms }, signal);
     if (acks.length === 0) continue;
     if (choice.kind === 'file') return choice;
     const to = choice.from.next === '' ? choice.from.server : choice.from.next;
-    const [named] = await replies(deps, { xid, message: request, type: 5, ms, to }, signal);
+    const [named] = await collectReplies(deps, { xid, message: request, type: 5, ms, to }, signal);
     return named === undefined ? undefined : { kind: 'file', lease: choice.lease, from: named };
   }
   return undefined;
@@ -138,7 +138,7 @@ interface Exchange {
 }
 
 /** Sends a DHCP message and collects the replies. Returns as soon as there are enough to continue. */
-async function replies(
+async function collectReplies(
   { port, clock }: NetworkBootDependencies,
   { xid, message, type, ms, to }: Exchange,
   signal: AbortSignal,
@@ -160,7 +160,7 @@ async function replies(
   }
 }
 
-function ownAddress({ address }: NetworkBootDependencies, lease: DhcpReply): string {
+function sourceAddress({ address }: NetworkBootDependencies, lease: DhcpReply): string {
   const own = Object.values(networkInterfaces()).flatMap((list = []) => list.map((one) => one.address));
   return lease.address !== undefined && own.includes(lease.address) ? lease.address : address;
 }
@@ -168,13 +168,13 @@ function ownAddress({ address }: NetworkBootDependencies, lease: DhcpReply): str
 /** Uses `node:http`, because `fetch` cannot set the source address. */
 function fetchFrom(localAddress: string, url: string, signal: AbortSignal): Promise<Response> {
   return new Promise((resolve, reject) => {
-    const asked = request(url, { localAddress, agent: false, signal }, (answer) => {
+    const httpRequest = request(url, { localAddress, agent: false, signal }, (answer) => {
       const chunks: Buffer[] = [];
       answer.on('data', (chunk: Buffer) => chunks.push(chunk));
       answer.once('error', reject);
       answer.once('end', () => resolve(new Response(Buffer.concat(chunks), { status: answer.statusCode ?? 500 })));
     });
-    asked.once('error', reject);
-    asked.end();
+    httpRequest.once('error', reject);
+    httpRequest.end();
   });
 }

@@ -16,21 +16,21 @@ export interface TftpFetchOptions {
 const BLOCK_BYTES = 1_468;
 const WINDOW = 4;
 /** The defaults for a server that ignores options (RFC 1350). */
-const PLAIN = { blockBytes: 512, window: 1 };
+const DEFAULT_TRANSFER_OPTIONS = { blockBytes: 512, window: 1 };
 /** Idle timeout between packets. The transfer as a whole has no limit. */
 const IDLE_TIMEOUT_MS = 4_000;
 
 /** Rejects with the firmware's error text. */
 export async function fetchTftp(fetchOptions: TftpFetchOptions): Promise<Buffer> {
-  const size = await ask(fetchOptions, ['tsize', '0'], probeSize);
-  const content = await ask(fetchOptions, [], receiveBlocks);
+  const size = await runReadRequest(fetchOptions, ['tsize', '0'], probeSize);
+  const content = await runReadRequest(fetchOptions, [], receiveBlocks);
   if (content.length === size) return content;
   throw new Error(`PXE-E23: ${fetchOptions.file} has ${content.length} bytes, but the server announced ${size}`);
 }
 
 type PacketHandler<T> = (packet: Buffer, answer: (packet: Buffer) => void) => T | undefined;
 
-async function ask<T>(
+async function runReadRequest<T>(
   { server, port = 69, file, from, clock, signal }: TftpFetchOptions,
   more: readonly string[],
   begin: () => PacketHandler<T>,
@@ -38,11 +38,11 @@ async function ask<T>(
   const socket = createSocket('udp4');
   const ending = new AbortController();
   try {
-    await bound(socket, from);
+    await bindSocket(socket, from);
     const request = [file, 'octet', ...more, 'blksize', String(BLOCK_BYTES), 'windowsize', String(WINDOW)];
     const take = begin();
     let packets = 0;
-    const silence = async (): Promise<never> => {
+    const rejectWhenIdle = async (): Promise<never> => {
       for (let before = -1; before !== packets;) {
         before = packets;
         await sleep(clock, IDLE_TIMEOUT_MS, AbortSignal.any([signal, ending.signal]));
@@ -61,7 +61,7 @@ async function ask<T>(
         });
         socket.send(Buffer.concat([Buffer.of(0, 1), Buffer.from(`${request.join('\0')}\0`)]), port, server);
       }),
-      silence(),
+      rejectWhenIdle(),
     ]);
   } finally {
     ending.abort();
@@ -70,7 +70,7 @@ async function ask<T>(
   }
 }
 
-async function bound(socket: Socket, address: string): Promise<void> {
+async function bindSocket(socket: Socket, address: string): Promise<void> {
   const listening = once(socket, 'listening');
   socket.bind(0, address);
   await listening;
@@ -86,14 +86,14 @@ function probeSize(): PacketHandler<number> {
 
 function receiveBlocks(): PacketHandler<Buffer> {
   const blocks: Buffer[] = [];
-  let { blockBytes, window } = PLAIN;
+  let { blockBytes, window } = DEFAULT_TRANSFER_OPTIONS;
   return (packet, answer) => {
     const opcode = packet.readUInt16BE(0);
     const acknowledge = (): void => answer(Buffer.of(0, 4, (blocks.length >> 8) & 255, blocks.length & 255));
     if (opcode === 6) {
       // Options that the server leaves out of its answer do not apply.
-      blockBytes = Number(optionIn(packet, 'blksize') ?? PLAIN.blockBytes);
-      window = Number(optionIn(packet, 'windowsize') ?? PLAIN.window);
+      blockBytes = Number(optionIn(packet, 'blksize') ?? DEFAULT_TRANSFER_OPTIONS.blockBytes);
+      window = Number(optionIn(packet, 'windowsize') ?? DEFAULT_TRANSFER_OPTIONS.window);
       acknowledge();
     }
     if (opcode !== 3 || packet.readUInt16BE(2) !== ((blocks.length + 1) & 0xff_ff)) return undefined;

@@ -21,12 +21,12 @@ export function acquireConfig(turn: Turn): void {
 /** Looks for a config in the kernel arguments. Called if STATE is empty. */
 export function loadConfigFromCommandLine(turn: Turn): void {
   if (loadInlineConfig(turn, 'talos.config.early')) return;
-  if (downloadAddress(turn) === undefined) afterPlatform(turn);
+  if (configDownloadUrl(turn) === undefined) loadInlineConfigOrWait(turn);
   else updateRun(turn, { isFetchingConfig: true });
 }
 
 /** The URL in `talos.config`. Only the metal platform downloads it. */
-function downloadAddress(turn: Turn): string | undefined {
+function configDownloadUrl(turn: Turn): string | undefined {
   const value = argumentOf(commandLineOf(turn), 'talos.config');
   return machineOf(turn).definition.platform !== 'metal' || value === 'none' || value === 'metal-iso'
     ? undefined
@@ -42,7 +42,7 @@ export function loadDownloadedConfig(turn: Turn, text: string, validator: Config
     return verdict.message;
   }
   updateRun(turn, { isFetchingConfig: false });
-  if (!loadConfigText(turn, text)) afterPlatform(turn);
+  if (!loadConfigText(turn, text)) loadInlineConfigOrWait(turn);
   return undefined;
 }
 
@@ -60,7 +60,7 @@ export function argumentsOf(commandLine: readonly string[], key: string): readon
   return commandLine.flatMap((argument) => (argument.startsWith(`${key}=`) ? [argument.slice(key.length + 1)] : []));
 }
 
-function afterPlatform(turn: Turn): void {
+function loadInlineConfigOrWait(turn: Turn): void {
   if (!loadInlineConfig(turn, 'talos.config.inline')) waitForMaintenance(turn);
 }
 

@@ -175,9 +175,9 @@ interface ApplyContext {
 }
 
 function refusalFor(verdict: Verdict, run: Run, { isMaintenance, text }: ApplyContext): Refusal | undefined {
-  const isSmallServer = isMaintenance && !maintenanceIsFullApi(run.version);
+  const isLegacyMaintenanceServer = isMaintenance && !maintenanceIsFullApi(run.version);
   if (verdict.kind === 'unreadable') {
-    return isSmallServer && !maintenanceParseErrorIsInvalidArgument(run.version)
+    return isLegacyMaintenanceServer && !maintenanceParseErrorIsInvalidArgument(run.version)
       ? refuse('Unknown', `failed to parse config: ${verdict.message}`)
       : refuse('InvalidArgument', verdict.message);
   }
@@ -190,7 +190,7 @@ function refusalFor(verdict: Verdict, run: Run, { isMaintenance, text }: ApplyCo
   if (verdict.kind === 'invalid')
     return refuse(
       'InvalidArgument',
-      isSmallServer ? `configuration validation failed: ${verdict.message}` : verdict.message,
+      isLegacyMaintenanceServer ? `configuration validation failed: ${verdict.message}` : verdict.message,
     );
   return undefined;
 }

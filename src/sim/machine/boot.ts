@@ -9,7 +9,7 @@ import type { ConfigFacts } from './config.ts';
 import { extensionServices } from './extension-services.ts';
 import { networkOf } from './network.ts';
 import { startInstall, startStagedUpgrade } from './install.ts';
-import { ETCD_WAITS, setHealth, setService } from './services.ts';
+import { ETCD_WAITING_MESSAGE, setHealth, setService } from './services.ts';
 import { refreshStatus, setStage } from './status.ts';
 import { physicalNetworkFor } from './surroundings.ts';
 import { emit, machineNow, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
@@ -144,7 +144,7 @@ function startServices(turn: Turn, facts: ConfigFacts): void {
       ? []
       : ([
           ['trustd', 'Waiting for service "containerd" to be "up", time sync, network'],
-          ['etcd', ETCD_WAITS],
+          ['etcd', ETCD_WAITING_MESSAGE],
         ] as const)),
   ];
   for (const [id, message] of waits) {

@@ -33,9 +33,9 @@ export const BLANK: DiskContent = { format: '', partitions: [] };
 
 export const MIB = 2 ** 20;
 /** The space before the first partition: the GPT plus alignment padding. */
-const HEAD = MIB;
+const GPT_HEAD_BYTES = MIB;
 /** The backup GPT at the end of the disk: 33 sectors. */
-const TAIL = 33 * 512;
+const BACKUP_GPT_BYTES = 33 * 512;
 
 export const LINUX_FILESYSTEM = '0fc63daf-8483-4772-8e79-3d69d8477de4';
 export const EFI_SYSTEM = 'c12a7328-f81f-11d2-ba4b-00a0c93ec93b';
@@ -47,9 +47,9 @@ export interface Range {
 
 /** Free ranges in whole mebibytes, ordered by offset. */
 function freeRanges(diskSizeBytes: number, content: DiskContent): readonly Range[] {
-  const end = alignDown(diskSizeBytes - TAIL);
+  const end = alignDown(diskSizeBytes - BACKUP_GPT_BYTES);
   const ranges: Range[] = [];
-  let at = HEAD;
+  let at = GPT_HEAD_BYTES;
   for (const partition of content.partitions.toSorted((left, right) => left.offset - right.offset)) {
     if (partition.offset > at) ranges.push({ offset: at, size: alignDown(partition.offset) - at });
     at = Math.max(at, alignUp(partition.offset + partition.size));

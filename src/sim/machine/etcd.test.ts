@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { makeCluster, makeConfig, makeMachine, type TestCluster } from '../../../test/contract/sim-support.ts';
-import { whyNoLearner, whyNotRemoved, type EtcdCluster, type EtcdMember } from '../cluster/etcd.ts';
+import { addLearnerError, memberRemovalError, type EtcdCluster, type EtcdMember } from '../cluster/etcd.ts';
 import type { Latencies } from '../latencies.ts';
 import { createSimulation, type Simulation } from '../simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../virtual-clock.ts';
@@ -134,7 +134,7 @@ describe("etcd's checks on membership changes", () => {
       undefined,
     ],
   ])('removal: %s', (_, members, why) => {
-    const told = whyNotRemoved(members, '1');
+    const told = memberRemovalError(members, '1');
 
     if (why === undefined) expect(told).toBeUndefined();
     else expect(told).toContain(why);
@@ -145,7 +145,7 @@ describe("etcd's checks on membership changes", () => {
     ['a voter down', etcd(member(1), member(2), member(3, down)), 'unhealthy cluster'],
     ['another learner', etcd(member(1), member(2, { isLearner: true })), 'too many learner members'],
   ])('a new learner: %s', (_, members, why) => {
-    const told = whyNoLearner(members);
+    const told = addLearnerError(members);
 
     if (why === undefined) expect(told).toBeUndefined();
     else expect(told).toContain(why);

@@ -6,20 +6,20 @@ import {
   addLearner,
   bootstrapEtcd,
   hasQuorum,
-  isServed,
+  canServeRequests,
   memberOf,
   NO_ETCD,
   removeMember,
   updateMember,
-  whyNoLearner,
-  whyNotRemoved,
+  addLearnerError,
+  memberRemovalError,
   type EtcdMember,
 } from '../cluster/etcd.ts';
 import { NO_KUBERNETES, updateNode, withoutObjects, type KubernetesCluster } from '../cluster/kubernetes.ts';
 import { defaultEtcdImage, learnerPromotionMs, workerRefusesBootstrapAsUnimplemented } from '../versions.ts';
 import { advertisedIp, listenSubnetsOf, peerUrlOf } from './follow-place.ts';
 import { refuse, type Refusal } from './refusal.ts';
-import { ETCD_WAITS, isHealthy, setHealth, setService } from './services.ts';
+import { ETCD_WAITING_MESSAGE, isHealthy, setHealth, setService } from './services.ts';
 import { nodeNameOf, setStage, refreshStatus } from './status.ts';
 import {
   clusterOf,
@@ -68,12 +68,12 @@ export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { re
   if (run.etcdDirectory) return refuse('AlreadyExists', 'etcd data directory is not empty');
   // Bootstrap first stops the service, which cancels a running pull and discards its progress.
   if (hasJob(turn, 'etcd-pull') && !hasImage(turn, etcdImageOf(turn)))
-    setService(turn, 'etcd', 'Failed', `${PULL_FAILED} ${imageText(turn)}: context canceled`);
+    setService(turn, 'etcd', 'Failed', `${PULL_FAILED} ${quotedEtcdImage(turn)}: context canceled`);
   else setService(turn, 'etcd', 'Finished', 'Service finished successfully');
   for (const job of ['etcd-pull', 'etcd-join', 'etcd-start', 'etcd-health', 'etcd-directory']) endJob(turn, job);
   setService(turn, 'etcd', 'Finished', 'Bootstrap requested');
   setService(turn, 'etcd', 'Starting', 'Starting service');
-  setService(turn, 'etcd', 'Waiting', ETCD_WAITS);
+  setService(turn, 'etcd', 'Waiting', ETCD_WAITING_MESSAGE);
   const { recoversEtcd: _, ...rest } = runOf(turn);
   const recovery = request.recoverEtcd
     ? { recoversEtcd: { skipsHashCheck: request.skipsHashCheck === true } }
@@ -90,7 +90,7 @@ export function etcdImageOf(turn: Turn): string {
   return config?.facts.images.etcd ?? defaultEtcdImage(version);
 }
 
-function imageText(turn: Turn): string {
+function quotedEtcdImage(turn: Turn): string {
   return JSON.stringify(etcdImageOf(turn));
 }
 
@@ -117,7 +117,7 @@ export function isEtcdImagePulled(turn: Turn): boolean {
 }
 
 /** Starts etcd for a bootstrap. It creates its data directory, then answers, then becomes healthy. */
-function launch(turn: Turn): void {
+function startEtcdForBootstrap(turn: Turn): void {
   const why = restore(turn);
   if (why !== undefined) {
     setService(turn, 'etcd', 'Failed', `Failed to run pre stage: ${why}`);
@@ -147,7 +147,7 @@ function restore(turn: Turn): string | undefined {
 export function etcdImagePulled(turn: Turn): void {
   const run = runOf(turn);
   if (run.isBootstrapping && run.etcd === 'starting') {
-    launch(turn);
+    startEtcdForBootstrap(turn);
     return;
   }
   const data = machineOf(turn).installation?.etcd;
@@ -185,12 +185,12 @@ export function etcdStarted(turn: Turn): void {
     updateCluster(turn, {
       ...cluster,
       etcd: updateMember(cluster.etcd, known.id, {
-        ...describe(turn, known.isLearner),
+        ...newEtcdMember(turn, known.isLearner),
         id: known.id,
         since: known.since,
       }),
     });
-    keepData(turn, cluster.id, known.id);
+    persistMembership(turn, cluster.id, known.id);
   }
   updateRun(turn, { etcd: 'running', etcdDirectory: true });
   setService(turn, 'etcd', 'Preparing', 'Creating service runner');
@@ -202,7 +202,7 @@ export function etcdStarted(turn: Turn): void {
 /** Bootstraps etcd. Talos does not check for an existing cluster, so this may create a second one with its own Kubernetes. */
 function beginCluster(turn: Turn, around: ClusterState): void {
   const { restored } = runOf(turn);
-  const member = describe(turn, false);
+  const member = newEtcdMember(turn, false);
   const isTaken = Object.entries(turn.world.machines).some(
     ([name, { installation }]) =>
       name !== turn.name &&
@@ -229,7 +229,7 @@ function beginCluster(turn: Turn, around: ClusterState): void {
       ? empty
       : { ...withKubeletsDown(restored, turn.now), apiServers: empty.apiServers, vips: empty.vips };
   updateCluster(turn, { ...before, etcd: bootstrapEtcd(before.etcd, member), kubernetes });
-  keepData(turn, before.id, member.id);
+  persistMembership(turn, before.id, member.id);
 }
 
 /** A restored Node keeps its status from the snapshot until its kubelet reports or the grace period ends. */
@@ -245,7 +245,7 @@ export function checkEtcd(turn: Turn): void {
   if (cluster === undefined || member === undefined || runOf(turn).etcd !== 'running') return;
   const message = member.isLearner
     ? 'etcdserver: rpc not supported for learner'
-    : isServed(cluster.etcd, turn.name)
+    : canServeRequests(cluster.etcd, turn.name)
       ? undefined
       : 'context deadline exceeded';
   setHealth(turn, 'etcd', message === undefined ? { healthy: true } : { healthy: false, message });
@@ -258,18 +258,18 @@ export function joinEtcd(turn: Turn): void {
   if (cluster === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'waiting') return;
   // Talos first removes a stale member with the same name. After a rename the old member stays, and etcd refuses a second one at its address.
   const stale = cluster.etcd.members.find(({ name }) => name === nodeNameOf(turn));
-  const isStuck = stale !== undefined && whyNotRemoved(cluster.etcd, stale.id) !== undefined;
+  const isStuck = stale !== undefined && memberRemovalError(cluster.etcd, stale.id) !== undefined;
   const others = stale === undefined || isStuck ? cluster.etcd : removeMember(cluster.etcd, stale.id);
   const peerUrl = peerUrlOf(turn);
-  if (isStuck || peerUrl === undefined || whyNoLearner(others, peerUrl) !== undefined) {
+  if (isStuck || peerUrl === undefined || addLearnerError(others, peerUrl) !== undefined) {
     if (others !== cluster.etcd) updateCluster(turn, { ...cluster, etcd: others });
     startJob(turn, 'etcd-join', JOIN_PERIOD_MS);
     return;
   }
-  const member = { ...describe(turn, true), name: '', clientUrl: '', isUp: false };
+  const member = { ...newEtcdMember(turn, true), name: '', clientUrl: '', isUp: false };
   updateCluster(turn, { ...cluster, etcd: addLearner(others, member) });
   updateRun(turn, { etcd: 'starting' });
-  keepData(turn, cluster.id, member.id);
+  persistMembership(turn, cluster.id, member.id);
   startJob(turn, 'etcd-start', 300);
   // Promotion is requested by the process that joined, so a learner that reboots is never promoted.
   startJob(turn, 'etcd-promote', Math.max(0, learnerPromotionMs(runOf(turn).version) - turn.latencies.etcdJoin));
@@ -286,10 +286,10 @@ export function promoteLearner(turn: Turn): void {
 }
 
 /** etcd's error text if it would refuse to remove this machine's member. Undefined if removal is allowed or there is no member. */
-export function whyMayNotLeave(turn: Turn): string | undefined {
+export function etcdLeaveError(turn: Turn): string | undefined {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
-  return cluster === undefined || member === undefined ? undefined : whyNotRemoved(cluster.etcd, member.id);
+  return cluster === undefined || member === undefined ? undefined : memberRemovalError(cluster.etcd, member.id);
 }
 
 /** Removes this machine's member and its data. */
@@ -336,7 +336,7 @@ export function completeBoot(turn: Turn): void {
   setStage(turn, 'running');
 }
 
-function describe(turn: Turn, isLearner: boolean): EtcdMember {
+function newEtcdMember(turn: Turn, isLearner: boolean): EtcdMember {
   const ip = advertisedIp(turn) ?? '127.0.0.1';
   const host = ip.includes(':') ? `[${ip}]` : ip;
   return {
@@ -356,7 +356,7 @@ function runsNewerEtcd(turn: Turn): boolean {
   return /:v?3\.7\./.test(etcdImageOf(turn));
 }
 
-function keepData(turn: Turn, cluster: string, memberId: string): void {
+function persistMembership(turn: Turn, cluster: string, memberId: string): void {
   const { installation } = machineOf(turn);
   if (installation !== undefined)
     updateMachine(turn, { installation: { ...installation, etcd: { cluster, memberId } } });

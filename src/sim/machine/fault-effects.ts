@@ -21,10 +21,10 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       return restartMachine(turn, false);
     case 'wrong-certificate':
       updateMachine(turn, { hasWrongCertificate: true });
-      return bumpApi(turn);
+      return bumpApiGeneration(turn);
     case 'clock-skew':
       updateMachine(turn, { clockSkewMs: fault.ms });
-      return bumpApi(turn);
+      return bumpApiGeneration(turn);
     case 'keys-unavailable':
       return updateMachine(turn, { areKeysUnavailable: true });
     case 'config-ignored':
@@ -50,7 +50,7 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
     case 'boot-fails':
       return updateMachine(turn, { bootError: { talos: fault.talos, message: fault.message } });
     case 'boot-entry':
-      return bootEntry(turn, fault.entry);
+      return runResetBootEntry(turn, fault.entry);
     case 'recreate':
       recreateContainer(turn, fault);
       powerOff(turn);
@@ -90,11 +90,11 @@ function heal(turn: Turn): void {
     ignoresConfig: false,
     imageLoad: undefined,
   });
-  bumpApi(turn);
+  bumpApiGeneration(turn);
 }
 
 /** Runs a reset entry of the boot menu: the installed system boots, wipes, and reboots (imager.go). */
-function bootEntry(turn: Turn, entry: 'reset' | 'reset-maintenance'): void {
+function runResetBootEntry(turn: Turn, entry: 'reset' | 'reset-maintenance'): void {
   if (entry === 'reset') wipeSystemDisk(turn);
   else wipePartitions(turn, ['EPHEMERAL', 'STATE'], dropsWipedPartitions(installedVersion(turn)));
   restartMachine(turn, false);
@@ -110,10 +110,10 @@ function changeAddress(turn: Turn, ip: string): void {
   const { leases } = machineOf(turn);
   const index = leases.findIndex((lease) => lease.kind === 'dhcp');
   updateMachine(turn, { leases: leases.map((lease, position) => (position === index ? { ...lease, ip } : lease)) });
-  bumpApi(turn);
+  bumpApiGeneration(turn);
 }
 
-function bumpApi(turn: Turn): void {
+function bumpApiGeneration(turn: Turn): void {
   const { run } = machineOf(turn);
   if (run !== undefined) updateRun(turn, { apiGeneration: run.apiGeneration + 1 });
 }

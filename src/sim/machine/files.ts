@@ -11,12 +11,12 @@ import { visibleFiles } from './written-files.ts';
 import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 
 /** Cached, since one request reads the file list several times. */
-const known = new WeakMap<RunningView, ReadonlyMap<string, string>>();
+const filesCache = new WeakMap<RunningView, ReadonlyMap<string, string>>();
 
 /** The machine's file contents by path. Device nodes appear as empty files. */
 export function filesOf(view: RunningView): ReadonlyMap<string, string> {
-  const files = known.get(view) ?? readFiles(view);
-  known.set(view, files);
+  const files = filesCache.get(view) ?? readFiles(view);
+  filesCache.set(view, files);
   return files;
 }
 
@@ -24,7 +24,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
   const { run } = view;
   return new Map([
     ['/proc/sys/kernel/random/boot_id', `${kernelBootId(view.machine, run)}\n`],
-    ['/proc/net/arp', neighbours(view)],
+    ['/proc/net/arp', arpTable(view)],
     // The simulator has no packets, so no connection is stuck and no checksum is wrong.
     ['/proc/net/tcp', 'sl local_address rem_address st tx_queue rx_queue tr tm->when retrnsmt\n'],
     ['/proc/net/snmp', 'Tcp: InErrs InCsumErrors\nTcp: 0 0\n'],
@@ -53,7 +53,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
 }
 
 /** The ARP table, which lists only gateways. An unreachable gateway has no flags. */
-function neighbours({ network, machine: { surroundings } }: RunningView): string {
+function arpTable({ network, machine: { surroundings } }: RunningView): string {
   const rows = network.gateways.map(({ gateway, link }) =>
     surroundings === undefined || surroundings.gateways.length === 0 || surroundings.gateways.includes(gateway)
       ? `${gateway} 0x1 0x2 02:00:00:00:00:01 * ${link}\n`

@@ -13,7 +13,7 @@ import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, 
 import type { KubernetesSecrets } from './config-secrets.ts';
 
 /** The delay before controllers react to a config change. */
-const FOLLOW_MS = 500;
+const CONTROLLER_DELAY_MS = 500;
 
 /** A service or static pod that restarts when its config changes. Extension services are keyed by id. Times use the machine's clock. */
 export interface TrackedComponent {
@@ -45,7 +45,7 @@ export function reconcileComponentConfigs(turn: Turn): void {
       if (runOf(turn).following[componentId]?.started === undefined) recordStart(turn, componentId);
   const outdated = outdatedComponents(turn);
   if (outdated.some((componentId) => !isPod(componentId)) && !hasJob(turn, 'follow-config'))
-    startJob(turn, 'follow-config', FOLLOW_MS);
+    startJob(turn, 'follow-config', CONTROLLER_DELAY_MS);
   if (outdated.some(isPod) && !hasJob(turn, 'follow-pods')) startJob(turn, 'follow-pods', turn.latencies.podSync);
 }
 
@@ -155,11 +155,11 @@ function restartPod(turn: Turn, pod: string): void {
 }
 
 /** Cached per config, since the versions are needed after every state change. */
-const known = new WeakMap<ConfigFacts, Readonly<Record<string, string>>>();
+const versionsCache = new WeakMap<ConfigFacts, Readonly<Record<string, string>>>();
 
 function desiredVersions(facts: ConfigFacts): Readonly<Record<string, string>> {
-  const wanted = known.get(facts) ?? versionsIn(facts);
-  known.set(facts, wanted);
+  const wanted = versionsCache.get(facts) ?? versionsIn(facts);
+  versionsCache.set(facts, wanted);
   return wanted;
 }
 

@@ -2,7 +2,7 @@
  * The effects of changing a running machine's address or hostname. The kubelet restarts (`--node-ip`, `--hostname-override`), and static pods
  * restart for each new name in their certificates. etcd announces its new peer address, but keeps its name until it restarts.
  */
-import { isServed, memberOf, updateMember } from '../cluster/etcd.ts';
+import { canServeRequests, memberOf, updateMember } from '../cluster/etcd.ts';
 import { sharedAddressOf } from '../cluster/kube-vip.ts';
 import { parseIp, passesSubnetFilter } from '../../spec/ip.ts';
 import type { ConfigFacts } from './config.ts';
@@ -39,12 +39,12 @@ export function ownAddresses(turn: Turn): readonly string[] {
   const kubernetes = clusterOf(turn)?.kubernetes;
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const subnets = nodeSubnetsOf(facts);
-  const all = inOrder(shared === undefined ? own : [...own, shared]);
+  const all = sortAddresses(shared === undefined ? own : [...own, shared]);
   const valid = all.filter((ip) => subnets.length === 0 || passesSubnetFilter(ip, subnets));
-  return valid.length === 0 ? inOrder(own) : valid;
+  return valid.length === 0 ? sortAddresses(own) : valid;
 }
 
-function inOrder(addresses: readonly string[]): readonly string[] {
+function sortAddresses(addresses: readonly string[]): readonly string[] {
   return addresses.toSorted((one, other) => compareBytes(bytesOf(one), bytesOf(other)));
 }
 
@@ -78,7 +78,7 @@ export function reconcilePeerUrl(turn: Turn): void {
   if (cluster === undefined || member === undefined || url === undefined || member.peerUrl === url) return;
   if (runOf(turn).etcd !== 'running' || member.isLearner || !isHealthy(turn, 'etcd')) return;
   const isTaken = cluster.etcd.members.some(({ peerUrl }) => peerUrl === url);
-  if (!isServed(cluster.etcd, turn.name) || isTaken) return;
+  if (!canServeRequests(cluster.etcd, turn.name) || isTaken) return;
   updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { peerUrl: url }) });
 }
 
@@ -95,7 +95,7 @@ export function advertisedIp(turn: Turn): string | undefined {
   const own = addresses.flatMap(({ ip, source }) => (source === 'vip' ? [] : [ip]));
   const kubernetes = clusterOf(turn)?.kubernetes;
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
-  const all = inOrder(shared === undefined ? own : [...own, shared]);
+  const all = sortAddresses(shared === undefined ? own : [...own, shared]);
   return all.find((ip) => subnets.length === 0 || passesSubnetFilter(ip, subnets));
 }
 

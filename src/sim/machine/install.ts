@@ -66,7 +66,7 @@ export function startStagedUpgrade(turn: Turn): boolean {
   beginInstallPhase(turn, { upgrade: { image, reference, stage: true } });
   logLine(turn, `performing staged upgrade via "${reference}"`);
   const { imagePull, upgrade } = turn.latencies;
-  const error = whyNoImage(turn, { image: reference }) ?? whyUpgradeFails(turn, image);
+  const error = missingImageError(turn, { image: reference }) ?? whyUpgradeFails(turn, image);
   startJob(turn, error === undefined ? 'install' : 'install-failed', imagePull + upgrade);
   return true;
 }
@@ -113,7 +113,7 @@ function runInstaller(turn: Turn, desired: DesiredInstall, disk: string): void {
     pull: { image: desired.image ?? 'installer', since: turn.now },
   });
   const { installerPull, install } = turn.latencies;
-  if (whyNoImage(turn, desired) !== undefined) startJob(turn, 'install-failed', NOT_FOUND_MS);
+  if (missingImageError(turn, desired) !== undefined) startJob(turn, 'install-failed', MISSING_IMAGE_RETRY_MS);
   else if (machineOf(turn).installError === undefined) startJob(turn, 'install', installerPull + install);
   else startJob(turn, 'install-failed', installerPull);
 }
@@ -122,10 +122,10 @@ function runInstaller(turn: Turn, desired: DesiredInstall, disk: string): void {
  * How long Talos retries pulling a missing image: six attempts, with 0, 5, 15, 35 and 75 s between them (internal/pkg/containers/image,
  * go-retry).
  */
-const NOT_FOUND_MS = 130_000;
+const MISSING_IMAGE_RETRY_MS = 130_000;
 
 /** containerd's error text if the image is missing (recordings 07: ImagePull of an image that does not exist). */
-function whyNoImage(turn: Turn, { image }: Pick<DesiredInstall, 'image'>): string | undefined {
+function missingImageError(turn: Turn, { image }: Pick<DesiredInstall, 'image'>): string | undefined {
   const pulled = image === undefined ? undefined : turn.pull?.(image);
   return pulled?.kind === 'missing' ? pullError(image ?? '', pulled.why) : undefined;
 }
@@ -140,7 +140,7 @@ export function installerFailed(turn: Turn): void {
   if (desired !== undefined && isUnattended(turn, desired)) startJob(turn, 'install-again', CONTROLLER_RESTART_MS);
   else {
     const staged = runOf(turn).sequence?.options.upgrade?.reference;
-    const noImage = whyNoImage(turn, staged === undefined ? (desired ?? {}) : { image: staged });
+    const noImage = missingImageError(turn, staged === undefined ? (desired ?? {}) : { image: staged });
     failInstall(turn, noImage ?? machineOf(turn).installError ?? 'task "upgrade" failed: exit code 1');
   }
 }

@@ -1,5 +1,5 @@
 /** The action that runs when each of a machine's jobs completes. */
-import { claimShared } from '../cluster/kube-vip.ts';
+import { claimSharedAddress } from '../cluster/kube-vip.ts';
 import { withoutKubelet } from '../cluster/kubernetes.ts';
 import { setHealth, setService } from './services.ts';
 import { loadConfigFromCommandLine } from './acquire.ts';
@@ -29,7 +29,7 @@ import { finishInstaller } from './lifecycle-installer.ts';
 import {
   apiServerReady,
   claimVip,
-  keepImage,
+  storePulledImage,
   nodeNetworkReady,
   nodeRegistered,
   staticPodStarted,
@@ -87,7 +87,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     setHealth(turn, 'cri', { healthy: true });
   },
   'kubelet-pull': (turn) => {
-    keepImage(turn, runOf(turn).config?.facts.images.kubelet ?? 'kubelet');
+    storePulledImage(turn, runOf(turn).config?.facts.images.kubelet ?? 'kubelet');
     setService(turn, 'kubelet', 'Running', 'Started task kubelet (PID 201) for container kubelet');
     updateRun(turn, { kubelet: 'running' });
     recordStart(turn, 'kubelet');
@@ -115,7 +115,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   },
   'etcd-pull': (turn) => {
     if (!isEtcdImagePulled(turn)) return;
-    keepImage(turn, etcdImageOf(turn));
+    storePulledImage(turn, etcdImageOf(turn));
     etcdImagePulled(turn);
   },
   'etcd-directory': etcdDirectoryCreated,
@@ -127,7 +127,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   'kube-controller-manager': (turn) => staticPodStarted(turn, 'kube-controller-manager'),
   'kube-scheduler': (turn) => staticPodStarted(turn, 'kube-scheduler'),
   'vip-claim': claimVip,
-  'kube-vip': claimShared,
+  'kube-vip': claimSharedAddress,
   'node-register': nodeRegistered,
   cni: nodeNetworkReady,
 };

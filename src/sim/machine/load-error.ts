@@ -16,7 +16,7 @@ export interface DocumentWithLine {
   readonly tree: Tree;
   readonly line: number;
   /** True if the document is a scalar or a list instead of a map. */
-  readonly isOther: boolean;
+  readonly isNotMap: boolean;
 }
 
 /** Parses a config into documents with their line numbers. Throws the YAML library's error if the text is invalid. */
@@ -24,19 +24,19 @@ export function readDocumentsWithLines(text: string): readonly DocumentWithLine[
   return readDocuments(text)
     .filter(({ value }) => value !== null)
     .map(({ value, line }) =>
-      isRecord(value) ? { tree: value, line, isOther: false } : { tree: {}, line, isOther: true },
+      isRecord(value) ? { tree: value, line, isNotMap: false } : { tree: {}, line, isNotMap: true },
     );
 }
 
 export function findLoadError(documents: readonly DocumentWithLine[], version: TalosVersion): string | undefined {
   if (documents.length === 0) return 'config not found';
-  const other = documents.find((document) => document.isOther);
+  const other = documents.find((document) => document.isNotMap);
   if (other !== undefined)
     return hasNetworkDocuments(version)
       ? `expected a YAML document at line ${other.line}`
       : 'recovered: expected a mapping node';
   const problem = documents.find((document) => documentError(document.tree, version) !== undefined);
-  if (problem !== undefined) return named(problem, documentError(problem.tree, version) ?? '', version);
+  if (problem !== undefined) return withDocumentPrefix(problem, documentError(problem.tree, version) ?? '', version);
   return duplicateError(documents, version);
 }
 
@@ -52,21 +52,21 @@ export function loadErrorText(text: string, finding: ConfigFinding, version: Tal
   if (found === undefined) return finding.message;
   const value = finding.path.reduce<unknown>((inner, key) => at(inner, String(key)), found.tree);
   const nested = finding.path.reduceRight<unknown>((inner, key) => ({ [String(key)]: inner }), value);
-  return named(found, unknownKeys(nested), version);
+  return withDocumentPrefix(found, unknownKeys(nested), version);
 }
 
 function unknownKeys(nested: unknown): string {
   return `unknown keys found during decoding:\n${stringify(nested, { indent: 4, lineWidth: 0 })}`;
 }
 
-function named({ tree, line }: DocumentWithLine, message: string, version: TalosVersion): string {
+function withDocumentPrefix({ tree, line }: DocumentWithLine, message: string, version: TalosVersion): string {
   return hasNetworkDocuments(version)
-    ? `error decoding document ${identity(tree)} (line ${line}): ${message}`
+    ? `error decoding document ${documentId(tree)} (line ${line}): ${message}`
     : message;
 }
 
 /** Identifies a document as `apiVersion/kind/name`. The legacy document has no kind, and counts as kind v1alpha1. */
-function identity(tree: Tree): string {
+function documentId(tree: Tree): string {
   const kind = textAt(tree, 'kind');
   return kind === undefined
     ? '/v1alpha1/'
@@ -93,7 +93,7 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
 function duplicateError(documents: readonly DocumentWithLine[], version: TalosVersion): string | undefined {
   const seen = new Set<string>();
   for (const { tree, line } of documents) {
-    const id = identity(tree);
+    const id = documentId(tree);
     if (seen.has(id))
       return `duplicate document ${id} is not allowed${hasNetworkDocuments(version) ? ` (line ${line})` : ''}`;
     seen.add(id);

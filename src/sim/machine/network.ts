@@ -232,7 +232,7 @@ function hasWayOut(
   );
 }
 
-interface Collected {
+interface AddressAccumulator {
   readonly addresses: EffectiveAddress[];
   readonly gateways: DefaultRoute[];
   readonly isFirst: boolean;
@@ -255,7 +255,12 @@ function addStatic(
   }
 }
 
-function addInitial(link: LinkDefinition, leases: readonly InitialAddress[], runsDhcp: boolean, into: Collected): void {
+function addInitial(
+  link: LinkDefinition,
+  leases: readonly InitialAddress[],
+  runsDhcp: boolean,
+  into: AddressAccumulator,
+): void {
   for (const lease of leases) {
     const isHere = lease.link === undefined ? into.isFirst : lease.link === link.name;
     if (!isHere || (lease.kind === 'dhcp' && !runsDhcp)) continue;

@@ -194,7 +194,7 @@ function boot(turn: Turn, choice: BootChoice): void {
   // The API never starts if Talos halts or the command line requests a wipe.
   if (argumentOf(choice.commandLine ?? [], 'talos.experimental.wipe') === 'system')
     startJob(turn, 'wipe-boot', turn.latencies.wipe);
-  else if (!halts(machine, choice)) acquireConfig(turn);
+  else if (!haltsIfInstalled(machine, choice)) acquireConfig(turn);
   refreshStatus(turn);
 }
 
@@ -207,7 +207,7 @@ function loadFallback(turn: Turn): void {
 }
 
 /** With `talos.halt_if_installed`, Talos stops before reading a config if it is installed but booted from another medium. */
-function halts(
+function haltsIfInstalled(
   { installation, definition, missingDisks }: Machine,
   { source, image, commandLine = image.kernelArgs }: BootChoice,
 ): boolean {

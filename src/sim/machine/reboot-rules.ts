@@ -3,7 +3,7 @@ import { parseDocuments } from './config.ts';
 import { at, treeAt, type Tree } from './tree.ts';
 
 /** Fields of `machine` that take effect at once. */
-const IMMEDIATE_MACHINE = [
+const NO_REBOOT_MACHINE_FIELDS = [
   'ca',
   'acceptedCAs',
   'certSANs',
@@ -23,7 +23,7 @@ const IMMEDIATE_MACHINE = [
   'nodeTaints',
   'registries',
 ];
-const IMMEDIATE_FEATURES = [
+const NO_REBOOT_FEATURES = [
   'kubernetesTalosAPIAccess',
   'kubePrism',
   'hostDNS',
@@ -38,8 +38,8 @@ export function needsReboot(before: string, after: string): boolean {
 /** The v1alpha1 fields whose changes need a reboot. */
 function rebootOnlyFields(text: string): Tree {
   const legacy = parseDocuments(text).find((document) => at(document, 'kind') === undefined) ?? {};
-  const machine = without(treeAt(legacy, 'machine'), [...IMMEDIATE_MACHINE, 'features']);
-  const features = without(treeAt(legacy, 'machine', 'features'), IMMEDIATE_FEATURES);
+  const machine = without(treeAt(legacy, 'machine'), [...NO_REBOOT_MACHINE_FIELDS, 'features']);
+  const features = without(treeAt(legacy, 'machine', 'features'), NO_REBOOT_FEATURES);
   return { ...without(legacy, ['debug', 'cluster', 'machine']), machine, features };
 }
 

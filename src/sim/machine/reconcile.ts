@@ -3,7 +3,7 @@
  * Level-triggered, so that nothing is lost when machines come and go.
  */
 import { kernelBootId } from './container.ts';
-import { hasQuorum, isServed, memberOf, acceptsWrites } from '../cluster/etcd.ts';
+import { hasQuorum, canServeRequests, memberOf, acceptsWrites } from '../cluster/etcd.ts';
 import {
   isApiUp,
   registerNode,
@@ -113,7 +113,7 @@ function pullTime(turn: Turn, image: string, ms: number): number {
   return hasImage(turn, image) ? 100 : ms;
 }
 
-export function keepImage(turn: Turn, image: string): void {
+export function storePulledImage(turn: Turn, image: string): void {
   if (hasImage(turn, image)) return;
   const { installation } = machineOf(turn);
   if (installation === undefined) updateRun(turn, { images: [...runOf(turn).images, image] });
@@ -122,11 +122,11 @@ export function keepImage(turn: Turn, image: string): void {
 
 function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   const run = runOf(turn);
-  if (run.etcd === 'waiting' && hasQuorum(cluster.etcd) && canFindOthers(run) && !hasJob(turn, 'etcd-join'))
+  if (run.etcd === 'waiting' && hasQuorum(cluster.etcd) && canDiscoverPeers(run) && !hasJob(turn, 'etcd-join'))
     startJob(turn, 'etcd-join', turn.latencies.etcdJoin);
   if (
     run.etcd === 'running' &&
-    isHealthy(turn, 'etcd') !== isServed(cluster.etcd, turn.name) &&
+    isHealthy(turn, 'etcd') !== canServeRequests(cluster.etcd, turn.name) &&
     !hasJob(turn, 'etcd-health')
   )
     startJob(turn, 'etcd-health', HEALTH_PERIOD_MS);
@@ -153,14 +153,14 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
 }
 
 /** Real members find each other through discovery or the endpoint. The simulator only requires a config. */
-function canFindOthers(run: Run): boolean {
+function canDiscoverPeers(run: Run): boolean {
   return run.config !== undefined;
 }
 
 export function staticPodStarted(turn: Turn, pod: Component): void {
   const { config, staticPods } = runOf(turn);
   recordStart(turn, pod);
-  if (config !== undefined) keepImage(turn, componentImage(config.facts, pod));
+  if (config !== undefined) storePulledImage(turn, componentImage(config.facts, pod));
   // The pod crash-loops until its config changes.
   if (config !== undefined && startProblem(config.facts, pod) !== undefined)
     return updateRun(turn, { staticPods: { ...staticPods, [pod]: 'crashing' } });
@@ -242,8 +242,10 @@ function reconcileNode(turn: Turn): void {
     return;
   }
   // A kubelet reports a new version or address with its first status.
-  const isOther = node.kubeletVersion !== kubeletVersionOf(run) || isMoved(node, run.following[NODE_IP]);
-  if (isOther && !hasJob(turn, 'node-register')) startJob(turn, 'node-register', turn.latencies.nodeRegistration);
+  const isNodeStatusStale =
+    node.kubeletVersion !== kubeletVersionOf(run) || hasNodeIpChanged(node, run.following[NODE_IP]);
+  if (isNodeStatusStale && !hasJob(turn, 'node-register'))
+    startJob(turn, 'node-register', turn.latencies.nodeRegistration);
   const written = mayWriteNode(turn) ? applyNodeKeys(node, nodeKeysOf(run), turn.now) : node;
   if (written !== node)
     updateCluster(turn, { ...cluster, kubernetes: updateNode(cluster.kubernetes, node.name, written) });
@@ -251,7 +253,7 @@ function reconcileNode(turn: Turn): void {
     startJob(turn, 'cni', turn.latencies.cni);
 }
 
-function isMoved({ addresses }: KubernetesNode, started: TrackedComponent | undefined): boolean {
+function hasNodeIpChanged({ addresses }: KubernetesNode, started: TrackedComponent | undefined): boolean {
   const [, ...ips] = (started?.started ?? '').split(' ');
   return ips.some((ip) => !addresses.includes(ip));
 }
@@ -266,7 +268,7 @@ export function nodeRegistered(turn: Turn): void {
   const { config } = run;
   if (cluster === undefined || config === undefined || !isApiUp(cluster.kubernetes, cluster.etcd)) return;
   const name = nodeNameOf(turn);
-  noteJoined(turn);
+  recordKubeletJoined(turn);
   const before = cluster.kubernetes.nodes[name];
   const addresses = ownAddresses(turn);
   const live = {
@@ -322,7 +324,7 @@ export function nodeRegistered(turn: Turn): void {
   });
 }
 
-function noteJoined(turn: Turn): void {
+function recordKubeletJoined(turn: Turn): void {
   updateRun(turn, { hasRegistered: true });
   const { installation } = machineOf(turn);
   if (installation !== undefined) updateMachine(turn, { installation: { kubeletJoinedAt: turn.now, ...installation } });

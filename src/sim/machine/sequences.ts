@@ -6,7 +6,7 @@ import { dropsWipedPartitions, hasPreShutdownPhase } from '../versions.ts';
 import { LEAVE_TIMEOUT_MS, UNHEALTHY } from '../cluster/etcd.ts';
 import { isContainer } from './container.ts';
 import { cordonForDrain } from './drain.ts';
-import { dropMember, whyMayNotLeave } from './etcd.ts';
+import { dropMember, etcdLeaveError } from './etcd.ts';
 import { STAGED_KEY, whyUpgradeFails, writeBootEntry } from './install.ts';
 import { powerOff, prepareKexec, restartMachine, markDownInCluster } from './power.ts';
 import { setService } from './services.ts';
@@ -62,7 +62,7 @@ export function startSequence(turn: Turn, name: ActionName, options: SequenceOpt
     for (const job of SEQUENCE_JOBS) endJob(turn, job);
   }
   // In a container a reset neither drains nor leaves etcd.
-  begin(turn, { name, actor, options: isContainer(machineOf(turn)) ? {} : options });
+  beginSequence(turn, { name, actor, options: isContainer(machineOf(turn)) ? {} : options });
   return actor;
 }
 
@@ -106,16 +106,16 @@ function upgradeInstallation(turn: Turn, { upgrade }: SequenceOptions): void {
     logLine(turn, 'upgrade successful');
     prepareKexec(turn);
   }
-  startJob(turn, 'kexec', AFTER_WRITING_MS);
+  startJob(turn, 'kexec', API_AFTER_INSTALL_MS);
 }
 
 /** How long the API stays up after the installer finishes. Talos loads the next kernel before it stops apid. */
-const AFTER_WRITING_MS = 1_000;
+const API_AFTER_INSTALL_MS = 1_000;
 
 /** Fails the reset because etcd refused to remove the member. The pods are already stopped. */
 export function abortReset(turn: Turn): void {
   if (runOf(turn).sequence?.name !== 'reset') return;
-  failSequence(turn, `failed to leave cluster: ${whyMayNotLeave(turn) ?? UNHEALTHY}`);
+  failSequence(turn, `failed to leave cluster: ${etcdLeaveError(turn) ?? UNHEALTHY}`);
 }
 
 /** Fails the boot and reboots the node, even if the fault has been cleared meanwhile. In that case no `reason` is passed. */
@@ -143,7 +143,7 @@ function failSequence(turn: Turn, reason: string): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined) return;
   const { name, actor } = sequence;
-  const message = `sequence failed: error running phase ${phasesBegun(turn, actor)} in ${name} sequence: task 1/1: failed, ${reason}`;
+  const message = `sequence failed: error running phase ${countStartedPhases(turn, actor)} in ${name} sequence: task 1/1: failed, ${reason}`;
   emit(turn, { kind: 'sequence', sequence: name, action: 'noop', error: { code: 'fatal', message } }, actor);
   const fallback = machineOf(turn).meta[FALLBACK_KEY];
   if (fallback !== undefined) logLine(turn, `reverting failed upgrade, switching to "${fallback}"`);
@@ -154,7 +154,7 @@ function failSequence(turn: Turn, reason: string): void {
   else startJob(turn, 'panic-reboot', turn.latencies.panicReboot);
 }
 
-function phasesBegun(turn: Turn, actor: string | undefined): number {
+function countStartedPhases(turn: Turn, actor: string | undefined): number {
   const { events } = runOf(turn);
   const since = events.findLastIndex(({ data }) => data.kind === 'sequence' && data.action === 'start');
   const begun = events
@@ -164,16 +164,16 @@ function phasesBegun(turn: Turn, actor: string | undefined): number {
 }
 
 /** A shutdown, a rollback or a rebooting apply can preempt any sequence, even an upgrade that is writing to the disk. */
-function canTakeOver(asked: ActionName, { takesOver }: SequenceOptions, running: Sequence): boolean {
+function canTakeOver(requestedAction: ActionName, { takesOver }: SequenceOptions, running: Sequence): boolean {
   if (takesOver === true || running.name === 'boot') return true;
-  return asked === 'reboot' && (running.name === 'reboot' || running.name === 'reset');
+  return requestedAction === 'reboot' && (running.name === 'reboot' || running.name === 'reset');
 }
 
 function isAction(name: Sequence['name']): name is ActionName {
   return name === 'reboot' || name === 'shutdown' || name === 'reset' || name === 'upgrade';
 }
 
-function begin(turn: Turn, sequence: Sequence & { readonly name: ActionName }): void {
+function beginSequence(turn: Turn, sequence: Sequence & { readonly name: ActionName }): void {
   const { name, actor, options } = sequence;
   updateRun(turn, { sequence });
   const shown = name === 'upgrade' && options.upgrade?.stage === true ? 'stageUpgrade' : name;
@@ -210,7 +210,7 @@ function stopNode(turn: Turn): void {
   if (hasPreShutdownPhase(runOf(turn).version)) phase(turn, 'preShutdown', 'preShutdownServices', actor);
   phase(turn, 'dbus', 'stopDBus', actor);
   if (name === 'reset' && options.reset?.graceful === true) {
-    const refusal = whyMayNotLeave(turn);
+    const refusal = etcdLeaveError(turn);
     if (refusal !== undefined) {
       emit(turn, { kind: 'phase', phase: 'leave', action: 'start' }, actor);
       emit(turn, { kind: 'task', task: 'leaveEtcd', action: 'start' }, actor);

@@ -11,7 +11,7 @@ export interface HealthChange {
 }
 
 /** The condition that the etcd service waits for before it enters the Preparing state. */
-export const ETCD_WAITS =
+export const ETCD_WAITING_MESSAGE =
   'Waiting for volumes /var/lib, ETCD to be mounted, service "cri" to be "up", time sync, network, etcd spec';
 
 /** Sets a service's state, resets its health and emits an event. */
@@ -23,7 +23,7 @@ export function setService(turn: Turn, id: string, state: ServiceState, message:
     state,
     healthMessage: startsRunning ? 'Unknown' : '',
     healthChanged: startsRunning ? at : 0,
-    notes: [...(before?.notes ?? []), { message, state, at }].slice(-NOTES_KEPT),
+    notes: [...(before?.notes ?? []), { message, state, at }].slice(-MAX_SERVICE_NOTES),
   };
   store(turn, id, service, message);
 }
@@ -40,7 +40,7 @@ export function setHealth(turn: Turn, id: string, change: HealthChange): void {
     healthMessage: change.message ?? '',
     healthChanged: at,
     ...(change.healthy === undefined ? {} : { healthy: change.healthy }),
-    notes: [...before.notes, { message, state: before.state, at }].slice(-NOTES_KEPT),
+    notes: [...before.notes, { message, state: before.state, at }].slice(-MAX_SERVICE_NOTES),
   };
   store(turn, id, service, message);
 }
@@ -57,7 +57,7 @@ export function startBaseService(turn: Turn, id: string): void {
   setHealth(turn, id, { healthy: true });
 }
 
-const NOTES_KEPT = 64;
+const MAX_SERVICE_NOTES = 64;
 
 function store(turn: Turn, id: string, service: Service, message: string): void {
   updateRun(turn, { services: { ...runOf(turn).services, [id]: service } });

@@ -149,18 +149,18 @@ export function endJob(turn: Turn, job: string): void {
   updateMachine(turn, { jobs: rest });
 }
 
-function draw(turn: Turn, purpose: string): string {
+function nextRandomKey(turn: Turn, purpose: string): string {
   const machine = machineOf(turn);
   updateMachine(turn, { draws: machine.draws + 1 });
   return `${turn.name}/${purpose}/${machine.draws}`;
 }
 
 export function drawUuid(turn: Turn, purpose: string): string {
-  return seededUuid(turn.world.seed, draw(turn, purpose));
+  return seededUuid(turn.world.seed, nextRandomKey(turn, purpose));
 }
 
 export function drawHex(turn: Turn, purpose: string, bytes: number): string {
-  return seededHex(turn.world.seed, draw(turn, purpose), bytes);
+  return seededHex(turn.world.seed, nextRandomKey(turn, purpose), bytes);
 }
 
 /** Appends a line to machined's log. */

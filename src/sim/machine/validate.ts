@@ -57,7 +57,7 @@ const validateWithRecordedTexts: ConfigValidator = (text, context) => {
     own.length > 0 && hasNetworkDocuments(context.version) ? [`v1alpha1.Config: ${joinErrors(own)}`] : own;
   const errors = [
     ...prefixed,
-    ...(installIsOptional(context.version) ? lateContainerErrors(documents, legacy, context) : []),
+    ...(installIsOptional(context.version) ? configWideContainerErrors(documents, legacy, context) : []),
     ...hostnameConflict(documents, legacy),
     ...etcdDocumentErrors(documents, legacy),
   ];
@@ -135,7 +135,7 @@ function containerErrors(legacy: Tree, { mode }: ValidationContext): readonly st
   ];
 }
 
-function lateContainerErrors(
+function configWideContainerErrors(
   documents: readonly DocumentWithLine[],
   legacy: Tree | undefined,
   { mode }: ValidationContext,

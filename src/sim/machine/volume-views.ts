@@ -33,8 +33,8 @@ const STATE_WITHOUT_DISK: VolumeView = {
 };
 
 export function volumeViews(machine: Machine): readonly VolumeView[] {
-  const meta = located(machine, 'META', 'missing');
-  if (isContainer(machine)) return [meta, directory('STATE'), directory('EPHEMERAL')];
+  const meta = locateSystemVolume(machine, 'META', 'missing');
+  if (isContainer(machine)) return [meta, directoryVolume('STATE'), directoryVolume('EPHEMERAL')];
   if (!managesVolumes(machine)) {
     // Maintenance mode has only the system volumes (system_volumes.go). On an uninstalled node, EPHEMERAL is `waiting`.
     const isInstalled = machine.installation !== undefined;
@@ -42,8 +42,8 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
       meta,
       !isInstalled && machine.run?.config?.facts.isComplete === true
         ? STATE_WITHOUT_DISK
-        : located(machine, 'STATE', 'missing'),
-      located(machine, 'EPHEMERAL', isInstalled ? 'missing' : 'waiting'),
+        : locateSystemVolume(machine, 'STATE', 'missing'),
+      locateSystemVolume(machine, 'EPHEMERAL', isInstalled ? 'missing' : 'waiting'),
     ];
   }
   const { run } = machine;
@@ -81,11 +81,11 @@ function partitionAndSize(machine: Machine, { disk, index }: VolumeState): Pick<
   return { ...(partition === undefined ? {} : { partition }), ...(size === undefined ? {} : { size }) };
 }
 
-function directory(id: string): VolumeView {
+function directoryVolume(id: string): VolumeView {
   return { id, label: 'system-volume', type: 'directory', phase: 'ready', isEncrypted: false };
 }
 
-function located(machine: Machine, id: string, otherwise: 'missing' | 'waiting'): VolumeView {
+function locateSystemVolume(machine: Machine, id: string, otherwise: 'missing' | 'waiting'): VolumeView {
   const found = findPartition(machine, id);
   const common = { id, label: 'system-volume', type: 'partition', isEncrypted: false } as const;
   // Without a config, STATE is found only if it is not empty (labelVolumeMatchAndNonEmpty).

@@ -61,7 +61,7 @@ export function settleVolumes(turn: Turn): void {
   const machine = machineOf(turn);
   const run = runOf(turn);
   if (!managesVolumes(machine)) return;
-  const settled = settle(machine, run, turn.world.seed);
+  const settled = runVolumePass(machine, run, turn.world.seed);
   updateMachine(turn, { contents: settled.contents });
   const { config } = run;
   updateRun(turn, {
@@ -91,7 +91,7 @@ interface VolumePass {
   openWave: number;
 }
 
-function settle(
+function runVolumePass(
   machine: Machine,
   run: Run,
   seed: Seed,
@@ -99,27 +99,27 @@ function settle(
   readonly contents: Readonly<Record<string, DiskContent>>;
   readonly volumes: Readonly<Record<string, VolumeState>>;
 } {
-  const settling: VolumePass = { machine, seed, contents: machine.contents, openWave: 0 };
+  const volumePass: VolumePass = { machine, seed, contents: machine.contents, openWave: 0 };
   const volumes: Record<string, VolumeState> = {};
   for (const desired of run.config?.facts.volumes ?? []) {
-    const state = settleOne(settling, desired, run.volumes[desired.id]);
+    const state = reconcileVolume(volumePass, desired, run.volumes[desired.id]);
     if (state.phase !== 'ready' && desired.label !== 'existing-volume')
-      settling.openWave = Math.min(settling.openWave, desired.wave - 1);
+      volumePass.openWave = Math.min(volumePass.openWave, desired.wave - 1);
     volumes[desired.id] = state;
   }
-  return { contents: settling.contents, volumes };
+  return { contents: volumePass.contents, volumes };
 }
 
-function settleOne(settling: VolumePass, desired: DesiredVolume, before: VolumeState | undefined): VolumeState {
+function reconcileVolume(volumePass: VolumePass, desired: DesiredVolume, before: VolumeState | undefined): VolumeState {
   if (desired.type === 'directory') return { phase: 'ready' };
-  const found = locate(settling, desired);
+  const found = locate(volumePass, desired);
   // A volume that is ready does not change until the next boot, even if its document does.
   if (before?.phase === 'ready' && found !== undefined)
     return { ...before, disk: found.disk.name, index: found.partition.index };
-  if (found !== undefined) return ready(settling, desired, grown(settling, desired, found));
+  if (found !== undefined) return prepareVolume(volumePass, desired, growPartition(volumePass, desired, found));
   if (desired.label === 'existing-volume') return { phase: 'missing' };
-  if (desired.wave > settling.openWave) return { phase: 'waiting' };
-  return provision(settling, desired);
+  if (desired.wave > volumePass.openWave) return { phase: 'waiting' };
+  return provision(volumePass, desired);
 }
 
 function locate({ machine, contents }: VolumePass, desired: DesiredVolume): FoundPartition | undefined {
@@ -134,36 +134,49 @@ function locate({ machine, contents }: VolumePass, desired: DesiredVolume): Foun
 }
 
 /** Grows a partition into the free space directly after it, if that exceeds a mebibyte. */
-function grown(settling: VolumePass, desired: DesiredVolume, { disk, partition }: FoundPartition): FoundPartition {
+function growPartition(
+  volumePass: VolumePass,
+  desired: DesiredVolume,
+  { disk, partition }: FoundPartition,
+): FoundPartition {
   if (!desired.grow || desired.type !== 'partition') return { disk, partition };
-  const content = contentOf(settling, disk.name);
-  const most = desired.maxSize?.kind === 'bytes' ? desired.maxSize.bytes : Infinity;
+  const content = contentOf(volumePass, disk.name);
+  const maxBytes = desired.maxSize?.kind === 'bytes' ? desired.maxSize.bytes : Infinity;
   const free = freeBytesAfter(disk.sizeBytes, content, partition);
-  const size = Math.min(partition.size + free, Math.max(most, partition.size));
+  const size = Math.min(partition.size + free, Math.max(maxBytes, partition.size));
   if (free <= MIB || size === partition.size) return { disk, partition };
   const larger = { ...partition, size };
-  keep(settling, disk, replacePartition(content, larger));
+  setDiskContent(volumePass, disk, replacePartition(content, larger));
   return { disk, partition: larger };
 }
 
-function ready(settling: VolumePass, desired: DesiredVolume, { disk, partition }: FoundPartition): VolumeState {
+function prepareVolume(
+  volumePass: VolumePass,
+  desired: DesiredVolume,
+  { disk, partition }: FoundPartition,
+): VolumeState {
   const place = { disk: disk.name, index: partition.index };
   // Talos opens STATE before it has read the config, which is stored there.
   if (desired.id === 'STATE' && partition.content !== '') return { phase: 'ready', ...place };
   const wanted = desired.isEncrypted ? 'luks' : desired.filesystem === 'none' ? partition.content : desired.filesystem;
   if (partition.content !== '' && partition.content !== wanted)
-    return { phase: 'failed', preFailPhase: 'provisioned', error: mismatch(desired, partition.content), ...place };
+    return {
+      phase: 'failed',
+      preFailPhase: 'provisioned',
+      error: formatMismatchError(desired, partition.content),
+      ...place,
+    };
   const { keys = [] } = desired;
   const lacksKey =
-    settling.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
+    volumePass.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
   if (partition.content === 'luks' && desired.isEncrypted && lacksKey)
     return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
   // Talos adds the config's other encryption keys only after an existing key has unlocked the volume.
   if (partition.content !== wanted || (desired.isEncrypted && keys.join() !== partition.keys?.join()))
-    keep(
-      settling,
+    setDiskContent(
+      volumePass,
       disk,
-      replacePartition(contentOf(settling, disk.name), { ...partition, content: wanted, ...keysOf(desired) }),
+      replacePartition(contentOf(volumePass, disk.name), { ...partition, content: wanted, ...keysOf(desired) }),
     );
   return { phase: 'ready', ...place };
 }
@@ -175,7 +188,7 @@ function keysOf({ keys }: DesiredVolume): Pick<Partition, 'keys'> {
   return keys === undefined ? {} : { keys };
 }
 
-function mismatch(desired: DesiredVolume, content: string): string {
+function formatMismatchError(desired: DesiredVolume, content: string): string {
   if (desired.isEncrypted) return `block dev type mismatch: ${content} != luks`;
   if (content === 'luks') return 'volume is encrypted, but no encryption config provided';
   return `filesystem type mismatch: ${content} != ${desired.filesystem}`;
@@ -184,46 +197,46 @@ function mismatch(desired: DesiredVolume, content: string): string {
 /** The space that a new partition table takes on an empty disk: 67 sectors for GPT and MBR. */
 const EMPTY_DISK_OVERHEAD = 67 * 512;
 
-function provision(settling: VolumePass, desired: DesiredVolume): VolumeState {
-  const { machine } = settling;
+function provision(volumePass: VolumePass, desired: DesiredVolume): VolumeState {
+  const { machine } = volumePass;
   const system = machine.installation?.disk;
   const matching = presentDisks(machine).filter(
     (disk) =>
       disk.readonly !== true &&
       evaluateDiskExpression(desired.match, disk, system === undefined ? undefined : disk.name === system),
   );
-  if (matching.length === 0) return failed('no disks matched selector for volume');
+  if (matching.length === 0) return failedVolumeState('no disks matched selector for volume');
   if (desired.type === 'disk' && matching.length > 1)
-    return failed(
+    return failedVolumeState(
       `multiple disks matched locator for disk volume; matched disks: [${matching.map(({ name }) => `/dev/${name}`).join(' ')}]`,
     );
   let full = 0;
   let wrong = 0;
   for (const disk of matching) {
-    const content = contentOf(settling, disk.name);
+    const content = contentOf(volumePass, disk.name);
     const isUsable = content.format === '' || (content.format === 'gpt' && desired.type === 'partition');
     const available = largestFree(disk.sizeBytes, content)?.size ?? 0;
     const overhead = content.format === '' ? EMPTY_DISK_OVERHEAD : 0;
     if (!isUsable) wrong += 1;
     else if (available < desired.minBytes + overhead) full += 1;
-    else return createVolumeOn(settling, desired, disk);
+    else return createVolumeOn(volumePass, desired, disk);
   }
-  return failed(
+  return failedVolumeState(
     `no disks matched for volume (${matching.length} matched selector): ${full} have not enough space, ${wrong} have wrong format, 0 have other issues`,
   );
 }
 
-function createVolumeOn(settling: VolumePass, desired: DesiredVolume, disk: DiskDefinition): VolumeState {
-  const content = contentOf(settling, disk.name);
+function createVolumeOn(volumePass: VolumePass, desired: DesiredVolume, disk: DiskDefinition): VolumeState {
+  const content = contentOf(volumePass, disk.name);
   const fresh = desired.isEncrypted ? 'luks' : desired.filesystem === 'none' ? '' : desired.filesystem;
   if (desired.type === 'disk') {
-    keep(settling, disk, { format: fresh, partitions: [] });
+    setDiskContent(volumePass, disk, { format: fresh, partitions: [] });
     return { phase: 'ready', disk: disk.name };
   }
   const size = resolveMaxSize(desired, largestFree(disk.sizeBytes, content)?.size ?? 0);
   const uuid = seededUuid(
-    settling.seed,
-    `${settling.machine.definition.name}/${disk.name}/${desired.id}/${settling.machine.boots}/${settling.machine.run?.apiGeneration}`,
+    volumePass.seed,
+    `${volumePass.machine.definition.name}/${disk.name}/${desired.id}/${volumePass.machine.boots}/${volumePass.machine.run?.apiGeneration}`,
   );
   const made = allocate(disk.sizeBytes, content, {
     label: desired.id,
@@ -234,16 +247,16 @@ function createVolumeOn(settling: VolumePass, desired: DesiredVolume, disk: Disk
     uuid,
   });
   const partition = made?.partitions.find(({ label }) => label === desired.id);
-  if (made === undefined || partition === undefined) return failed('not enough space on disk');
-  keep(settling, disk, made);
+  if (made === undefined || partition === undefined) return failedVolumeState('not enough space on disk');
+  setDiskContent(volumePass, disk, made);
   return { phase: 'ready', disk: disk.name, index: partition.index };
 }
 
-function keep(settling: VolumePass, disk: DiskDefinition, content: DiskContent): void {
-  settling.contents = { ...settling.contents, [disk.name]: content };
+function setDiskContent(volumePass: VolumePass, disk: DiskDefinition, content: DiskContent): void {
+  volumePass.contents = { ...volumePass.contents, [disk.name]: content };
 }
 
-function failed(error: string): VolumeState {
+function failedVolumeState(error: string): VolumeState {
   return { phase: 'failed', preFailPhase: 'waiting', error };
 }
 

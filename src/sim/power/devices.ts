@@ -4,7 +4,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import type { Device } from '../../spec/power.ts';
 import type { Simulation } from '../simulation.ts';
 import { Board, type DeviceReply, type DeviceRequest, type HttpDevice, type ProgramReply } from './board.ts';
-import { createAmtDevice, createPikvmDevice, runIpmitool, runOwnCommand, type IpmiQuirk } from './other-devices.ts';
+import { createAmtDevice, createPikvmDevice, runIpmitool, runUserCommand, type IpmiQuirk } from './other-devices.ts';
 import { createShellyPlug, createTasmotaPlug, type Socket } from './plugs.ts';
 import { createRedfishBmc, type RedfishQuirk } from './redfish.ts';
 
@@ -73,7 +73,7 @@ export function createPowerDevices(
     }
     const { command, env } = call;
     const own = present().find(({ name }) => name === env['ICHOR_NODE']);
-    if (own !== undefined) return runOwnCommand(own.board, env);
+    if (own !== undefined) return runUserCommand(own.board, env);
     const key = keyOf({
       host: command[command.indexOf('-H') + 1] ?? '',
       port: Number(command[command.indexOf('-p') + 1]),

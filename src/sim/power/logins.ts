@@ -5,7 +5,7 @@ import type { DeviceRequest, HttpDevice } from './board.ts';
 
 const { username, password } = SIMULATED_LOGIN;
 
-export function withBasic(device: HttpDevice): HttpDevice {
+export function withBasicAuth(device: HttpDevice): HttpDevice {
   const expected = `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
   return (request) =>
     request.headers['authorization'] === expected
@@ -13,7 +13,7 @@ export function withBasic(device: HttpDevice): HttpDevice {
       : { status: 401, headers: { 'www-authenticate': 'Basic' }, body: '' };
 }
 
-export function withDigest(algorithm: 'MD5' | 'SHA-256', device: HttpDevice): HttpDevice {
+export function withDigestAuth(algorithm: 'MD5' | 'SHA-256', device: HttpDevice): HttpDevice {
   const hash = (text: string): string => createHash(algorithm.replace('-', '')).update(text).digest('hex');
   const isRight = ({ method, path, headers }: DeviceRequest): boolean => {
     const pairs = [...(headers['authorization'] ?? '').matchAll(/(\w+)="?([^",]*)/g)];

@@ -1,12 +1,12 @@
 /** A simulated PiKVM and Intel AMT, and stand-ins for `ipmitool` and the user's own commands. */
 import { SIMULATED_LOGIN } from '../../base/world.ts';
 import { json, type Board, type DeviceReply, type HttpDevice, type ProgramReply } from './board.ts';
-import { withBasic, withDigest } from './logins.ts';
+import { withBasicAuth, withDigestAuth } from './logins.ts';
 
 export function createPikvmDevice(board: Board): HttpDevice {
   const images: Record<string, { complete: boolean }> = {};
   let chosen: string | undefined;
-  return withBasic(({ path }) => {
+  return withBasicAuth(({ path }) => {
     const { pathname, searchParams: query } = new URL(path, 'https://pikvm');
     const [action, image] = [query.get('action'), query.get('image') ?? ''];
     const isChange = /set_params|write_remote/.test(pathname);
@@ -31,7 +31,7 @@ export function createAmtDevice(board: Board): HttpDevice {
     body: `<a:Envelope><a:Header/><a:Body>${body}</a:Body></a:Envelope>`,
   });
   const returns = (code: number): DeviceReply => soap(`<g:ReturnValue>${code}</g:ReturnValue>`);
-  return withDigest('MD5', ({ body = '' }) => {
+  return withDigestAuth('MD5', ({ body = '' }) => {
     const { power, definition } = board.machine;
     const action = /<a:Action>[^<]*\/(\w+)</.exec(body)?.[1];
     if (action === 'Enumerate') return soap('<g:EnumerationContext>01000000-0000</g:EnumerationContext>');
@@ -94,38 +94,39 @@ export function runIpmitool(
   );
 }
 
-function prints(line: string): ProgramReply {
+function successReply(line: string): ProgramReply {
   return { code: 0, stdout: `${line}\n`, stderr: '' };
 }
 
 function answerAsSupermicro(board: Board, command: string): ProgramReply | undefined {
-  if (command === 'mc info') return prints('Manufacturer ID           : 10876');
-  if (command.startsWith('chassis bootdev disk')) return prints('Set Boot Device to disk');
-  if (command.includes('bootparam') && board.nextBoot === 'disk') return prints('Boot parameter data: a024000000');
+  if (command === 'mc info') return successReply('Manufacturer ID           : 10876');
+  if (command.startsWith('chassis bootdev disk')) return successReply('Set Boot Device to disk');
+  if (command.includes('bootparam') && board.nextBoot === 'disk')
+    return successReply('Boot parameter data: a024000000');
   if (!command.startsWith('raw 0x00 0x08 0x05 0xa0 0x24')) return undefined;
   board.chooseBoot('disk');
-  return prints('');
+  return successReply('');
 }
 
 function answerIpmi(board: Board, [first, second, word = '']: readonly string[]): ProgramReply {
-  if (first === 'mc') return prints(`System GUID   : ${board.machine.definition.uuid}`);
+  if (first === 'mc') return successReply(`System GUID   : ${board.machine.definition.uuid}`);
   if (second === 'bootparam') {
     const flags = Object.values(BOOT_DEVICES).find(([name]) => name === board.nextBoot)?.[1];
-    return prints(`Boot parameter data: ${flags === undefined ? '0000' : `a0${flags}`}000000`);
+    return successReply(`Boot parameter data: ${flags === undefined ? '0000' : `a0${flags}`}000000`);
   }
   if (second === 'bootdev') {
     board.chooseBoot(BOOT_DEVICES[word]?.[0]);
-    return prints(`Set Boot Device to ${word}`);
+    return successReply(`Set Boot Device to ${word}`);
   }
   if (second !== 'power') return { code: 1, stdout: '', stderr: 'Unable to send RAW command\n' };
-  if (word === 'status') return prints(`Chassis Power is ${board.machine.power ? 'on' : 'off'}`);
+  if (word === 'status') return successReply(`Chassis Power is ${board.machine.power ? 'on' : 'off'}`);
   if (word === 'soft') board.pressButton();
   else board.power(word === 'on');
-  return prints(`Chassis Power Control: ${{ on: 'Up/On', off: 'Down/Off' }[word] ?? 'Soft'}`);
+  return successReply(`Chassis Power Control: ${{ on: 'Up/On', off: 'Down/Off' }[word] ?? 'Soft'}`);
 }
 
 /** Simulates the effect of a user's power command without running it. */
-export function runOwnCommand(
+export function runUserCommand(
   board: Board,
   { ICHOR_POWER: verb, ICHOR_BOOT: source }: Readonly<Record<string, string>>,
 ): ProgramReply {

@@ -4,7 +4,7 @@
  */
 import { SIMULATED_LOGIN } from '../../base/world.ts';
 import { json, type Board, type DeviceReply, type HttpDevice } from './board.ts';
-import { withBasic, withDigest } from './logins.ts';
+import { withBasicAuth, withDigestAuth } from './logins.ts';
 
 export interface Socket {
   readonly board: Board;
@@ -45,7 +45,7 @@ export function createShellyPlug({ mac, outlets }: Strip, generation: 1 | 2 = 2)
     if (generation === 2) return json({ output: socket.board.hasMains, apower: wattsOf(socket) });
     return json(endpoint === 'meter' ? { power: wattsOf(socket) } : { ison: socket.board.hasMains });
   };
-  const guarded = generation === 1 ? withBasic(relay) : withDigest('SHA-256', relay);
+  const guarded = generation === 1 ? withBasicAuth(relay) : withDigestAuth('SHA-256', relay);
   return (request) =>
     request.path === '/shelly'
       ? json({ mac: mac.toUpperCase(), ...(generation === 2 && { gen: 2 }) })

@@ -1,7 +1,7 @@
 /** A simulated Redfish BMC, with the quirks that clients of real BMCs work around. */
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import { json, type Board, type DeviceReply, type DeviceRequest, type HttpDevice } from './board.ts';
-import { withBasic } from './logins.ts';
+import { withBasicAuth } from './logins.ts';
 
 /**
  * BMC quirks. `weak-etag`: sends a weak ETag but accepts only the strong one. `tasks`: a reset answers 202. `ami`: the boot override is
@@ -32,7 +32,7 @@ function refusal(status: number, id: string, text = id): DeviceReply {
 
 export function createRedfishBmc(board: Board, quirks: readonly RedfishQuirk[] = []): HttpDevice {
   const bmc = new RedfishBmc(board, new Set(quirks));
-  return withBasic((request) => bmc.answer(request));
+  return withBasicAuth((request) => bmc.answer(request));
 }
 
 class RedfishBmc {
@@ -64,15 +64,15 @@ class RedfishBmc {
     }
     if (this.#quirks.has('deaf')) return DONE;
     const sent = fieldsOf(JSON.parse(body));
-    if (method === 'POST') return this.#act(path, sent);
+    if (method === 'POST') return this.#runAction(path, sent);
     if (headers['if-match'] !== '"1"')
       return refusal(headers['if-match'] === undefined ? 428 : 412, 'PreconditionFailed');
     if (path === DRIVE)
       return this.#quirks.has('xcc')
-        ? this.#load(sent['Inserted'] === true ? sent : {})
+        ? this.#setVirtualMedia(sent['Inserted'] === true ? sent : {})
         : refusal(405, 'OperationNotAllowed');
     if (this.#quirks.has('ami') && path === SYSTEM) return refusal(400, 'OperationSupportedInFutureStateURI');
-    return this.#override(fieldsOf(sent['Boot']));
+    return this.#setBootOverride(fieldsOf(sent['Boot']));
   }
 
   #resources(): Readonly<Record<string, Fields>> {
@@ -127,10 +127,10 @@ class RedfishBmc {
     };
   }
 
-  #act(path: string, sent: Fields): DeviceReply {
-    if (path.endsWith('EjectMedia')) return this.#load({});
+  #runAction(path: string, sent: Fields): DeviceReply {
+    if (path.endsWith('EjectMedia')) return this.#setVirtualMedia({});
     if (path.endsWith('InsertMedia'))
-      return this.#board.media === undefined ? this.#load(sent) : refusal(400, 'ResourceInUse');
+      return this.#board.media === undefined ? this.#setVirtualMedia(sent) : refusal(400, 'ResourceInUse');
     const [board, type] = [this.#board, sent['ResetType']];
     if (type === 'On' && board.machine.power) return refusal(409, 'NoOperation', 'Server is already powered on.');
     if (type === 'GracefulShutdown') board.pressButton();
@@ -143,14 +143,14 @@ class RedfishBmc {
       : DONE;
   }
 
-  #load({ Image: image, TransferProtocolType: protocol }: Fields): DeviceReply {
+  #setVirtualMedia({ Image: image, TransferProtocolType: protocol }: Fields): DeviceReply {
     if (image !== undefined && protocol === undefined)
       return refusal(400, 'ActionParameterMissing', 'TransferProtocolType is missing.');
     this.#board.media = typeof image === 'string' ? image : undefined;
     return DONE;
   }
 
-  #override(boot: Fields): DeviceReply {
+  #setBootOverride(boot: Fields): DeviceReply {
     const { BootSourceOverrideEnabled: enabled, BootSourceOverrideTarget: target, BootSourceOverrideMode: mode } = boot;
     if (this.#quirks.has('ilo')) {
       if (this.#board.simulation.clock.now() - this.#startedAt < POST_MS)

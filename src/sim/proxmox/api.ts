@@ -1,7 +1,7 @@
 /** The subset of the Proxmox REST API that Ichor uses. Responses have the same format and texts as the real API. */
 import type { ProxmoxState } from './state.ts';
 import { data, refusal, type ApiReply, type Parameters } from './replies.ts';
-import { VM_ROUTES, whyNotRead, type Route } from './vm-api.ts';
+import { VM_ROUTES, storagePermissionError, type Route } from './vm-api.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -156,7 +156,8 @@ function content(state: ProxmoxState, { storage = '', content: kind }: Parameter
     volid.includes(`:${kind}/`) ? { volid, size: sizeBytes } : [],
   );
   return (
-    whyNotRead(state, storage) ?? data([...volumes, ...files].filter(({ volid }) => volid.startsWith(`${storage}:`)))
+    storagePermissionError(state, storage) ??
+    data([...volumes, ...files].filter(({ volid }) => volid.startsWith(`${storage}:`)))
   );
 }
 

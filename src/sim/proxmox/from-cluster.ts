@@ -24,18 +24,18 @@ export interface SimulatedInfrastructure {
 
 export function simulatedInfrastructure(cluster: Cluster, options: SimulatedClusterOptions): SimulatedInfrastructure {
   const definitions = machinesFor(cluster, options);
-  const made = cluster.nodes.flatMap((node): readonly ManagedVm[] => {
+  const managedVms = cluster.nodes.flatMap((node): readonly ManagedVm[] => {
     const api = node.proxmox?.api;
     return node.proxmox === undefined || api === undefined ? [] : [{ node, vm: node.proxmox, api }];
   });
-  const names = new Set(made.map(({ node }) => node.name));
-  const places = new Map(made.map((one) => [`${one.api.host} ${one.api.port}`, one.api]));
+  const names = new Set(managedVms.map(({ node }) => node.name));
+  const apisByAddress = new Map(managedVms.map((one) => [`${one.api.host} ${one.api.port}`, one.api]));
   return {
     machines: definitions.filter(({ name }) => !names.has(name)),
-    proxmox: [...places.values()].map((api) =>
+    proxmox: [...apisByAddress.values()].map((api) =>
       proxmoxAt(
         api,
-        made.filter((one) => one.api.host === api.host && one.api.port === api.port),
+        managedVms.filter((one) => one.api.host === api.host && one.api.port === api.port),
         { definitions, options },
       ),
     ),
@@ -55,25 +55,26 @@ interface ProxmoxEnvironment {
 
 function proxmoxAt(
   { host, port }: ProxmoxApi,
-  made: readonly ManagedVm[],
+  managedVms: readonly ManagedVm[],
   { definitions, options }: ProxmoxEnvironment,
 ): ProxmoxDefinition {
-  const isos = new Map(made.map(({ node }) => [options.isoOf(node), isoFor(node, options)]));
+  const isos = new Map(managedVms.map(({ node }) => [options.isoOf(node), isoFor(node, options)]));
   const leases = new Map(
     definitions.flatMap(({ links, addresses }) => links.map(({ mac }) => [mac, addresses[0]] as const)),
   );
-  const nodes = [...new Set(made.flatMap(({ vm }) => vm.hosts ?? vm.host ?? []))];
+  const nodes = [...new Set(managedVms.flatMap(({ vm }) => vm.hosts ?? vm.host ?? []))];
   return {
     host,
     port,
     nodes,
-    mappings: made.flatMap(({ vm: { hostpci = [], usb = [] } }) => [
+    mappings: managedVms.flatMap(({ vm: { hostpci = [], usb = [] } }) => [
       ...hostpci.map(({ mapping: id }) => ({ kind: 'pci' as const, id, nodes })),
       ...usb.map((id) => ({ kind: 'usb' as const, id, nodes })),
     ]),
     devicesOf: (name) => definitions.find((machine) => machine.name === name)?.devices ?? [],
-    storages: storagesFor(made.map(({ vm }) => vm)),
-    isoAt: (url) => (options.hasImage?.(url) === false ? undefined : (isos.get(url) ?? laterIso(url, options))),
+    storages: storagesFor(managedVms.map(({ vm }) => vm)),
+    isoAt: (url) =>
+      options.hasImage?.(url) === false ? undefined : (isos.get(url) ?? resolveIsoAddedLater(url, options)),
     leaseOf: (mac) => leases.get(mac) ?? { kind: 'dhcp', ip: '169.254.1.1', prefix: 16 },
   };
 }
@@ -99,7 +100,7 @@ function isoFor(node: NodeSpec, { imageOf, isoOf }: SimulatedClusterOptions): Si
   };
 }
 
-function laterIso(url: string, { pull }: SimulatedClusterOptions): SimulatedIso | undefined {
+function resolveIsoAddedLater(url: string, { pull }: SimulatedClusterOptions): SimulatedIso | undefined {
   const [, host, schematic, talos, platform, arch] =
     /\/\/([^/]+)\/image\/(\w{64})\/(v[^/]+)\/([a-z-]+)-(amd64|arm64)\b/.exec(url) ?? [];
   if (schematic === undefined || talos === undefined || platform === undefined) return undefined;

@@ -28,12 +28,12 @@ export function createSimulatedProxmox(definition: ProxmoxDefinition, simulation
     async answer(request) {
       const route = routeOf(request);
       const fault = simulation.faults.next(NAME, route.name);
-      const early = await before(fault, simulation);
+      const early = await applyFaultBeforeCall(fault, simulation);
       if (early !== undefined) return early;
       const reply = route.answer(state);
       if (fault?.kind === 'reply-lost' || fault?.kind === 'reply-held') {
         simulation.faults.announce({ machine: NAME, method: route.name, fault });
-        if (fault.kind === 'reply-lost') throw broken();
+        if (fault.kind === 'reply-lost') throw connectionResetError();
         await simulation.faults.untilReleased(new AbortController().signal);
       }
       return reply;
@@ -41,7 +41,10 @@ export function createSimulatedProxmox(definition: ProxmoxDefinition, simulation
   };
 }
 
-async function before(fault: CallFault | undefined, { clock }: Simulation): Promise<ApiReply | undefined> {
+async function applyFaultBeforeCall(
+  fault: CallFault | undefined,
+  { clock }: Simulation,
+): Promise<ApiReply | undefined> {
   switch (fault?.kind) {
     case 'slow':
       await sleep(clock, fault.ms);
@@ -49,7 +52,7 @@ async function before(fault: CallFault | undefined, { clock }: Simulation): Prom
     case 'silent':
       return new Promise(() => undefined);
     case 'broken':
-      throw broken();
+      throw connectionResetError();
     case 'refused':
       return refusal(fault.code === 'PermissionDenied' ? 403 : 500, fault.message);
     default:
@@ -57,6 +60,6 @@ async function before(fault: CallFault | undefined, { clock }: Simulation): Prom
   }
 }
 
-function broken(): Error {
+function connectionResetError(): Error {
   return Object.assign(new Error('socket hang up'), { code: 'ECONNRESET' });
 }

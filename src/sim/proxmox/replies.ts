@@ -9,7 +9,7 @@ export interface ApiReply {
 export type Parameters = Readonly<Record<string, string>>;
 
 /** Proxmox answers 500 for a missing VM, not 404 (pve-guest-common AbstractConfig.pm). */
-export function missing(node: string, vmid: string): ApiReply {
+export function vmNotFoundReply(node: string, vmid: string): ApiReply {
   return refusal(500, `Configuration file 'nodes/${node}/qemu-server/${vmid}.conf' does not exist`);
 }
 

@@ -1,6 +1,6 @@
 /** The VM endpoints of the simulated Proxmox API, with the real API's errors (qemu-server API2/Qemu.pm). */
 import { createHash } from 'node:crypto';
-import { data, missing, refusal, type ApiReply, type Parameters } from './replies.ts';
+import { data, vmNotFoundReply, refusal, type ApiReply, type Parameters } from './replies.ts';
 import type { ProxmoxState, Vm } from './state.ts';
 import { DRIVE, ownVolumes, sizeOf, unknownOptions, propertyValue } from './vm-config.ts';
 
@@ -16,14 +16,14 @@ export interface Route {
 type VmCall = (state: ProxmoxState, vm: Vm, parameters: Parameters) => ApiReply;
 
 /** Defines a route for one VM. While the VM is locked, reads succeed and all other calls are refused. */
-function onVm(name: string, method: Route['method'], path: string, call: VmCall): Route {
+function vmRoute(name: string, method: Route['method'], path: string, call: VmCall): Route {
   return {
     name,
     method,
     path: `/nodes/:node/qemu/:vmid${path}`,
     answer(state, { node = '', vmid = '', ...parameters }) {
       const vm = state.vm(Number(vmid));
-      if (vm?.node !== node) return missing(node, vmid);
+      if (vm?.node !== node) return vmNotFoundReply(node, vmid);
       if (method !== 'GET' && vm.lock !== undefined) return refusal(500, `VM is locked (${vm.lock})`);
       const isStale = parameters['digest'] !== undefined && parameters['digest'] !== digestOf(vm);
       return isStale ? refusal(500, 'checksum mismatch (file change by other user?)') : call(state, vm, parameters);
@@ -33,23 +33,23 @@ function onVm(name: string, method: Route['method'], path: string, call: VmCall)
 
 export const VM_ROUTES: readonly Route[] = [
   { name: 'create', method: 'POST', path: '/nodes/:node/qemu', answer: create },
-  { name: 'ha', method: 'POST', path: '/cluster/ha/resources', answer: manage },
+  { name: 'ha', method: 'POST', path: '/cluster/ha/resources', answer: addHaResource },
   { name: 'replication', method: 'GET', path: '/cluster/replication', answer: listReplication },
   { name: 'replicate', method: 'POST', path: '/cluster/replication', answer: replicate },
-  onVm('snapshots', 'GET', '/snapshot', (_, vm) =>
+  vmRoute('snapshots', 'GET', '/snapshot', (_, vm) =>
     data([...Object.keys(vm.snapshots ?? {}), 'current'].map((name) => ({ name }))),
   ),
-  onVm('snapshot', 'POST', '/snapshot', takeSnapshot),
-  onVm('config', 'GET', '/config', config),
-  onVm('pending', 'GET', '/pending', pending),
-  onVm('status', 'GET', '/status/current', status),
-  onVm('update', 'POST', '/config', update),
-  onVm('resize', 'PUT', '/resize', resize),
-  onVm('destroy', 'DELETE', '', destroy),
-  onVm('start', 'POST', '/status/start', (state, vm) => data(state.power(vm, 'start'))),
-  onVm('stop', 'POST', '/status/stop', (state, vm) => data(state.power(vm, 'stop'))),
-  onVm('shutdown', 'POST', '/status/shutdown', (state, vm) => data(state.power(vm, 'shutdown'))),
-  onVm('reset', 'POST', '/status/reset', (state, vm) =>
+  vmRoute('snapshot', 'POST', '/snapshot', takeSnapshot),
+  vmRoute('config', 'GET', '/config', config),
+  vmRoute('pending', 'GET', '/pending', pending),
+  vmRoute('status', 'GET', '/status/current', status),
+  vmRoute('update', 'POST', '/config', update),
+  vmRoute('resize', 'PUT', '/resize', resize),
+  vmRoute('destroy', 'DELETE', '', destroy),
+  vmRoute('start', 'POST', '/status/start', (state, vm) => data(state.power(vm, 'start'))),
+  vmRoute('stop', 'POST', '/status/stop', (state, vm) => data(state.power(vm, 'stop'))),
+  vmRoute('shutdown', 'POST', '/status/shutdown', (state, vm) => data(state.power(vm, 'shutdown'))),
+  vmRoute('reset', 'POST', '/status/reset', (state, vm) =>
     state.isRunning(vm) ? data(state.power(vm, 'reset')) : refusal(500, `VM ${vm.vmid} not running`),
   ),
 ];
@@ -89,7 +89,7 @@ function status(state: ProxmoxState, vm: Vm): ApiReply {
   });
 }
 
-function manage(state: ProxmoxState, { sid = '' }: Parameters): ApiReply {
+function addHaResource(state: ProxmoxState, { sid = '' }: Parameters): ApiReply {
   const vm = state.vm(Number(sid.replace('vm:', '')));
   if (vm === undefined) return refusal(500, `unable to parse service id '${sid}'`);
   vm.ha = 'started';
@@ -184,10 +184,13 @@ function whyNoImage(state: ProxmoxState, form: Parameters): ApiReply | undefined
   );
   if (volume === undefined) return undefined;
   const absent = state.images.has(volume) ? undefined : refusal(500, `volume '${volume}' does not exist`);
-  return whyNotRead(state, volume.split(':')[0] ?? '') ?? absent;
+  return storagePermissionError(state, volume.split(':')[0] ?? '') ?? absent;
 }
 
-export function whyNotRead({ definition: { lacks = [] } }: ProxmoxState, storage: string): ApiReply | undefined {
+export function storagePermissionError(
+  { definition: { lacks = [] } }: ProxmoxState,
+  storage: string,
+): ApiReply | undefined {
   return lacks.includes('Datastore.Audit') && lacks.includes('Datastore.AllocateSpace')
     ? refusal(403, `Permission check failed (/storage/${storage}, Datastore.Audit|Datastore.AllocateSpace)`)
     : undefined;

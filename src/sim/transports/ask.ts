@@ -18,7 +18,7 @@ export interface Reply {
   readonly body: string;
 }
 
-export function ask({ url, form, authorization, trusted, signal }: TalosHttpRequest): Promise<Reply> {
+export function sendTalosHttpRequest({ url, form, authorization, trusted, signal }: TalosHttpRequest): Promise<Reply> {
   const options = {
     method: form === undefined ? 'GET' : 'POST',
     agent: false,

@@ -5,20 +5,20 @@ import { commandLineOf, loadDownloadedConfig } from '../machine/acquire.ts';
 import { textAt } from '../machine/tree.ts';
 import type { MachineView } from '../machine/view.ts';
 import type { Simulation } from '../simulation.ts';
-import { ask } from './ask.ts';
+import { sendTalosHttpRequest } from './ask.ts';
 import { fetchConfig, type ConfigFetchContext } from './config-client.ts';
 import type { UrlVariables } from './config-url.ts';
 
 export interface ConfigFetchOptions {
   readonly simulation: Simulation;
   /** Whether simulated machines may contact this host. */
-  mayAsk(host: string): boolean;
+  isHostAllowed(host: string): boolean;
   /** Receives each console line about a machine's config. */
   onConsole(machine: string, line: string): void;
 }
 
 /** Returns a function that stops all downloads. */
-export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptions): () => void {
+export function fetchConfigs({ simulation, isHostAllowed, onConsole }: ConfigFetchOptions): () => void {
   const activeFetches = new Map<string, { readonly bootId: string; readonly controller: AbortController }>();
   const syncFetches = (): void => {
     for (const name of simulation.names) {
@@ -35,7 +35,7 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
         signal: controller.signal,
         async ask(request) {
           const { hostname } = new URL(request.url);
-          if (mayAsk(hostname)) return ask(request);
+          if (isHostAllowed(hostname)) return sendTalosHttpRequest(request);
           throw new Error(`${hostname} is not on this computer, and simulated machines contact no other host`);
         },
         print: (line) => onConsole(name, line),
@@ -55,12 +55,12 @@ export function fetchConfigs({ simulation, mayAsk, onConsole }: ConfigFetchOptio
 type FetchHooks = Pick<ConfigFetchContext, 'signal' | 'ask' | 'print'>;
 
 /** A failed controller restarts with a backoff from half a second to a minute (siderolabs' cosi-project/runtime). */
-const FIRST_PAUSE_MS = 500;
-const LONGEST_PAUSE_MS = 60_000;
+const INITIAL_BACKOFF_MS = 500;
+const MAX_BACKOFF_MS = 60_000;
 
 async function fetchUntilAccepted(simulation: Simulation, name: string, hooks: FetchHooks): Promise<void> {
   const { signal, print } = hooks;
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 1.5, LONGEST_PAUSE_MS)) {
+  for (let pauseMs = INITIAL_BACKOFF_MS; ; pauseMs = Math.min(pauseMs * 1.5, MAX_BACKOFF_MS)) {
     const why = await fetchOnce(simulation, name, hooks).catch(messageOf);
     signal.throwIfAborted();
     if (why === undefined) return;
@@ -77,7 +77,7 @@ async function fetchOnce(simulation: Simulation, name: string, hooks: FetchHooks
     commandLine,
     clock: simulation.clock,
     variables: variablesOf(view),
-    trusted: trustedBy(view),
+    trusted: trustedRootCertificates(view),
   });
   hooks.signal.throwIfAborted();
   return simulation.act(name, (turn) => loadDownloadedConfig(turn, text, simulation.validator));
@@ -89,7 +89,7 @@ function variablesOf({ machine, network }: MachineView): UrlVariables {
   return { uuid, serial, mac: first?.mac.toLowerCase(), hostname: network.hostname, code: machine.meta['0x0b'] };
 }
 
-function trustedBy({ run }: MachineView): readonly string[] {
+function trustedRootCertificates({ run }: MachineView): readonly string[] {
   return (run?.config?.facts.documents ?? []).flatMap((document) =>
     textAt(document, 'kind') === 'TrustedRootsConfig' ? (textAt(document, 'certificates') ?? []) : [],
   );

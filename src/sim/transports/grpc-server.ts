@@ -80,11 +80,11 @@ async function answer(spec: MethodImplSpec, exchange: Exchange): Promise<void> {
   const { input } = spec.method;
   switch (spec.kind) {
     case 'unary':
-      return reply.send(spec.method.output, await spec.impl(await onlyMessage(input, exchange), context));
+      return reply.send(spec.method.output, await spec.impl(await readSingleMessage(input, exchange), context));
     case 'client_streaming':
       return reply.send(spec.method.output, await spec.impl(messagesOf(input, exchange), context));
     case 'server_streaming':
-      return reply.sendAll(spec.method.output, spec.impl(await onlyMessage(input, exchange), context));
+      return reply.sendAll(spec.method.output, spec.impl(await readSingleMessage(input, exchange), context));
     case 'bidi_streaming':
       return reply.sendAll(spec.method.output, spec.impl(messagesOf(input, exchange), context));
   }
@@ -94,7 +94,7 @@ async function answer(spec: MethodImplSpec, exchange: Exchange): Promise<void> {
 const PREFIX_BYTES = 5;
 
 /** Reads the single request message of a method without client streaming. */
-async function onlyMessage(
+async function readSingleMessage(
   schema: DescMessage,
   { stream, maxMessageBytes }: Exchange,
 ): Promise<MessageShape<DescMessage>> {
@@ -185,24 +185,24 @@ class Reply {
   }
 
   async send<O extends DescMessage>(schema: O, message: MessageInitShape<O>): Promise<void> {
-    if (this.#isOver()) return;
+    if (this.#isStreamClosed()) return;
     const frame = frameOf(schema, message);
     this.#frames.push(frame);
     this.#waitingBytes += frame.length;
     if (this.#waitingBytes >= BATCH_BYTES) this.#flush();
     else if (this.#frames.length === 1) process.nextTick(() => this.#flush());
-    if (this.#stream.writableNeedDrain) await drained(this.#stream);
+    if (this.#stream.writableNeedDrain) await waitForDrain(this.#stream);
   }
 
   async sendAll<O extends DescMessage>(schema: O, messages: AsyncIterable<MessageInitShape<O>>): Promise<void> {
     for await (const message of messages) {
       await this.send(schema, message);
-      if (this.#isOver()) return;
+      if (this.#isStreamClosed()) return;
     }
   }
 
   end(failure: ConnectError | undefined): void {
-    if (this.#isOver()) return;
+    if (this.#isStreamClosed()) return;
     this.#failure = failure;
     // A response without messages carries just the status, as in gRPC-Go (Trailers-Only).
     if (!this.#hasBegun && this.#frames.length === 0)
@@ -212,13 +212,13 @@ class Reply {
   }
 
   #flush(): void {
-    if (this.#frames.length === 0 || this.#isOver()) return;
+    if (this.#frames.length === 0 || this.#isStreamClosed()) return;
     this.#begin();
     this.#waitingBytes = 0;
     this.#stream.write(Buffer.concat(this.#frames.splice(0)));
   }
 
-  #isOver(): boolean {
+  #isStreamClosed(): boolean {
     return this.#stream.destroyed || this.#stream.closed;
   }
 
@@ -239,7 +239,7 @@ class Reply {
   }
 }
 
-function drained(stream: ServerHttp2Stream): Promise<void> {
+function waitForDrain(stream: ServerHttp2Stream): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       stream.off('drain', end);
@@ -252,7 +252,7 @@ function drained(stream: ServerHttp2Stream): Promise<void> {
 }
 
 /** A constant abort reason. Without it, `abort()` would create an exception with a stack trace for every call. */
-const ENDED = 'the call has ended';
+const CALL_ENDED_REASON = 'the call has ended';
 
 interface CallLifetime {
   readonly signal: AbortSignal;
@@ -270,7 +270,7 @@ function callLifetime(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): 
           () => controller.abort(new ConnectError('context deadline exceeded', Code.DeadlineExceeded)),
           timeoutMs,
         );
-  const leave = (): void => controller.abort(ENDED);
+  const leave = (): void => controller.abort(CALL_ENDED_REASON);
   stream.on('close', leave);
   return {
     signal: controller.signal,
@@ -284,12 +284,12 @@ function callLifetime(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): 
 const UNITS_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
 
 /** The longest delay that Node's timers accept, about 24 days. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 function timeoutOf(header: string | readonly string[] | undefined): number | undefined {
   const [, count, unit = ''] = /^(\d{1,8})([HMSmun])$/.exec(String(header)) ?? [];
   const unitMs = UNITS_MS[unit];
-  return count === undefined || unitMs === undefined ? undefined : Math.min(Number(count) * unitMs, LONGEST_MS);
+  return count === undefined || unitMs === undefined ? undefined : Math.min(Number(count) * unitMs, MAX_TIMER_MS);
 }
 
 function statusOf(reason: unknown, signal: AbortSignal): ConnectError {

@@ -68,7 +68,7 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
     transports.set(key, made);
     return made;
   };
-  return withGet({
+  return withGetAlias({
     connect(host, port, caller) {
       if (port === TRUSTD_PORT) return connectTrustd({ simulation, certificateCache, host }, caller);
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
@@ -148,7 +148,7 @@ function probeEtcd(
   return { status: 200, body: 'ok\n' };
 }
 
-function withGet(network: Omit<InProcessNetwork, 'get'>): InProcessNetwork {
+function withGetAlias(network: Omit<InProcessNetwork, 'get'>): InProcessNetwork {
   return { ...network, get: network.send };
 }
 

@@ -34,7 +34,7 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
     );
     if (signal.aborted || simulation.view(name).machine.asksNetwork !== pending) return;
     if (boot.kind === 'next') print(boot.why);
-    simulation.act(name, (turn) => finishNetworkBoot(turn, servedBy(boot)));
+    simulation.act(name, (turn) => finishNetworkBoot(turn, toServedBoot(boot)));
   }
 
   function definitionOf(name: string): Machine['definition'] {
@@ -63,7 +63,7 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
   };
 }
 
-function servedBy(boot: NetworkBoot): ServedBoot | undefined {
+function toServedBoot(boot: NetworkBoot): ServedBoot | undefined {
   if (boot.kind === 'next') return undefined;
   const { talos, schematic, commandLine, lease } = boot;
   const { address: ip = '', prefix = 24, gateway } = lease;

@@ -10,7 +10,7 @@ import { requiresTls13, type TalosVersion } from '../versions.ts';
 import type { ServerIdentity } from './certificates.ts';
 import { createGrpcHandler } from './grpc-server.ts';
 import type { ServerGeneration } from './listener.ts';
-import { inTurn } from './turns.ts';
+import { queueForLaterTurn } from './turns.ts';
 
 export interface TalosServerOptions {
   readonly routes: (router: ConnectRouter) => void;
@@ -42,7 +42,7 @@ export function createTalosServer({ routes, identity, version }: TalosServerOpti
     const values = createContextValues().set(PEER_KEY, peer);
     session.on('stream', (stream, headers) => {
       stream.on('error', () => undefined);
-      inTurn(session, () => {
+      queueForLaterTurn(session, () => {
         if (!stream.destroyed) handler(stream, headers, values);
       });
     });

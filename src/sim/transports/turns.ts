@@ -5,7 +5,7 @@
 const waiting = new Map<object, (() => void)[]>();
 
 /** Queues work for a later turn. A connection's work runs together, in order. */
-export function inTurn(connection: object, work: () => void): void {
+export function queueForLaterTurn(connection: object, work: () => void): void {
   if (waiting.size === 0) setImmediate(nextTurn);
   const known = waiting.get(connection);
   if (known === undefined) waiting.set(connection, [work]);

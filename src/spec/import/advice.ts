@@ -5,40 +5,40 @@ import type { FactoredSpec } from './factored.ts';
 import type { ImportNote } from './note.ts';
 import { textList } from './plain-yaml.ts';
 
-export function adviceOn(draft: SpecDraft, spec: FactoredSpec): readonly ImportNote[] {
+export function manualStepNotes(draft: SpecDraft, spec: FactoredSpec): readonly ImportNote[] {
   return [
-    ...unsharedPatches(spec),
-    ...unsharedLinks(spec),
-    ...gpuNodes(draft),
-    ...literals(draft),
-    ...portlessEndpoint(draft),
+    ...unsharedPatchNotes(spec),
+    ...unsharedLinkNotes(spec),
+    ...gpuNotes(draft),
+    ...literalNotes(draft),
+    ...portlessEndpointNotes(draft),
   ];
 }
 
 /** The `endpoint.outside` text used when the endpoint is a cluster address without a port. */
 export const ON_PORT_443 = 'whatever forwards port 443 to 6443';
 
-function check(place: string, what: string, reason: string): ImportNote {
+function reviewNote(place: string, what: string, reason: string): ImportNote {
   return { kind: 'check', place, what, reason };
 }
 
-function unsharedPatches({ nodes, classes }: FactoredSpec): readonly ImportNote[] {
+function unsharedPatchNotes({ nodes, classes }: FactoredSpec): readonly ImportNote[] {
   const holders = [...nodes, ...classes.filter(({ values }) => 'extends' in values)];
   const files = new Set(holders.flatMap(({ patches }) => patches.flatMap(({ sharedFile }) => sharedFile ?? [])));
   const reason = 'these settings are repeated under each node that uses them. A new node needs its own copy';
-  return [...files].map((file) => check(file, 'node-specific settings', reason));
+  return [...files].map((file) => reviewNote(file, 'node-specific settings', reason));
 }
 
-function unsharedLinks({ nodes }: FactoredSpec): readonly ImportNote[] {
+function unsharedLinkNotes({ nodes }: FactoredSpec): readonly ImportNote[] {
   return nodes
     .filter(({ values }) => 'links' in values)
     .map(({ name }) =>
-      check(name, '`links`', 'no class defines these links, so they must be repeated for each new node'),
+      reviewNote(name, '`links`', 'no class defines these links, so they must be repeated for each new node'),
     );
 }
 
 /** Suggests `features.nvidia` for GPU nodes. The kernel module reveals a GPU even if the image is known only by its schematic id. */
-function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] {
+function gpuNotes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] {
   const reason =
     'add `features: { nvidia: {} }` with your `branch` and `driver`, so that `ichor status` checks the GPU. It replaces the NVIDIA extensions and modules';
   return nodes
@@ -47,19 +47,19 @@ function gpuNodes({ nodes, patches: common }: SpecDraft): readonly ImportNote[] 
         jsonText(valueAt(values, 'image', 'extensions')).includes('nvidia') ||
         [...common, ...sharedPatches, ...patches].some(({ text }) => /name: ["']?nvidia_uvm/.test(text)),
     )
-    .map(({ name }) => check(name, 'an NVIDIA driver without `features.nvidia`', reason));
+    .map(({ name }) => reviewNote(name, 'an NVIDIA driver without `features.nvidia`', reason));
 }
 
-function literals({ values }: SpecDraft): readonly ImportNote[] {
+function literalNotes({ values }: SpecDraft): readonly ImportNote[] {
   const texts = textList(values['literal']);
   const reason =
     'the old configs contain these strings literally, so the nodes get them unchanged. If any of them is a placeholder, move it to `variables`';
-  return texts.length === 0 ? [] : [check('literal', texts.join(', '), reason)];
+  return texts.length === 0 ? [] : [reviewNote('literal', texts.join(', '), reason)];
 }
 
-function portlessEndpoint({ values }: SpecDraft): readonly ImportNote[] {
+function portlessEndpointNotes({ values }: SpecDraft): readonly ImportNote[] {
   if (valueAt(values, 'endpoint', 'outside') !== ON_PORT_443) return [];
   const reason =
     'a URL without a port means port 443, but the API server listens on 6443. The URL is kept because it is the issuer of service account tokens. If nothing forwards that port, add :6443, apply, and restart the pods that use the Kubernetes API';
-  return [check('endpoint', String(valueAt(values, 'endpoint', 'url')), reason)];
+  return [reviewNote('endpoint', String(valueAt(values, 'endpoint', 'url')), reason)];
 }

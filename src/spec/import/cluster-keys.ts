@@ -1,24 +1,24 @@
 /** Extracts cluster-wide settings from a control plane's config, as cluster file keys. */
 import { IPV4_RANGES } from '../default-ranges.ts';
 import { valueAt } from '../patch-facts.ts';
-import { CONTROL_PLANE_KEY, documentsOf, effectiveOf, legacyOf } from './config-keys.ts';
+import { CONTROL_PLANE_KEY, documentsOfKind, effectiveConfigOf, legacyDocumentOf } from './config-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, type PlainMap } from './plain-yaml.ts';
-import { without } from './talhelper/devices.ts';
+import { withoutUnsetKeys } from './talhelper/devices.ts';
 
 export function clusterNameIn(plane: MachineConfig): string {
-  const [cluster] = documentsOf(plane, 'KubeClusterConfig');
-  return asText(valueAt(legacyOf(plane), 'cluster', 'clusterName') ?? cluster?.['clusterName']) ?? 'cluster';
+  const [cluster] = documentsOfKind(plane, 'KubeClusterConfig');
+  return asText(valueAt(legacyDocumentOf(plane), 'cluster', 'clusterName') ?? cluster?.['clusterName']) ?? 'cluster';
 }
 
 /** The `network` keys that differ from the defaults. KubePrism and discovery are turned off only if all machines have them off. */
 export function importedNetworkKeys(plane: MachineConfig, all: readonly MachineConfig[]): PlainMap {
-  const { kubernetes } = effectiveOf(plane);
-  const configs = all.map(effectiveOf);
-  const [network] = documentsOf(plane, 'KubeNetworkConfig');
-  const domain = asText(valueAt(legacyOf(plane), 'cluster', 'network', 'dnsDomain') ?? network?.['dnsDomain']);
+  const { kubernetes } = effectiveConfigOf(plane);
+  const configs = all.map(effectiveConfigOf);
+  const [network] = documentsOfKind(plane, 'KubeNetworkConfig');
+  const domain = asText(valueAt(legacyDocumentOf(plane), 'cluster', 'network', 'dnsDomain') ?? network?.['dnsDomain']);
   const { cni } = kubernetes;
-  return without({
+  return withoutUnsetKeys({
     pods: nonDefaultRanges(kubernetes.pods, IPV4_RANGES.pods),
     services: nonDefaultRanges(kubernetes.services, IPV4_RANGES.services),
     domain: domain === 'cluster.local' ? undefined : domain,
@@ -31,10 +31,10 @@ export function importedNetworkKeys(plane: MachineConfig, all: readonly MachineC
 }
 
 export function allowsScheduling(plane: MachineConfig): boolean {
-  const cluster = valueAt(legacyOf(plane), 'cluster');
+  const cluster = valueAt(legacyDocumentOf(plane), 'cluster');
   if ((valueAt(cluster, 'allowSchedulingOnControlPlanes') ?? valueAt(cluster, 'allowSchedulingOnMasters')) === true)
     return true;
-  const [node] = documentsOf(plane, 'KubeNodeConfig');
+  const [node] = documentsOfKind(plane, 'KubeNodeConfig');
   return node !== undefined && valueAt(node, 'taints', CONTROL_PLANE_KEY) === undefined;
 }
 

@@ -4,19 +4,19 @@ import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/eff
 import { isRecord, valueAt } from '../patch-facts.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, textList, textMap, type PlainMap } from './plain-yaml.ts';
-import { without } from './talhelper/devices.ts';
+import { withoutUnsetKeys } from './talhelper/devices.ts';
 
 type Documents = Pick<MachineConfig, 'documents'>;
 
-export function legacyOf({ documents }: Documents): PlainMap {
+export function legacyDocumentOf({ documents }: Documents): PlainMap {
   return documents.find(({ kind }) => kind === undefined)?.value ?? {};
 }
 
-export function documentsOf({ documents }: Documents, kind: string): readonly PlainMap[] {
+export function documentsOfKind({ documents }: Documents, kind: string): readonly PlainMap[] {
   return documents.filter((document) => document.kind === kind).map(({ value }) => value);
 }
 
-export function effectiveOf({ documents }: Documents): EffectiveConfig {
+export function effectiveConfigOf({ documents }: Documents): EffectiveConfig {
   return effectiveConfig(documents.map(({ value }) => value));
 }
 
@@ -30,7 +30,7 @@ export interface ConfigVersions {
  * installer tag.
  */
 export function versionsOf(config: MachineConfig): ConfigVersions {
-  const { installer, kubernetes } = effectiveOf(config);
+  const { installer, kubernetes } = effectiveConfigOf(config);
   return {
     talos: config.facts?.talos ?? tagOf(config.facts?.installer) ?? tagOf(installer),
     kubernetes: config.facts?.kubernetes ?? tagOf(kubernetes.parts.kubelet.image),
@@ -43,8 +43,8 @@ function tagOf(image: string | undefined): string | undefined {
 
 export function importedInstall(config: MachineConfig): PlainMap | undefined {
   if (config.facts?.platform === 'container') return undefined;
-  const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
-  const install = valueAt(legacyOf(config), 'machine', 'install');
+  const [unattended] = documentsOfKind(config, 'UnattendedInstallConfig');
+  const install = valueAt(legacyDocumentOf(config), 'machine', 'install');
   const disk = config.facts?.installDisk ?? configuredDisk(config);
   // `wipe` defaults to true in the document, and to false in the legacy field.
   const provisioning = valueAt(unattended, 'provisioning');
@@ -54,10 +54,10 @@ export function importedInstall(config: MachineConfig): PlainMap | undefined {
 
 /** If a config has both a selector and a path, Talos uses the selector. */
 export function configuredDisk(config: Documents): string | PlainMap | undefined {
-  const [unattended] = documentsOf(config, 'UnattendedInstallConfig');
+  const [unattended] = documentsOfKind(config, 'UnattendedInstallConfig');
   const match = asText(valueAt(unattended, 'provisioning', 'diskSelector', 'match'));
   if (match !== undefined) return diskPathOf(match) ?? { match };
-  const install = valueAt(legacyOf(config), 'machine', 'install');
+  const install = valueAt(legacyDocumentOf(config), 'machine', 'install');
   const selector = textMap(valueAt(install, 'diskSelector'));
   if (Object.keys(selector).length > 0) return selector;
   return asText(valueAt(install, 'disk')) || undefined;
@@ -65,17 +65,17 @@ export function configuredDisk(config: Documents): string | PlainMap | undefined
 
 /** Merges the SANs of both certificates, so each may gain names but never loses any. */
 export function certificateNames(config: MachineConfig): readonly string[] {
-  return [...new Set(effectiveOf(config).kubernetes.certSANs)];
+  return [...new Set(effectiveConfigOf(config).kubernetes.certSANs)];
 }
 
 export function nameservers(config: MachineConfig): readonly string[] {
-  return effectiveOf(config).nameservers;
+  return effectiveConfigOf(config).nameservers;
 }
 
 export function timeservers(config: MachineConfig): readonly string[] {
   return [
-    ...textList(valueAt(legacyOf(config), 'machine', 'time', 'servers')),
-    ...documentsOf(config, 'TimeSyncConfig').flatMap((time) => textList(valueAt(time, 'ntp', 'servers'))),
+    ...textList(valueAt(legacyDocumentOf(config), 'machine', 'time', 'servers')),
+    ...documentsOfKind(config, 'TimeSyncConfig').flatMap((time) => textList(valueAt(time, 'ntp', 'servers'))),
   ];
 }
 
@@ -85,14 +85,14 @@ const TALOS_DEFAULT_KEYS = [CONTROL_PLANE_KEY, 'node.kubernetes.io/exclude-from-
 
 /** Extracts the node's `labels`, `annotations` and `taints`. */
 export function importedRegistration(config: MachineConfig): PlainMap {
-  const [document] = documentsOf(config, 'KubeNodeConfig');
-  const machine = valueAt(legacyOf(config), 'machine');
+  const [document] = documentsOfKind(config, 'KubeNodeConfig');
+  const machine = valueAt(legacyDocumentOf(config), 'machine');
   const mapOf = (key: string, field: string): PlainMap | undefined => {
     const all = { ...textMap(valueAt(machine, field)), ...textMap(valueAt(document, key)) };
     const own = Object.entries(all).filter(([name]) => config.role === 'worker' || !TALOS_DEFAULT_KEYS.includes(name));
     return own.length === 0 ? undefined : Object.fromEntries(own);
   };
-  return without({
+  return withoutUnsetKeys({
     labels: mapOf('labels', 'nodeLabels'),
     annotations: mapOf('annotations', 'nodeAnnotations'),
     taints: mapOf('taints', 'nodeTaints') ?? (config.role === 'worker' ? registeredTaints(machine) : undefined),

@@ -2,7 +2,7 @@
  * Computes the patch that turns one machine config into another. It sets added and changed values, and removes values with `$patch: delete`.
  * If a list only grew, the patch has just the new items, which Talos appends. Any other changed list is deleted and set again.
  */
-import { VERBATIM } from '../../talos/config-values.ts';
+import { VERBATIM_KEYS } from '../../talos/config-values.ts';
 import type { Document } from '../../talos/documents-text.ts';
 import { isRecord } from '../patch-facts.ts';
 import { jsonText } from './draft.ts';
@@ -19,7 +19,7 @@ export interface Change {
 }
 
 export function configChanges(from: readonly Document[], to: readonly Document[]): readonly Change[] {
-  const [before, after] = [named(from), named(to)];
+  const [before, after] = [documentsByName(from), documentsByName(to)];
   const changes: Change[] = [];
   for (const [name, document] of after) {
     const other = before.get(name);
@@ -62,7 +62,7 @@ function setAtPath(fragment: Record<string, unknown>, path: readonly string[], v
   fragment[key] = child;
 }
 
-function named(documents: readonly Document[]): ReadonlyMap<string, Document> {
+function documentsByName(documents: readonly Document[]): ReadonlyMap<string, Document> {
   return new Map(documents.map((document) => [nameOf(document), document]));
 }
 
@@ -84,7 +84,7 @@ type ChangeTarget = Pick<Change, 'document' | 'header' | 'path'>;
 function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]): void {
   if (jsonText(from) === jsonText(to)) return;
   // In fields that Talos passes through verbatim, an empty list or map is meaningful.
-  const isVerbatim = at.path.slice(0, -1).some((key) => VERBATIM.test(key));
+  const isVerbatim = at.path.slice(0, -1).some((key) => VERBATIM_KEYS.test(key));
   const hasKeys = isRecord(to) && Object.keys(to).length > 0;
   if (hasKeys && (isRecord(from) || isEmpty(from))) {
     const before = isRecord(from) ? from : {};

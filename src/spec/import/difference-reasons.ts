@@ -34,7 +34,7 @@ export function reasonOf(found: RawDifference): Reason | undefined {
 
 const REASONS: readonly Reason[] = [
   {
-    matches: ({ path, was, is }) => isNameList(path) && isWithin(was, is),
+    matches: ({ path, was, is }) => isNameList(path) && isSubset(was, is),
     reason:
       'Ichor puts every name of the endpoint, the VIP and `certSANs` into both certificates, without duplicates; no existing name is lost',
     isSameMeaning: true,
@@ -49,7 +49,7 @@ const REASONS: readonly Reason[] = [
       document.startsWith('LinkConfig') &&
       path === '' &&
       was === undefined &&
-      saysOnlyUp(is) &&
+      onlyBringsLinkUp(is) &&
       hasNetwork(configs.was),
     reason:
       'Ichor writes a document for every known link; this one only brings the link up, and default DHCP was already off',
@@ -169,7 +169,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ document, path, configs }) =>
       (path === 'cluster.proxy.image' || (document === 'KubeProxyConfig' && path === 'image')) &&
-      [configs.was, configs.is].every(lacksProxy),
+      [configs.was, configs.is].every(isKubeProxyDisabled),
     reason: 'kube-proxy is switched off, so nothing runs its image',
     isSameMeaning: true,
   },
@@ -183,7 +183,8 @@ const REASONS: readonly Reason[] = [
   },
   {
     matches: ({ path, was, is }) =>
-      path === 'machine.install.extraKernelArgs' && jsonText(ownArguments(was)) === jsonText(ownArguments(is)),
+      path === 'machine.install.extraKernelArgs' &&
+      jsonText(withoutPlatformArgument(was)) === jsonText(withoutPlatformArgument(is)),
     reason: 'the installer writes `talos.platform` by itself',
     isSameMeaning: true,
   },
@@ -252,7 +253,7 @@ const REASONS: readonly Reason[] = [
     isSameMeaning: false,
   },
   {
-    matches: ({ path, was, is }) => sameEntries(was, is) && IN_ORDER.test(path),
+    matches: ({ path, was, is }) => sameEntries(was, is) && ORDERED_LIST_PATHS.test(path),
     reason: 'the same entries in a different order, and earlier entries take precedence',
     isSameMeaning: false,
   },
@@ -303,7 +304,7 @@ const REASONS: readonly Reason[] = [
     isSameMeaning: true,
   },
   {
-    matches: ({ was, is }) => typeof was === 'string' && typeof is === 'string' && isFilled(was, is),
+    matches: ({ was, is }) => typeof was === 'string' && typeof is === 'string' && matchesAfterSubstitution(was, is),
     reason: 'talhelper does not substitute variables in extra manifests, but Ichor does',
     isSameMeaning: false,
   },
@@ -319,7 +320,7 @@ const REASONS: readonly Reason[] = [
 
 const DEFAULT_WIPE: Readonly<Record<string, boolean>> = { 'machine.install.wipe': false, 'provisioning.wipe': true };
 
-function lacksProxy(documents: Documents): boolean {
+function isKubeProxyDisabled(documents: Documents): boolean {
   const isDisabled = valueAt(documents.get('v1alpha1'), 'cluster', 'proxy', 'disabled') === true;
   return isDisabled || valueAt(documents.get('KubeProxyConfig'), 'enabled') === false;
 }
@@ -343,7 +344,7 @@ export function isNameList(path: string): boolean {
   return /(^|\.)(certSANs|certExtraSANs)$/.test(path);
 }
 
-function isWithin(some: unknown, all: unknown): boolean {
+function isSubset(some: unknown, all: unknown): boolean {
   const names = new Set(Array.isArray(all) ? all : []);
   return (Array.isArray(some) ? some : []).every((name) => names.has(name));
 }
@@ -354,7 +355,7 @@ export function sameEntries(left: unknown, right: unknown): boolean {
 }
 
 export function sameSet(left: unknown, right: unknown): boolean {
-  return isWithin(left, right) && isWithin(right, left);
+  return isSubset(left, right) && isSubset(right, left);
 }
 
 /** True if the selectors are equal, except that `was` gives the MAC as `hardwareAddr` and `is` as `permanentAddr`. */
@@ -368,10 +369,10 @@ export function sameCard(was: unknown, is: unknown): boolean {
 }
 
 /** Lists whose order matters. Servers, rules and kernel arguments are all used from first to last. */
-const IN_ORDER =
+const ORDERED_LIST_PATHS =
   /(?:^|\.)(?:nameservers|servers|domains|podSubnets|serviceSubnets|authorizationConfig|extraKernelArgs|endpoints|command|args|providers|keys|rules|clusterDNS|searchDomains|initContainers)$/;
 
-function ownArguments(list: unknown): readonly unknown[] {
+function withoutPlatformArgument(list: unknown): readonly unknown[] {
   return (Array.isArray(list) ? list : []).filter((argument) => !String(argument).startsWith('talos.platform='));
 }
 
@@ -405,7 +406,7 @@ function taintsOf(documents: Documents): readonly string[] {
 }
 
 /** True if the new text (`is`) is the old text (`was`) with its variables substituted. */
-function isFilled(was: string, is: string): boolean {
+function matchesAfterSubstitution(was: string, is: string): boolean {
   const parts = was.split(/\$\{[^}]*\}|\$[A-Za-z_]\w*/);
   if (parts.length < 2) return false;
   const pattern = parts.map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('[^]*');
@@ -414,7 +415,7 @@ function isFilled(was: string, is: string): boolean {
 
 const LINKS = /^(Link|Bond|Bridge|VLAN)Config/;
 
-function saysOnlyUp(value: unknown): boolean {
+function onlyBringsLinkUp(value: unknown): boolean {
   return (
     isRecord(value) &&
     value['up'] === true &&

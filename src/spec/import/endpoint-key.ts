@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import type { Document } from '../../talos/documents-text.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import { canonicalIp, hostOfUrl } from '../ip.ts';
-import { effectiveOf } from './config-keys.ts';
+import { effectiveConfigOf } from './config-keys.ts';
 import { ON_PORT_443 } from './advice.ts';
 
 export interface ImportedPlane {
@@ -24,7 +24,7 @@ export function importedEndpoint(url: string, planes: readonly ImportedPlane[]):
   const own = planes.flatMap(({ name, ip, documents }) => [
     name,
     ip ?? name,
-    ...effectiveOf({ documents }).links.flatMap(({ addresses, vips }) => [...addresses.map(ipOf), ...vips]),
+    ...effectiveConfigOf({ documents }).links.flatMap(({ addresses, vips }) => [...addresses.map(ipOf), ...vips]),
   ]);
   if (own.map(canonicalIp).includes(canonicalIp(hostOfUrl(url))))
     return /:\d+\/?$/.test(url) ? url : { url, outside: ON_PORT_443 };

@@ -52,24 +52,24 @@ const NETWORK_ORDER =
   );
 
 /** A node during factoring, without the values already moved to the cluster or a class. */
-interface RankedNode extends FactoredNode {
+interface WorkingNode extends FactoredNode {
   readonly role: Role;
   /** The number of leading patches that come from the node's role. */
   readonly rolePatchCount: number;
 }
 
-export function factored(draft: SpecDraft): FactoredSpec {
-  const all = draft.nodes.map(machineOf);
+export function factorOutSharedValues(draft: SpecDraft): FactoredSpec {
+  const all = draft.nodes.map(toWorkingNode);
   const roles = (['controlplane', 'worker'] as const).filter((role) => all.some((node) => node.role === role));
   const isForRole = ({ reach }: DraftPatch): boolean => reach !== 'these';
   // A patch shared by all control planes may not suit a future worker.
   const isForAll = roles.length > 1 ? isForRole : ({ reach }: DraftPatch): boolean => reach === 'any-role';
   const everywhere = extractSharedValues(all, [...CLUSTER_KEYS, ...NETWORK_KEYS], isForAll);
   const classes: DraftClass[] = [];
-  const machines = new Map<string, RankedNode>();
+  const machines = new Map<string, WorkingNode>();
   for (const role of roles) {
-    const rolePatchCount = everywhere.rest.filter((node) => node.role === role);
-    const common = extractSharedValues(rolePatchCount, CLASS_KEYS, isForRole);
+    const nodesOfRole = everywhere.rest.filter((node) => node.role === role);
+    const common = extractSharedValues(nodesOfRole, CLASS_KEYS, isForRole);
     classes.push({ ...common, name: role, values: { role, ...common.values } });
     for (const node of common.rest) machines.set(node.name, node);
     for (const group of groupsIn(common.rest, CLASS_KEYS, [...roles, ...draft.nodes.map(({ name }) => name)])) {
@@ -80,34 +80,34 @@ export function factored(draft: SpecDraft): FactoredSpec {
   }
   return {
     ...draft,
-    values: withCommon(draft.values, everywhere.values),
+    values: withSharedValues(draft.values, everywhere.values),
     patches: [...draft.patches, ...everywhere.patches],
-    remarks: distinctRemarks([...(draft.remarks ?? []), ...everywhere.remarks.map(inNetwork)]),
+    remarks: distinctRemarks([...(draft.remarks ?? []), ...everywhere.remarks.map(moveRemarkUnderNetwork)]),
     classes: classes.map(({ name, values, patches, remarks }) => ({ name, values, patches, remarks })),
     nodes: all.map((node) => machines.get(node.name) ?? node),
   };
 }
 
-function machineOf({
+function toWorkingNode({
   name,
   role,
   values,
-  sharedPatches: rolePatchCount,
+  sharedPatches: rolePatches,
   patches,
   remarks = [],
-}: DraftNode): RankedNode {
+}: DraftNode): WorkingNode {
   return {
     name,
     role,
     className: role,
     values,
-    patches: [...rolePatchCount, ...patches],
+    patches: [...rolePatches, ...patches],
     remarks,
-    rolePatchCount: rolePatchCount.length,
+    rolePatchCount: rolePatches.length,
   };
 }
 
-function membersOf({ members }: MachineGroup, machines: readonly RankedNode[]): readonly RankedNode[] {
+function membersOf({ members }: MachineGroup, machines: readonly WorkingNode[]): readonly WorkingNode[] {
   return machines.filter(({ name }) => members.includes(name));
 }
 
@@ -115,12 +115,12 @@ interface SharedExtraction {
   readonly values: PlainMap;
   readonly patches: readonly DraftPatch[];
   readonly remarks: readonly Remark[];
-  readonly rest: readonly RankedNode[];
+  readonly rest: readonly WorkingNode[];
 }
 
 /** Splits the machines' values into shared and remaining ones. For a single machine, only its role's patches count as shared. */
 function extractSharedValues(
-  machines: readonly RankedNode[],
+  machines: readonly WorkingNode[],
   keys: readonly string[],
   mayLift: (patch: DraftPatch) => boolean,
 ): SharedExtraction {
@@ -149,7 +149,7 @@ function extractSharedValues(
 }
 
 /** Returns the patch with its comments from all of the machines. */
-function mergedPatch(machines: readonly RankedNode[], key: string): readonly DraftPatch[] {
+function mergedPatch(machines: readonly WorkingNode[], key: string): readonly DraftPatch[] {
   const same = machines.flatMap(({ patches }) => patches.filter((patch) => patchKey(patch) === key));
   const [first] = same;
   if (first === undefined) return [];
@@ -157,7 +157,7 @@ function mergedPatch(machines: readonly RankedNode[], key: string): readonly Dra
   return [{ ...first, ...(remarks.length > 0 && { remarks }) }];
 }
 
-function withCommon(values: PlainMap, everywhere: PlainMap): PlainMap {
+function withSharedValues(values: PlainMap, everywhere: PlainMap): PlainMap {
   const own = values['network'];
   const networkValues: PlainMap = { ...pick(everywhere, NETWORK_KEYS), ...(isRecord(own) ? own : {}) };
   const network = Object.fromEntries(
@@ -167,12 +167,12 @@ function withCommon(values: PlainMap, everywhere: PlainMap): PlainMap {
   return { ...rest, ...(Object.keys(network).length > 0 && { network }), ...pick(everywhere, CLUSTER_KEYS) };
 }
 
-function inNetwork(remark: Remark): Remark {
+function moveRemarkUnderNetwork(remark: Remark): Remark {
   return NETWORK_KEYS.includes(remark.path[0] ?? '') ? { ...remark, path: ['network', ...remark.path] } : remark;
 }
 
 /** The values that all nodes share. Empty if there are fewer than two nodes. */
-function commonValues(nodes: readonly RankedNode[], keys: readonly string[]): PlainMap {
+function commonValues(nodes: readonly WorkingNode[], keys: readonly string[]): PlainMap {
   const [first, ...others] = nodes;
   if (first === undefined || others.length === 0) return {};
   const isSame = (key: string): boolean => others.every(({ values }) => sameJson(values[key], first.values[key]));

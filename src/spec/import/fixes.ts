@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts';
 const WIDTH = 118;
 
 /** Writes each error once, even if it affects many nodes. */
-export function withFixes(text: string, findings: readonly Finding[], file: string): string {
+export function withFixComments(text: string, findings: readonly Finding[], file: string): string {
   const places = commentLineFinder(text);
   const comments = new Map<number, Set<string>>();
   for (const { severity, message, hint, where } of findings) {
@@ -18,7 +18,7 @@ export function withFixes(text: string, findings: readonly Finding[], file: stri
     .split('\n')
     .flatMap((line, index) => {
       const margin = /^ */.exec(line)?.[0] ?? '';
-      return [...[...(comments.get(index + 1) ?? [])].flatMap((comment) => wrapped(comment, margin)), line];
+      return [...[...(comments.get(index + 1) ?? [])].flatMap((comment) => wrapFixComment(comment, margin)), line];
     })
     .join('\n');
 }
@@ -42,7 +42,7 @@ function asSentence(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
-function wrapped(comment: string, margin: string): readonly string[] {
+function wrapFixComment(comment: string, margin: string): readonly string[] {
   const lines: string[] = [];
   let line = `${margin}# Fix:`;
   for (const word of comment.split(/\s+/)) {

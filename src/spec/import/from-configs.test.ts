@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { draftFromConfigs } from './from-configs.ts';
-import { sortFiles } from './machine-configs.ts';
+import { classifyFiles } from './machine-configs.ts';
 
 function notesOf(images: string): readonly string[] {
   const text = `machine:
@@ -9,7 +9,7 @@ function notesOf(images: string): readonly string[] {
   ${images}
 cluster: { clusterName: lab, controlPlane: { endpoint: "https://10.0.4.101:6443" } }
 `;
-  const { configs } = sortFiles([{ file: 'cp-1.yaml', text }]);
+  const { configs } = classifyFiles([{ file: 'cp-1.yaml', text }]);
   return draftFromConfigs(configs, { secrets: 'secrets.yaml', source: 'a test' }).notes.map(({ what }) => what);
 }
 
@@ -26,7 +26,7 @@ test('a version missing from the config is reported as a guess, because a wrong 
 });
 
 function valuesOf(...texts: readonly string[]): readonly Readonly<Record<string, unknown>>[] {
-  const { configs } = sortFiles(texts.map((text, index) => ({ file: `n-${index + 1}.yaml`, text })));
+  const { configs } = classifyFiles(texts.map((text, index) => ({ file: `n-${index + 1}.yaml`, text })));
   const { draft } = draftFromConfigs(configs, { secrets: 'secrets.yaml', source: 'a test' });
   return [draft.values, ...draft.nodes.map(({ name, values }) => ({ name, ...values }))];
 }

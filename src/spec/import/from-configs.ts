@@ -8,7 +8,7 @@ import { clusterNameOf } from './cluster-name.ts';
 import { allowsScheduling, clusterNameIn, importedNetworkKeys } from './cluster-keys.ts';
 import {
   certificateNames,
-  effectiveOf,
+  effectiveConfigOf,
   importedInstall,
   nameservers,
   importedRegistration,
@@ -30,7 +30,7 @@ import type { ImportNote } from './note.ts';
 import type { PlainMap } from './plain-yaml.ts';
 import { setsKey, type Key } from './settings.ts';
 import { withoutPrefix } from './subnet.ts';
-import { without } from './talhelper/devices.ts';
+import { withoutUnsetKeys } from './talhelper/devices.ts';
 
 export interface ConfigsDraft {
   readonly draft: SpecDraft;
@@ -120,7 +120,7 @@ function sharedVip(machines: readonly ImportedNode[]): string | undefined {
       if (!canUseKey('vip') || setsKey(keptPatches(config), 'links')) return undefined;
       const importedKeys = linksOf(machine, undefined);
       return importedKeys === undefined
-        ? effectiveOf(config).vips.find((ip) => linkOfVip(config, ip) !== undefined)
+        ? effectiveConfigOf(config).vips.find((ip) => linkOfVip(config, ip) !== undefined)
         : importedKeys.vip;
     });
   return vips.every((vip) => vip === vips[0]) ? vips[0] : undefined;
@@ -144,7 +144,7 @@ function commonNetwork(nodes: readonly DraftNode[], configs: readonly MachineCon
   const statics = nodes.filter(
     ({ values }) => typeof values['address'] === 'string' && values['address'].includes('/'),
   );
-  return without({
+  return withoutUnsetKeys({
     gateway: commonValue(
       statics.length > 0
         ? statics.map(({ values }) => values['gateway'])
@@ -168,7 +168,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext)
   const [own, common] = [versionsOf(config), versionsOf(plane)];
   const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
   // Ichor adds these SANs to control planes automatically.
-  const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveOf(plane).kubernetes.endpoint ?? '')] : [];
+  const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveConfigOf(plane).kubernetes.endpoint ?? '')] : [];
   const lists = {
     nameservers: nameservers(config),
     timeservers: timeservers(config),
@@ -181,7 +181,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext)
   return {
     name,
     role,
-    values: without({
+    values: withoutUnsetKeys({
       talos: own.talos === common.talos ? undefined : own.talos,
       kubernetes: own.kubernetes === common.kubernetes ? undefined : own.kubernetes,
       ...links,
@@ -244,14 +244,17 @@ function clusterValues(
       machines.map(({ config }) => config),
     ),
   );
-  return without({
+  return withoutUnsetKeys({
     ichor: 1,
     name: clusterNameOf(clusterNameIn(plane)),
-    endpoint: importedEndpoint(effectiveOf(plane).kubernetes.endpoint ?? '', planes),
+    endpoint: importedEndpoint(effectiveConfigOf(plane).kubernetes.endpoint ?? '', planes),
     talos: versions.talos ?? FALLBACK_VERSIONS.talos,
     kubernetes: versions.kubernetes ?? FALLBACK_VERSIONS.kubernetes,
     secrets,
-    network: without({ ...network, ...Object.fromEntries(importedKeys.filter(([key]) => !setsKey(kept, key))) }),
+    network: withoutUnsetKeys({
+      ...network,
+      ...Object.fromEntries(importedKeys.filter(([key]) => !setsKey(kept, key))),
+    }),
     scheduling: allowsScheduling(plane) && !setsKey(kept, 'scheduling') ? true : undefined,
   });
 }

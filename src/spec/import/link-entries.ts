@@ -1,14 +1,14 @@
 /** Converts a machine config's links, whether fields or documents, to `links` entries of the cluster file. */
 import { isRecord, valueAt } from '../patch-facts.ts';
 import { exactMac } from '../network/link-forms.ts';
-import { documentsOf, legacyOf } from './config-keys.ts';
+import { documentsOfKind, legacyDocumentOf } from './config-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList, type PlainMap } from './plain-yaml.ts';
-import { withPrefix, without } from './talhelper/devices.ts';
+import { withPrefix, withoutUnsetKeys } from './talhelper/devices.ts';
 
 /** Returns undefined if the config mixes fields and documents, or if a link contains a secret, because `links` cannot reference secrets. */
 export function linkEntries(config: MachineConfig): readonly PlainMap[] | undefined {
-  const devices = recordList(valueAt(legacyOf(config), 'machine', 'network', 'interfaces'));
+  const devices = recordList(valueAt(legacyDocumentOf(config), 'machine', 'network', 'interfaces'));
   const documented = documentedLinks(config);
   if (devices.length === 0) return documented;
   const hasSecret = (device: PlainMap): boolean =>
@@ -21,7 +21,7 @@ function entryOfDevice({ interface: name, deviceSelector, ...rest }: PlainMap): 
   const selector = isRecord(deviceSelector) ? deviceSelector : undefined;
   const mac = selector === undefined ? undefined : exactMac(selector);
   const vlans = recordList(rest['vlans']).map(withPlainAddressing);
-  return without({
+  return withoutUnsetKeys({
     name: asText(name) || undefined,
     mac,
     selector: mac === undefined ? selector : undefined,
@@ -31,7 +31,7 @@ function entryOfDevice({ interface: name, deviceSelector, ...rest }: PlainMap): 
 }
 
 function withPlainAddressing({ cidr, ...holder }: PlainMap): PlainMap {
-  return without({
+  return withoutUnsetKeys({
     ...holder,
     addresses: nonEmpty([...textList(holder['addresses']), ...textList([cidr])].map(withPrefix)),
     routes: nonEmpty(recordList(holder['routes'])),
@@ -45,12 +45,12 @@ const MAIN_KINDS = ['LinkConfig', 'DummyLinkConfig', ...Object.keys(GROUPS)];
 /** Converts link documents to entries. Tunnels, DHCP options and other supplementary documents remain patches. */
 function documentedLinks(config: MachineConfig): readonly PlainMap[] {
   const nameOf = (document: PlainMap): string => asText(document['name']) ?? '';
-  const mains = MAIN_KINDS.flatMap((kind) => documentsOf(config, kind));
-  const vlans = documentsOf(config, 'VLANConfig');
-  const aliases = new Map(documentsOf(config, 'LinkAliasConfig').map((alias) => [nameOf(alias), alias]));
+  const mains = MAIN_KINDS.flatMap((kind) => documentsOfKind(config, kind));
+  const vlans = documentsOfKind(config, 'VLANConfig');
+  const aliases = new Map(documentsOfKind(config, 'LinkAliasConfig').map((alias) => [nameOf(alias), alias]));
   const names = new Set([
     ...mains.map(nameOf),
-    ...documentsOf(config, 'DHCPv4Config').map(nameOf),
+    ...documentsOfKind(config, 'DHCPv4Config').map(nameOf),
     ...vlans.map(({ parent }) => asText(parent) ?? ''),
     ...mains.flatMap(({ links }) => textList(links)).filter((port) => aliases.has(port)),
   ]);
@@ -69,7 +69,7 @@ function documentedLinks(config: MachineConfig): readonly PlainMap[] {
     } = main;
     const group = GROUPS[String(kind)];
     const own = vlans.filter(({ parent }) => parent === name);
-    return without({
+    return withoutUnsetKeys({
       name,
       ...choiceOf(aliases.get(name)),
       ...(group === undefined ? {} : { [group]: options }),
@@ -77,7 +77,7 @@ function documentedLinks(config: MachineConfig): readonly PlainMap[] {
       ...addressingOf(config, name, main),
       vlans: nonEmpty(
         own.map((vlan) =>
-          without({
+          withoutUnsetKeys({
             vlanId: vlan['vlanID'],
             name: nameOf(vlan) === `${name}.${asText(vlan['vlanID'])}` ? undefined : nameOf(vlan),
             ...addressingOf(config, nameOf(vlan), vlan),
@@ -91,10 +91,10 @@ function documentedLinks(config: MachineConfig): readonly PlainMap[] {
 function addressingOf(config: MachineConfig, name: string, { mtu, addresses, routes }: PlainMap): PlainMap {
   return {
     addresses: nonEmpty(recordList(addresses).flatMap(({ address }) => asText(address) ?? [])),
-    dhcp: documentsOf(config, 'DHCPv4Config').some((dhcp) => dhcp['name'] === name) || undefined,
+    dhcp: documentsOfKind(config, 'DHCPv4Config').some((dhcp) => dhcp['name'] === name) || undefined,
     mtu,
     routes: nonEmpty(recordList(routes)),
-    vip: documentsOf(config, 'Layer2VIPConfig').find(({ link }) => link === name)?.['name'],
+    vip: documentsOfKind(config, 'Layer2VIPConfig').find(({ link }) => link === name)?.['name'],
   };
 }
 

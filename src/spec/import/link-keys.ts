@@ -7,12 +7,12 @@ import { canonicalIp, parseCidr, parseIp } from '../ip.ts';
 import { exactMac } from '../network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../network/wanted-links.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
-import { documentsOf, effectiveOf, legacyOf } from './config-keys.ts';
+import { documentsOfKind, effectiveConfigOf, legacyDocumentOf } from './config-keys.ts';
 import { sameJson } from './draft.ts';
 import { linkEntries } from './link-entries.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, recordList, textList, type PlainMap } from './plain-yaml.ts';
-import { without } from './talhelper/devices.ts';
+import { withoutUnsetKeys } from './talhelper/devices.ts';
 
 /** A machine's address, prefix and gateway, as far as its config and facts reveal them. */
 export interface MachineAddressing {
@@ -22,7 +22,7 @@ export interface MachineAddressing {
 }
 
 export function machineAddressing(config: MachineConfig): MachineAddressing {
-  const { links } = effectiveOf(config);
+  const { links } = effectiveConfigOf(config);
   const gatewayOf = ({ routes }: (typeof links)[number]): string | undefined =>
     routes.find(({ network, gateway }) => network === undefined && gateway !== undefined)?.gateway;
   const known = config.address !== undefined && parseIp(config.address) !== undefined ? config.address : undefined;
@@ -44,7 +44,7 @@ export function machineAddressing(config: MachineConfig): MachineAddressing {
 /** The keys for a node whose links Ichor does not manage. The cluster's `vip` still needs a link name. */
 export function unmanagedLinkKeys(config: MachineConfig, vip: string | undefined): PlainMap {
   const { ip } = machineAddressing(config);
-  return without({
+  return withoutUnsetKeys({
     address: ip === undefined ? 'unmanaged' : { unmanaged: ip },
     mac: importedMacs(config, undefined),
     link: vip === undefined ? undefined : linkOfVip(config, vip),
@@ -52,8 +52,8 @@ export function unmanagedLinkKeys(config: MachineConfig, vip: string | undefined
 }
 
 export function linkOfVip(config: MachineConfig, vip: string): string | undefined {
-  const document = documentsOf(config, 'Layer2VIPConfig').find(({ name }) => name === vip);
-  const devices = recordList(valueAt(legacyOf(config), 'machine', 'network', 'interfaces'));
+  const document = documentsOfKind(config, 'Layer2VIPConfig').find(({ name }) => name === vip);
+  const devices = recordList(valueAt(legacyDocumentOf(config), 'machine', 'network', 'interfaces'));
   return asText(document?.['link'] ?? devices.find((device) => valueAt(device, 'vip', 'ip') === vip)?.['interface']);
 }
 
@@ -71,7 +71,7 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
   const { ip } = machineAddressing(config);
   if (entries === undefined) return undefined;
   if (entries.length === 0) return defaultDhcpKeys(config, ip);
-  const found = primaryOf(entries, ip);
+  const found = findPrimaryLink(entries, ip);
   if (found === undefined) return undefined;
   const { entry, holder, cidr } = found;
   const { rest, gateway } = withoutAddress(holder, cidr, vip);
@@ -79,7 +79,7 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
     holder === entry
       ? rest
       : { ...entry, vlans: recordList(entry['vlans']).map((one) => (one === holder ? rest : one)) };
-  const { mac, link, card, listed } = choiceOf(config, own, {
+  const { mac, link, card, listed } = primaryLinkKeys(config, own, {
     isAlone: entries.length === 1,
     vlan: holder === entry ? undefined : holder,
   });
@@ -94,7 +94,7 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
     cidr !== undefined &&
     (holder !== entry || listed['mac'] === undefined);
   return {
-    values: without({
+    values: withoutUnsetKeys({
       address: cidr ?? (ip === undefined ? 'dhcp' : { reserved: ip }),
       mac: port === undefined ? mac : importedMacs(config, port.mac),
       link,
@@ -108,13 +108,13 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
 
 /** A config without links runs DHCP on all cards, and so does a cluster file node that names no card. */
 function defaultDhcpKeys(config: MachineConfig, ip: string | undefined): ImportedLinkKeys | undefined {
-  const { links, defaultDhcp } = effectiveOf(config);
+  const { links, defaultDhcp } = effectiveConfigOf(config);
   const isPlain = links.length === 0 && defaultDhcp && (config.facts?.platform ?? 'metal') === 'metal';
   if (!isPlain || importedMacs(config, undefined) !== undefined) return undefined;
   return { values: { address: ip === undefined ? 'dhcp' : { reserved: ip } }, vip: undefined };
 }
 
-interface Primary {
+interface PrimaryLink {
   readonly entry: PlainMap;
   /** The link that has the node's address: `entry` itself, or one of its VLANs. */
   readonly holder: PlainMap;
@@ -122,7 +122,7 @@ interface Primary {
   readonly cidr: string | undefined;
 }
 
-function primaryOf(entries: readonly PlainMap[], ip: string | undefined): Primary | undefined {
+function findPrimaryLink(entries: readonly PlainMap[], ip: string | undefined): PrimaryLink | undefined {
   const all = entries.flatMap((entry) =>
     [entry, ...recordList(entry['vlans'])].map((holder) => ({
       entry,
@@ -148,9 +148,11 @@ function withoutAddress(
   const [route = {}, ...routes] = recordList(holder['routes']);
   const isLeased = holder['dhcp'] === true;
   const gateway =
-    cidr !== undefined && isPlainDefault(route) && !routes.some(isDefault) ? asText(route['gateway']) : undefined;
+    cidr !== undefined && isPlainDefaultRoute(route) && !routes.some(isDefaultRoute)
+      ? asText(route['gateway'])
+      : undefined;
   const others = addresses[0] === cidr && !isLeased ? addresses.slice(1) : addresses;
-  const rest = without({
+  const rest = withoutUnsetKeys({
     ...holder,
     addresses: others.length > 0 ? others : undefined,
     dhcp: cidr !== undefined && isLeased ? true : undefined,
@@ -160,15 +162,17 @@ function withoutAddress(
   return { rest, ...(gateway !== undefined && { gateway }) };
 }
 
-function isDefault(route: PlainMap): boolean {
+function isDefaultRoute(route: PlainMap): boolean {
   return [undefined, '', '0.0.0.0/0', '::/0'].includes(asText(route['network'] ?? route['destination']));
 }
 
-function isPlainDefault(route: PlainMap): boolean {
-  return isDefault(route) && Object.keys(route).every((key) => ['network', 'destination', 'gateway'].includes(key));
+function isPlainDefaultRoute(route: PlainMap): boolean {
+  return (
+    isDefaultRoute(route) && Object.keys(route).every((key) => ['network', 'destination', 'gateway'].includes(key))
+  );
 }
 
-interface Choice {
+interface PrimaryLinkKeys {
   readonly mac: unknown;
   readonly link?: string;
   readonly card?: string;
@@ -177,11 +181,11 @@ interface Choice {
 }
 
 /** Chooses how the file identifies the primary link: by `mac`, by `link`, or as any physical link. */
-function choiceOf(
+function primaryLinkKeys(
   config: MachineConfig,
   entry: PlainMap,
   { isAlone, vlan }: { readonly isAlone: boolean; readonly vlan: PlainMap | undefined },
-): Choice {
+): PrimaryLinkKeys {
   const { name: written, mac: own, selector, ...rest } = entry;
   const name = asText(written);
   const isBare = Object.keys(rest).length === 0;
@@ -220,7 +224,11 @@ function firstPortOf(
   return entry === undefined || mac === undefined ? undefined : { entry, mac };
 }
 
-function withAddress(links: readonly PlainMap[], listed: PlainMap, { entry, holder }: Primary): readonly PlainMap[] {
+function withAddress(
+  links: readonly PlainMap[],
+  listed: PlainMap,
+  { entry, holder }: PrimaryLink,
+): readonly PlainMap[] {
   const addresses = { addresses: holder['addresses'] };
   const vlans = recordList(listed['vlans']).map((vlan) =>
     vlan['vlanId'] === holder['vlanId'] ? { ...vlan, ...addresses } : vlan,

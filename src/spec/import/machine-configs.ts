@@ -73,7 +73,7 @@ export interface KeptPatches {
   readonly own: readonly DraftPatch[];
 }
 
-export interface SortedFiles {
+export interface ClassifiedFiles {
   readonly configs: readonly MachineConfig[];
   /** Files that contain partial configs. */
   readonly patches: readonly ConfigFile[];
@@ -82,11 +82,11 @@ export interface SortedFiles {
   readonly unreadable: readonly { readonly file: string; readonly why: string }[];
 }
 
-export function sortFiles(files: readonly ConfigFile[]): SortedFiles {
+export function classifyFiles(files: readonly ConfigFile[]): ClassifiedFiles {
   const configs: MachineConfig[] = [];
   const patches: ConfigFile[] = [];
   const others: string[] = [];
-  const unreadable: SortedFiles['unreadable'][number][] = [];
+  const unreadable: ClassifiedFiles['unreadable'][number][] = [];
   for (const file of files) {
     try {
       const found = configsIn(file);

@@ -1,7 +1,7 @@
 /** The facts that an import has about a machine's image, and the resulting cluster file keys. */
 import { holdsSecret } from './secret-texts.ts';
 import { valueAt } from '../patch-facts.ts';
-import { effectiveOf, legacyOf } from './config-keys.ts';
+import { effectiveConfigOf, legacyDocumentOf } from './config-keys.ts';
 import type { BootedFacts, MachineConfig } from './machine-configs.ts';
 import { textList, type PlainMap } from './plain-yaml.ts';
 import type { ImportNote } from './note.ts';
@@ -32,7 +32,7 @@ export function machineImage(config: MachineConfig, talos: string): MachineImage
     ...configuredArguments(config).filter((one) => booted?.commandLine.includes(one)),
     ...known.filter((one) => !holdsSecret(one)),
   ];
-  const installer = config.facts?.installer ?? effectiveOf(config).installer;
+  const installer = config.facts?.installer ?? effectiveConfigOf(config).installer;
   return { talos, installer, booted, platform, arch, secureboot, kernelArgs };
 }
 
@@ -53,7 +53,7 @@ export function kernelArgumentNotes(node: string, config: MachineConfig, carried
 
 /** The config's `extraKernelArgs`, which GRUB uses and systemd-boot ignores. Importing an argument that is not in effect would cause a reboot. */
 function configuredArguments(config: MachineConfig): readonly string[] {
-  return textList(valueAt(legacyOf(config), 'machine', 'install', 'extraKernelArgs')).filter(
+  return textList(valueAt(legacyDocumentOf(config), 'machine', 'install', 'extraKernelArgs')).filter(
     (one) => !holdsSecret(one),
   );
 }

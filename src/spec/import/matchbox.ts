@@ -9,7 +9,7 @@ import { IchorError } from '../../base/errors.ts';
 import { parseJsonFile } from '../../base/json-file.ts';
 import { isRecord, mapAt } from '../patch-facts.ts';
 import type { DraftNode } from './draft.ts';
-import { factored } from './factored.ts';
+import { factorOutSharedValues } from './factored.ts';
 import type { ConfigFile, MachineFacts } from './machine-configs.ts';
 import type { ImportNote } from './note.ts';
 import { asText, textList } from './plain-yaml.ts';
@@ -34,7 +34,7 @@ export interface MatchboxMachine {
   readonly configPath?: string;
 }
 
-export interface MatchboxRead {
+export interface MatchboxData {
   readonly machines: readonly MatchboxMachine[];
   readonly notes: readonly ImportNote[];
   /** Secrets in groups and profiles, which must never be shown. */
@@ -42,10 +42,10 @@ export interface MatchboxRead {
 }
 
 /** `files` has the files under `groups/` and `profiles/`, with paths relative to the data folder. */
-export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
+export function readMatchbox(files: readonly ConfigFile[]): MatchboxData {
   const notes: ImportNote[] = [];
   const read = files.flatMap(({ file, text }) => {
-    const value = jsonOf(file, text, notes);
+    const value = parseLenientJson(file, text, notes);
     return value === undefined ? [] : [{ file, value, id: file.replace(/^.*\//, '').replace(/\.json$/, '') }];
   });
   const profiles = new Map(read.filter(({ file }) => file.startsWith('profiles/')).map((found) => [found.id, found]));
@@ -55,7 +55,7 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
     .flatMap(({ file, id, value }) => {
       const name = asText(value['profile']) ?? '';
       used.add(name);
-      const node = nodeOf(asText(value['name'])) ?? id;
+      const node = exportedNodeName(asText(value['name'])) ?? id;
       return machineOf({ file, id: node, group: value, profile: profiles.get(name)?.value, profileName: name }, notes);
     });
   for (const [id, { file }] of profiles)
@@ -71,7 +71,11 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxRead {
     throw new IchorError('not-found', 'no group in this matchbox folder selects a machine by MAC, UUID or serial', {
       hint: 'Specify matchbox’s -data-path folder, which contains groups/ and profiles/.',
     });
-  return { machines: joined(machines), notes, secrets: secretsOfDocuments(read.map(({ value }) => value)) };
+  return {
+    machines: mergeGroupsByMachine(machines),
+    notes,
+    secrets: secretsOfDocuments(read.map(({ value }) => value)),
+  };
 }
 
 /**
@@ -84,13 +88,13 @@ export function factsOf({ macs, uuid, serial, kernelArgs, server, arch }: Matchb
     ...(uuid !== undefined && { uuid }),
     ...(serial !== undefined && { serial }),
     arch,
-    kernelArgs: kernelArgs.filter(isInstalled),
+    kernelArgs: kernelArgs.filter(isCopiedByInstaller),
     values: { boot: { primary: 'pxe', ...(server !== undefined && { server }) } },
   };
 }
 
 /** True for arguments that the installer copies from the running system (Talos `internal/pkg/install/install.go`). */
-function isInstalled(argument: string): boolean {
+function isCopiedByInstaller(argument: string): boolean {
   return /^(siderolink\.api|talos\.(events\.sink|logging\.kernel|auditd\.disabled|dashboard\.disabled)|net\.ifnames)=/.test(
     argument,
   );
@@ -98,7 +102,9 @@ function isInstalled(argument: string): boolean {
 
 /** One note for each distinct set of arguments that applied only to the network boot. */
 export function bootArgumentNotes(machines: readonly MatchboxMachine[]): readonly ImportNote[] {
-  const lists = machines.map(({ kernelArgs }) => kernelArgs.filter((argument) => !isInstalled(argument)).join(' '));
+  const lists = machines.map(({ kernelArgs }) =>
+    kernelArgs.filter((argument) => !isCopiedByInstaller(argument)).join(' '),
+  );
   return [...new Set(lists)]
     .filter((what) => what !== '')
     .map((what) => ({
@@ -116,7 +122,7 @@ export function configFileOf({ id }: MatchboxMachine): string {
 }
 
 /** Drafts a cluster file from the machines alone, with typical defaults, when there are no configs. */
-export function draftMachines({ machines, notes }: Pick<MatchboxRead, 'machines' | 'notes'>): {
+export function draftMachines({ machines, notes }: Pick<MatchboxData, 'machines' | 'notes'>): {
   readonly text: string;
   readonly notes: readonly ImportNote[];
 } {
@@ -153,7 +159,10 @@ export function draftMachines({ machines, notes }: Pick<MatchboxRead, 'machines'
     reason: 'roles are guessed by name, and the rest are typical defaults; review each before `ichor apply`',
   };
   const header = ['Imported from the groups and profiles of a matchbox server.'];
-  return { text: specText(factored({ header, values, nodes, patches: [], comments: {} })), notes: [...notes, guessed] };
+  return {
+    text: specText(factorOutSharedValues({ header, values, nodes, patches: [], comments: {} })),
+    notes: [...notes, guessed],
+  };
 }
 
 function bootValues({ macs, uuid, serial, kernelArgs, server, arch }: MatchboxMachine): PlainMap {
@@ -236,12 +245,12 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
   ];
 }
 
-type Note = (kind: ImportNote['kind'], place: string, what: string, reason: string) => void;
+type AddNote = (kind: ImportNote['kind'], place: string, what: string, reason: string) => void;
 
 function bootOf(
   place: string,
   profile: PlainMap,
-  note: Note,
+  note: AddNote,
 ): Pick<MatchboxMachine, 'talos' | 'kernelArgs' | 'arch' | 'server' | 'configPath'> {
   for (const key of ['ignition_id', 'cloud_id'])
     if (asText(profile[key]) !== undefined)
@@ -270,7 +279,7 @@ function bootOf(
       config.split('?')[0] ?? config,
       'the machine no longer fetches its config: it waits in maintenance mode, and `ichor apply` sends the config over the encrypted Talos API',
     );
-  const kernelArgs = ownArgs(args, talos, arch);
+  const kernelArgs = nonDefaultArgs(args, talos, arch);
   for (const argument of kernelArgs.filter(holdsSecret))
     note(
       'lost',
@@ -290,20 +299,26 @@ function bootOf(
  * The arguments that are not defaults of this Talos version. `console` arguments are kept or dropped together, because setting one replaces
  * the defaults.
  */
-function ownArgs(args: readonly string[], talos: string | undefined, arch: 'amd64' | 'arm64'): readonly string[] {
+function nonDefaultArgs(
+  args: readonly string[],
+  talos: string | undefined,
+  arch: 'amd64' | 'arm64',
+): readonly string[] {
   const usual = new Set(
-    commandLine({ talos: talos ?? tagOf(NEWEST.patch), platform: 'metal', arch, medium: 'pxe' }).map(plain),
+    commandLine({ talos: talos ?? tagOf(NEWEST.patch), platform: 'metal', arch, medium: 'pxe' }).map(normalizeArgument),
   );
   const own = args.filter(
     (argument) => argument !== '' && !['initrd', 'talos.config', 'talos.platform'].includes(keyOf(argument)),
   );
   const consoles = own.filter((argument) => keyOf(argument) === 'console');
   const isUsualConsole = consoles.every((argument) => usual.has(argument));
-  return own.filter((argument) => (keyOf(argument) === 'console' ? !isUsualConsole : !usual.has(plain(argument))));
+  return own.filter((argument) =>
+    keyOf(argument) === 'console' ? !isUsualConsole : !usual.has(normalizeArgument(argument)),
+  );
 }
 
 /** Treats `slab_nomerge=` as `slab_nomerge`. */
-function plain(argument: string): string {
+function normalizeArgument(argument: string): string {
   return argument.replace(/=$/, '');
 }
 
@@ -315,7 +330,7 @@ function configUrl(text: string): Pick<MatchboxMachine, 'server' | 'configPath'>
 }
 
 /** Merges the groups of one machine. `ichor export netboot` writes one group per network card, each naming its node. */
-function joined(machines: readonly MatchboxMachine[]): readonly MatchboxMachine[] {
+function mergeGroupsByMachine(machines: readonly MatchboxMachine[]): readonly MatchboxMachine[] {
   const found = new Map<string, MatchboxMachine>();
   for (const machine of machines) {
     const other = found.get(machine.id);
@@ -324,7 +339,7 @@ function joined(machines: readonly MatchboxMachine[]): readonly MatchboxMachine[
   return [...found.values()];
 }
 
-function nodeOf(name: string | undefined): string | undefined {
+function exportedNodeName(name: string | undefined): string | undefined {
   return /^([a-z0-9-]+); made by `ichor export netboot`$/.exec(name ?? '')?.[1];
 }
 
@@ -333,7 +348,7 @@ function macOf(text: string | undefined): string | undefined {
   return /^[0-9a-f]{12}$/.test(plainText) ? (plainText.match(/../g) ?? []).join(':') : undefined;
 }
 
-function jsonOf(file: string, text: string, notes: ImportNote[]): PlainMap | undefined {
+function parseLenientJson(file: string, text: string, notes: ImportNote[]): PlainMap | undefined {
   const attempt = (source: string): PlainMap | undefined => {
     const value = parseJsonFile(source, file, '');
     return isRecord(value) ? value : undefined;

@@ -1,7 +1,7 @@
 /** Drops `node-labels: "!KEY"`, a mistaken attempt to remove a label. The kubelet cannot start with it, so no working node has it. */
 import { applyPatches } from '../../talos/patch/patch.ts';
 import { valueAt } from '../patch-facts.ts';
-import { legacyOf, versionsOf } from './config-keys.ts';
+import { legacyDocumentOf, versionsOf } from './config-keys.ts';
 import { FALLBACK_VERSIONS } from './from-configs.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import type { ImportNote } from './note.ts';
@@ -11,7 +11,7 @@ export function withoutNegatedLabel(config: MachineConfig): {
   readonly config: MachineConfig;
   readonly notes: readonly ImportNote[];
 } {
-  const value = String(valueAt(legacyOf(config), 'machine', 'kubelet', 'extraArgs', 'node-labels'));
+  const value = String(valueAt(legacyDocumentOf(config), 'machine', 'kubelet', 'extraArgs', 'node-labels'));
   if (config.kept !== undefined || !/^![^,=]+$/.test(value)) return { config, notes: [] };
   const patch = 'machine: { kubelet: { extraArgs: { node-labels: { $patch: delete } } } }';
   const { documents } = applyPatches(config.documents, [patch], versionsOf(config).talos ?? FALLBACK_VERSIONS.talos);

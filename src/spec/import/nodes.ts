@@ -10,7 +10,7 @@ import { kubernetesRange, NEWEST } from '../../catalog/versions.ts';
 import { tagOf } from '../../catalog/version.ts';
 import { parseIp } from '../ip.ts';
 import type { DraftNode } from './draft.ts';
-import { factored } from './factored.ts';
+import { factorOutSharedValues } from './factored.ts';
 import type { ImportNote } from './note.ts';
 import type { PlainMap } from './plain-yaml.ts';
 import { secretsOfDocuments } from './secret-texts.ts';
@@ -77,9 +77,10 @@ export interface NodesImport {
 }
 
 export function importNodes(text: string, name: string): NodesImport {
-  const read = parsed(text, name);
+  const read = parseNodesFile(text, name);
   const notes: ImportNote[] = [];
-  const note: Note = (place, kind, what, reason) => void notes.push({ kind, place: `${name}: ${place}`, what, reason });
+  const note: AddNote = (place, kind, what, reason) =>
+    void notes.push({ kind, place: `${name}: ${place}`, what, reason });
   for (const key of Object.keys(read))
     if (!FILE_KEYS.includes(key))
       note(key, 'lost', `\`${key}\``, 'the cluster file has no such key; a feature or a patch may replace it');
@@ -134,10 +135,10 @@ export function importNodes(text: string, name: string): NodesImport {
   };
   const drafts = subnet === undefined ? nodes : nodes.map((node) => withoutPrefix(node, subnet));
   const draft = { header: [`Imported from ${name}.`], values, nodes: drafts, patches: [], comments: {} };
-  return { text: specText(factored(draft)), notes, secrets: secretsOfDocuments([read]) };
+  return { text: specText(factorOutSharedValues(draft)), notes, secrets: secretsOfDocuments([read]) };
 }
 
-function importedTailscaleFeature(loginServer: unknown, note: Note): PlainMap {
+function importedTailscaleFeature(loginServer: unknown, note: AddNote): PlainMap {
   if (typeof loginServer !== 'string') return {};
   note(
     'headscale_login_server',
@@ -148,7 +149,7 @@ function importedTailscaleFeature(loginServer: unknown, note: Note): PlainMap {
   return { features: { tailscale: { loginServer, authKey: { env: 'TS_AUTHKEY' } } } };
 }
 
-function parsed(text: string, name: string): PlainMap {
+function parseNodesFile(text: string, name: string): PlainMap {
   const json = withoutNulls(parseJsonFile(text, name, 'Correct the JSON file, and import again.'));
   const result = file.safeParse(Array.isArray(json) ? { nodes: json } : json);
   if (!result.success)
@@ -188,10 +189,10 @@ function rows(entries: unknown, role: DraftNode['role'] | undefined): readonly R
   }));
 }
 
-type Note = (place: string, kind: ImportNote['kind'], what: string, reason: string) => void;
+type AddNote = (place: string, kind: ImportNote['kind'], what: string, reason: string) => void;
 
 /** Makes names unique, because a duplicate would overwrite the earlier node. */
-function withName(note: Note): (row: Row, index: number) => { readonly row: Row; readonly name: string } {
+function withName(note: AddNote): (row: Row, index: number) => { readonly row: Row; readonly name: string } {
   const taken = new Set<string>();
   return (row, index) => {
     const { name: originalName = row.entry.hostname ?? `node-${index + 1}` } = row.entry;
@@ -208,7 +209,7 @@ function withName(note: Note): (row: Row, index: number) => { readonly row: Row;
   };
 }
 
-function draftOf({ entry, role, place }: Row, name: string, note: Note): DraftNode {
+function draftOf({ entry, role, place }: Row, name: string, note: AddNote): DraftNode {
   for (const key of Object.keys(entry))
     if (!MACHINE_KEYS.includes(key))
       note(`${place}.${key}`, 'lost', JSON.stringify(entry[key]), 'the cluster file has no such key for a node');

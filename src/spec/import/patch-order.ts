@@ -21,7 +21,7 @@ export function sharedPatches(
   const shared: string[] = [];
   for (const patch of first.filter(mayLead)) {
     const key = patchKey(patch);
-    if (!shared.includes(key) && lists.every((list) => canLead(list, patch, shared))) shared.push(key);
+    if (!shared.includes(key) && lists.every((list) => canMoveToFront(list, patch, shared))) shared.push(key);
   }
   return shared;
 }
@@ -35,7 +35,7 @@ export function leadingPatches(
 }
 
 /** `leading` lists the patches already moved to the front, in order. */
-function canLead(list: readonly DraftPatch[], patch: DraftPatch, leading: readonly string[]): boolean {
+function canMoveToFront(list: readonly DraftPatch[], patch: DraftPatch, leading: readonly string[]): boolean {
   const keys = list.map(patchKey);
   const at = keys.indexOf(patchKey(patch));
   // Never move a duplicated patch. The duplicate is either intended, or a mistake that `check` reports.
@@ -48,7 +48,7 @@ function canLead(list: readonly DraftPatch[], patch: DraftPatch, leading: readon
 /** True if the patches neither set the same value nor append to the same list. */
 function areIndependent(left: DraftPatch | undefined, right: DraftPatch): boolean {
   if (left === undefined) return true;
-  const [some, others] = [touched(left.text), touched(right.text)];
+  const [some, others] = [pathsSetByPatch(left.text), pathsSetByPatch(right.text)];
   if (some === undefined || others === undefined) return false;
   return !some.some((path) => others.some((other) => isWithin(path, other) || isWithin(other, path)));
 }
@@ -58,7 +58,7 @@ function isWithin(path: string, whole: string): boolean {
 }
 
 /** The paths that a strategic merge patch sets. Undefined for other patches, whose effect depends on the config. */
-function touched(text: string): readonly string[] | undefined {
+function pathsSetByPatch(text: string): readonly string[] | undefined {
   if (text.includes('{{')) return undefined;
   let documents: readonly unknown[];
   try {

@@ -9,11 +9,11 @@ import { jsonText, sameJson, type DraftNode, type DraftPatch, type SpecDraft } f
 import { plainObject } from './machine-configs.ts';
 import { withSwitchesOff } from './off-by-default.ts';
 import { recordList } from './plain-yaml.ts';
-import { isOfKey, settingPathText, reachOf } from './settings.ts';
+import { isControlledByKey, settingPathText, sharingScopeOf } from './settings.ts';
 import { patchYaml } from './talhelper/links.ts';
 import { STOCK_IMAGE } from './image-references.ts';
 
-export interface Compared {
+export interface ConfigComparison {
   /** The config rendered from the imported keys alone. */
   readonly rendered: readonly Document[];
   readonly original: readonly Document[];
@@ -24,7 +24,12 @@ export interface Compared {
 }
 
 /** The changes that turn the rendered config into the original. Omits changes that have no effect or would pin a version. */
-export function remainderOf({ rendered, original: written, card, hasBundle }: Compared): readonly Change[] {
+export function remainingChanges({
+  rendered,
+  original: written,
+  card,
+  hasBundle,
+}: ConfigComparison): readonly Change[] {
   const original = withSwitchesOff(card === undefined ? written : withCard(written, rendered), rendered);
   const differences = configDifferences('', original, rendered);
   const meansSame = ({ document, path }: Change): boolean => {
@@ -51,9 +56,9 @@ function overridesClusterFileKey(change: Change): boolean {
   const isImage =
     change.path.at(-1) === 'image' && (change.kind === 'delete' || STOCK_IMAGE.test(String(change.value)));
   const isInstall =
-    isOfKey('install', change) ||
+    isControlledByKey('install', change) ||
     /^machine\.install($|\.(extraKernelArgs|grubUseUKICmdline))/.test(settingPathText(change));
-  return isImage || isInstall || isOfKey('certSANs', change);
+  return isImage || isInstall || isControlledByKey('certSANs', change);
 }
 
 /** Replaces "any physical link" in the original with the rendered config's selector. */
@@ -81,10 +86,10 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
       holders.set(text, [...(holders.get(text) ?? []), node]);
   const isAlone = draft.nodes.length === 1;
   const nodes = draft.nodes.map((node) => {
-    const groups = new Map<string, Group>();
+    const groups = new Map<string, ChangeGroup>();
     for (const change of changes.get(node.name) ?? []) {
       const nodesWithChange = holders.get(jsonText(change)) ?? [];
-      const reach = reachOf(change, { role: node.role, isAlone });
+      const reach = sharingScopeOf(change, { role: node.role, isAlone });
       const isEverywhere = nodesWithChange.length === draft.nodes.length && reach !== 'these';
       // If an existing worker has the change, it is known to be valid for workers.
       const own =
@@ -109,7 +114,7 @@ export function withPatches(draft: SpecDraft, changes: ReadonlyMap<string, reado
   return { ...draft, nodes };
 }
 
-interface Group {
+interface ChangeGroup {
   readonly reach: DraftPatch['reach'];
   /** True if the changes belong in the role's class even when the role has only one node. */
   readonly isOfRole: boolean;
@@ -119,19 +124,19 @@ interface Group {
 }
 
 /** Deletions come first, because a list is replaced by deleting it and setting it again. */
-function withGroups(node: DraftNode, groups: readonly Group[]): DraftNode {
-  const isDeletion = ({ changes }: Group): number => Number(changes[0]?.kind === 'delete');
+function withGroups(node: DraftNode, groups: readonly ChangeGroup[]): DraftNode {
+  const isDeletion = ({ changes }: ChangeGroup): number => Number(changes[0]?.kind === 'delete');
   const ordered = groups.toSorted(
     (left, right) =>
       isDeletion(right) - isDeletion(left) || right.size - left.size || Number(right.isOfRole) - Number(left.isOfRole),
   );
-  const patchesIn = (some: readonly Group[]): readonly DraftPatch[] =>
+  const patchesIn = (some: readonly ChangeGroup[]): readonly DraftPatch[] =>
     some.flatMap(({ reach, changes }) =>
       patchesOf(changes).map((fragment) => ({ text: patchYaml(fragment), ...(reach !== undefined && { reach }) })),
     );
   // The old project's patches come first, because the remaining changes were computed with those patches applied.
   if (node.patches.length > 0) return { ...node, patches: [...node.patches, ...patchesIn(ordered)] };
-  const isShared = (group: Group): boolean =>
+  const isShared = (group: ChangeGroup): boolean =>
     (group.isOfRole || group.size > 1) &&
     !ordered.some((other) => !other.isOfRole && other.size === 1 && replaces(other, group));
   return {
@@ -142,7 +147,7 @@ function withGroups(node: DraftNode, groups: readonly Group[]): DraftNode {
 }
 
 /** True if `deleting` deletes a path that `setting` sets. */
-function replaces(deleting: Group, setting: Group): boolean {
+function replaces(deleting: ChangeGroup, setting: ChangeGroup): boolean {
   const places = new Set(setting.changes.map(({ document, path }) => jsonText([document, path])));
   return deleting.changes.some(
     ({ kind, document, path }) => kind === 'delete' && places.has(jsonText([document, path])),

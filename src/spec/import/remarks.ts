@@ -37,7 +37,7 @@ export function distinctRemarks(remarks: readonly Remark[]): readonly Remark[] {
 /** Returns the lines with their comments added. */
 export function withRemarks(lines: readonly string[], written: readonly Remark[], margin: string): readonly string[] {
   const [first = '', ...others] = lines;
-  const remarks = written.map(asWhole);
+  const remarks = written.map(asParentRemark);
   const beside = remarks.flatMap((remark) => remark.beside ?? []);
   const indentLines = (list: readonly string[]): readonly string[] => list.map((line) => `${margin}${line}`.trimEnd());
   return [
@@ -49,7 +49,7 @@ export function withRemarks(lines: readonly string[], written: readonly Remark[]
 }
 
 /** An inline comment on a child that is not written separately is prefixed with the child's name. */
-function asWhole({ path, above, beside, below }: Remark): Remark {
+function asParentRemark({ path, above, beside, below }: Remark): Remark {
   const segment = path.at(-1);
   if (segment === undefined || beside === undefined)
     return { path, above, below, ...(beside !== undefined && { beside }) };

@@ -33,7 +33,9 @@ export function secretTextsIn(document: unknown): readonly SecretText[] {
   const kind = asText(document['kind']) ?? 'v1alpha1';
   const own = secretFieldsIn(kind, document).flatMap(({ path, text }) => {
     const secret = text.trim();
-    return isReferenceText(secret) ? [] : [{ written: text, parts: [{ text: secret, name: nameOf(document, path) }] }];
+    return isReferenceText(secret)
+      ? []
+      : [{ written: text, parts: [{ text: secret, name: variableNameFor(document, path) }] }];
   });
   const known = new Set(own.map(({ written }) => written));
   return [...own, ...otherSecrets(document, [], document).filter(({ written }) => !known.has(written))];
@@ -53,7 +55,7 @@ function operationSecrets(operation: unknown): readonly SecretText[] {
 
 /** True if a text, such as a kernel argument, URL or file content, contains a secret. */
 export function holdsSecret(text: string): boolean {
-  return partsOf(text).length > 0;
+  return findEmbeddedSecrets(text).length > 0;
 }
 
 type Path = readonly string[];
@@ -68,15 +70,16 @@ function otherSecrets(value: unknown, path: Path, document: Readonly<Record<stri
   if (text === undefined) return [];
   const key = path.at(-1) ?? '';
   const hasSecretName = isSecretWord(key) || (path.includes('env') && isSecretVariable(key));
-  if (hasSecretName && isValue(text)) return [{ written: text, parts: [{ text, name: nameOf(document, path) }] }];
-  const parts = [...new Map(partsOf(text).map((part) => [part.text, part])).values()];
+  if (hasSecretName && couldBeSecret(text))
+    return [{ written: text, parts: [{ text, name: variableNameFor(document, path) }] }];
+  const parts = [...new Map(findEmbeddedSecrets(text).map((part) => [part.text, part])).values()];
   return parts.length === 0 ? [] : [{ written: text, parts }];
 }
 
 /** Finds secrets within a longer text: `NAME=value`, `password = "…"`, keys, credentials in URLs, and Kubernetes Secrets. */
-function partsOf(text: string): readonly SecretPart[] {
+function findEmbeddedSecrets(text: string): readonly SecretPart[] {
   const patternMatches = findSecretsByPattern(text).flatMap(({ text: part, name }) =>
-    isValue(part) ? [{ text: part, name }] : [],
+    couldBeSecret(part) ? [{ text: part, name }] : [],
   );
   return [...manifestSecrets(text), ...patternMatches, ...assignedSecrets(text)];
 }
@@ -91,7 +94,7 @@ const ENTRY =
 function assignedSecrets(text: string): readonly SecretPart[] {
   return [...text.matchAll(ASSIGNMENT), ...text.matchAll(ENTRY)].flatMap(([, key = '', ...values]) => {
     const value = values.find((part) => part !== undefined) ?? '';
-    return isSecretWord(key) && isValue(value) ? [{ text: value, name: asName([key]) }] : [];
+    return isSecretWord(key) && couldBeSecret(value) ? [{ text: value, name: asName([key]) }] : [];
   });
 }
 
@@ -107,7 +110,7 @@ function manifestSecrets(text: string): readonly SecretPart[] {
         return [data, stringData].filter(isRecord).flatMap((values) =>
           Object.entries(values).flatMap(([key, value]) => {
             // A multi-line value is indented in the manifest, so match each line separately.
-            const lines = (asText(value) ?? '').split('\n').filter((line) => isValue(line.trim()));
+            const lines = (asText(value) ?? '').split('\n').filter((line) => couldBeSecret(line.trim()));
             return lines.map((line) => ({ text: line.trim(), name: asName([owner, key]) }));
           }),
         );
@@ -118,12 +121,12 @@ function manifestSecrets(text: string): readonly SecretPart[] {
 }
 
 /** True if the text could be a secret. References, paths and keywords such as `true` are not secrets. */
-function isValue(text: string): boolean {
+function couldBeSecret(text: string): boolean {
   return text.length > 2 && !isReferenceText(text) && !/^(?:true|false|null|none|\/[\w./-]*)$/i.test(text);
 }
 
 /** Derives a variable name from the field and its nearest named parent: `WG0_PRIVATE_KEY`, `GHCR_IO_PASSWORD`. */
-function nameOf(document: Readonly<Record<string, unknown>>, path: Path): string {
+function variableNameFor(document: Readonly<Record<string, unknown>>, path: Path): string {
   const key = path.at(-1) ?? '';
   if (path.includes('env')) return asName([key]);
   let owner = asText(document['name']) ?? '';
@@ -132,13 +135,13 @@ function nameOf(document: Readonly<Record<string, unknown>>, path: Path): string
     current = Array.isArray(current) ? current[Number(step)] : isRecord(current) ? current[step] : undefined;
     const own = isRecord(current) ? (current['interface'] ?? current['name']) : undefined;
     if (typeof own === 'string') owner = own;
-    else if (!/^\d+$/.test(step) && !PLAIN_STEPS.has(step)) owner = step;
+    else if (!/^\d+$/.test(step) && !GENERIC_PATH_SEGMENTS.has(step)) owner = step;
   }
   return asName([owner, key]);
 }
 
 /** Path segments that are too generic to name a secret. */
-const PLAIN_STEPS = new Set(
+const GENERIC_PATH_SEGMENTS = new Set(
   'machine cluster network interfaces wireguard vip registries config auth tls clientIdentity systemDiskEncryption encryption keys static peers providers resources issuer'.split(
     ' ',
   ),

@@ -24,7 +24,7 @@ export interface SecretVariable {
   readonly isOwn?: boolean;
 }
 
-export interface ReferringDraft {
+export interface DraftWithReferences {
   readonly draft: SpecDraft;
   /** The variables that the draft now refers to, sorted by name. */
   readonly variables: readonly SecretVariable[];
@@ -43,10 +43,10 @@ export interface KnownVariables {
 export function withReferences(
   draft: SpecDraft,
   known: KnownVariables = { secret: [], nonSecret: [] },
-): ReferringDraft {
-  const names = new VariableNames(known, writtenNames(draft));
+): DraftWithReferences {
+  const names = new VariableNames(known, usedVariableNames(draft));
   const referring = (node: string, patches: readonly DraftPatch[]): readonly DraftPatch[] =>
-    patches.map((patch) => referringPatch(patch, node, names));
+    patches.map((patch) => patchWithReferences(patch, node, names));
   const nodes = draft.nodes.map((node) => ({
     ...node,
     sharedPatches: referring(node.role, node.sharedPatches),
@@ -92,7 +92,7 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
  * Reports encrypted values that appear in the cluster file because their keys accept no reference. Values under 8 characters are skipped,
  * since they match by chance.
  */
-export function revealedNotes(text: string, encrypted: readonly SecretVariable[]): readonly ImportNote[] {
+export function exposedSecretNotes(text: string, encrypted: readonly SecretVariable[]): readonly ImportNote[] {
   return encrypted
     .filter((one) => (one.value ?? '').length >= 8 && containsVariableValue(text, one))
     .map(({ name, file = 'an encrypted file', key = name }) => ({
@@ -109,7 +109,7 @@ export function containsVariableValue(text: string, { value }: SecretVariable): 
   return value !== undefined && wordPattern(value).test(text);
 }
 
-function referringPatch(patch: DraftPatch, node: string, names: VariableNames): DraftPatch {
+function patchWithReferences(patch: DraftPatch, node: string, names: VariableNames): DraftPatch {
   if (patch.reference !== undefined) return patch;
   const text = withoutSecrets(
     patch.hasOwnVariables === true ? patch.text : names.replaceValues(patch.text, patch.hasOwnVariables === false),
@@ -135,7 +135,7 @@ function withoutSecrets(text: string, node: string, names: VariableNames): strin
       Scalar: (key, scalar) => {
         const secret = typeof scalar.value === 'string' && key !== 'key' ? secrets.get(scalar.value) : undefined;
         if (secret === undefined) return;
-        scalar.value = referred(secret, node, names);
+        scalar.value = textWithReferences(secret, node, names);
         // Quote the reference, so that the value stays a string even if it looks like a number.
         if (scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';
         delete scalar.source;
@@ -146,7 +146,7 @@ function withoutSecrets(text: string, node: string, names: VariableNames): strin
   return isChanged ? documents.map((document) => document.toString({ lineWidth: 0 })).join('') : text;
 }
 
-function referred({ written, parts }: SecretText, node: string, names: VariableNames): string {
+function textWithReferences({ written, parts }: SecretText, node: string, names: VariableNames): string {
   let text = written;
   for (const part of parts.toSorted((left, right) => right.text.length - left.text.length))
     text = text.replaceAll(part.text, () => `\${${names.nameFor(part.text, part.name, node)}}`);
@@ -156,7 +156,7 @@ function referred({ written, parts }: SecretText, node: string, names: VariableN
 /** The minimum length of a variable value to search for in patches. Shorter values would match by coincidence. */
 const MIN_VALUE_LENGTH = 4;
 /** Values common to any config. Matching an environment variable with such a value proves nothing. */
-const PLAIN = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;
+const COMMON_VALUE = /^(?:true|false|none|null|[\d.:/]+|[a-z]{1,7})$/;
 
 class VariableNames {
   readonly #known: readonly SecretVariable[];
@@ -164,14 +164,14 @@ class VariableNames {
   readonly #targetFile: string | undefined;
   readonly #used = new Map<string, SecretVariable>();
   /** Names that the patches already use as `${NAME}` for something else. */
-  readonly #taken: ReadonlySet<string>;
+  readonly #reservedNames: ReadonlySet<string>;
 
   constructor({ secret, nonSecret, targetFile }: KnownVariables, written: ReadonlySet<string>) {
     // Longest first, because one value may contain another.
     this.#known = secret.toSorted((left, right) => (right.value?.length ?? 0) - (left.value?.length ?? 0));
     this.#nonSecret = nonSecret;
     this.#targetFile = targetFile;
-    this.#taken = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
+    this.#reservedNames = new Set([...written].filter((name) => !secret.some((variable) => variable.name === name)));
   }
 
   /** Replaces the values of known variables with `${NAME}`. `isAny` includes variables marked `isOwn`. */
@@ -182,7 +182,7 @@ class VariableNames {
         (!isOwn || isAny) &&
         value !== undefined &&
         value.length >= MIN_VALUE_LENGTH &&
-        (file !== undefined || !PLAIN.test(value))
+        (file !== undefined || !COMMON_VALUE.test(value))
       )
         result = result.replaceAll(wordPattern(value), `\${${name}}`);
     return result;
@@ -208,14 +208,16 @@ class VariableNames {
 
   #freeName(wanted: string, node: string): string {
     const isFree = (name: string): boolean =>
-      !this.#taken.has(name) && !this.#used.has(name) && !this.#known.some((variable) => variable.name === name);
+      !this.#reservedNames.has(name) &&
+      !this.#used.has(name) &&
+      !this.#known.some((variable) => variable.name === name);
     const own = node === '' ? wanted : `${wanted}_${node.replaceAll(/\W+/g, '_').toUpperCase()}`;
     for (const name of [wanted, own]) if (isFree(name)) return name;
     for (let count = 2; ; count += 1) if (isFree(`${own}_${count}`)) return `${own}_${count}`;
   }
 }
 
-function writtenNames({ nodes, patches }: SpecDraft): ReadonlySet<string> {
+function usedVariableNames({ nodes, patches }: SpecDraft): ReadonlySet<string> {
   const all = [patches, ...nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   return new Set(all.flatMap(({ text }) => [...text.matchAll(/\$\{(\w+)\}/g)].map(([, name = '']) => name)));
 }

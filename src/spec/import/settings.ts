@@ -39,7 +39,7 @@ const KEY_PATH_PATTERNS = {
 
 export type Key = keyof typeof KEY_PATH_PATTERNS;
 
-export function isOfKey(key: Key, place: SettingPath): boolean {
+export function isControlledByKey(key: Key, place: SettingPath): boolean {
   return KEY_PATH_PATTERNS[key].test(settingPathText(place));
 }
 
@@ -75,12 +75,12 @@ const IMAGE_SETTINGS = /^(machine\.(kernel|install)|KernelModuleConfig|Extension
  * Decides how widely a setting common to all machines may be shared. Workers reject some control plane settings, and a new machine has
  * different cards and maybe disks. `isAlone` means a one-machine cluster, whose hardware is no guide to the next machine's.
  */
-export function reachOf(
+export function sharingScopeOf(
   place: SettingPath,
   { role, isAlone }: { readonly role: Role; readonly isAlone: boolean },
 ): DraftPatch['reach'] {
   const text = settingPathText(place);
-  if (isOfKey('links', place) || isOfKey('hostname', place)) return 'these';
+  if (isControlledByKey('links', place) || isControlledByKey('hostname', place)) return 'these';
   if (isAlone && (DISK_SETTINGS.test(text) || IMAGE_SETTINGS.test(text))) return 'these';
   const isOfRole =
     DISK_SETTINGS.test(text) ||

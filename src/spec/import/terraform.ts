@@ -13,7 +13,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { tagOf, tryParseVersion } from '../../catalog/version.ts';
 import type { ImportNote } from './note.ts';
 import { imagesIn, installerFor, unusedImageNotes, type Resource, type StateImage } from './terraform-images.ts';
-import { effectiveOf } from './config-keys.ts';
+import { effectiveConfigOf } from './config-keys.ts';
 
 export interface TerraformMachine {
   /** The address of the Terraform resource that configured the machine. */
@@ -53,11 +53,11 @@ const ACTS_ON_TALOS =
   /^talos_(machine|cluster|machine_configuration_apply|machine_bootstrap|machine_secrets|cluster_kubeconfig)$/;
 
 export function readTerraform(text: string, name: string): TerraformState {
-  const resources = resourcesIn(mapAt(parsed(text, name), 'values', 'root_module'));
+  const resources = resourcesIn(mapAt(parseStateJson(text, name), 'values', 'root_module'));
   const applied = resources.filter(({ type }) => /^talos_machine(_configuration_apply)?$/.test(type));
   // During a migration, a `talos_machine` and a `talos_machine_configuration_apply` can refer to the same node.
-  const machines = [...new Set(applied.flatMap((one) => nodeOf(one) ?? []))].flatMap((address) => {
-    const own = applied.filter((one) => nodeOf(one) === address);
+  const machines = [...new Set(applied.flatMap((one) => nodeAddressOf(one) ?? []))].flatMap((address) => {
+    const own = applied.filter((one) => nodeAddressOf(one) === address);
     const first = (key: string) => own.map(({ values }) => asText(values[key])).find(Boolean);
     const config = first('machine_configuration') ?? first('machine_configuration_input');
     return config === undefined ? [] : [{ resource: own[0]?.address ?? '', address, config, image: first('image') }];
@@ -72,11 +72,11 @@ export function readTerraform(text: string, name: string): TerraformState {
     kubernetes: kubernetesOf(resources),
     notes: [
       ...applied
-        .filter((resource) => !machines.some(({ address }) => address === nodeOf(resource)))
+        .filter((resource) => !machines.some(({ address }) => address === nodeAddressOf(resource)))
         .map((resource): ImportNote => ({
           kind: 'lost',
           place: resource.address,
-          what: `the node ${nodeOf(resource) ?? ''}`.trim(),
+          what: `the node ${nodeAddressOf(resource) ?? ''}`.trim(),
           reason:
             'the Terraform state does not have the node’s config, which is write-only or not managed. `ichor import cluster` reads it from the node',
         })),
@@ -105,7 +105,7 @@ function rebootNotes({ address, values }: Resource): readonly ImportNote[] {
   ];
 }
 
-function nodeOf({ values }: Resource): string | undefined {
+function nodeAddressOf({ values }: Resource): string | undefined {
   return asText(values['node']) ?? asText(values['endpoint']);
 }
 
@@ -124,7 +124,7 @@ export function terraformConfigs(state: TerraformState): {
       withFacts({ ...read, address: machine.address }, machine, state),
     ),
   );
-  const used = configs.flatMap((config) => config.facts?.installer ?? effectiveOf(config).installer ?? []);
+  const used = configs.flatMap((config) => config.facts?.installer ?? effectiveConfigOf(config).installer ?? []);
   return { configs, notes: [...state.notes, ...unusedImageNotes(state.images, used)] };
 }
 
@@ -138,7 +138,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
   // If the machine is not a VM in this state, it did not boot from the VMs' disk image.
   const candidates = virtual === undefined && virtualMachines.length > 0 ? [] : images;
   const facts = {
-    ...installerFor(effectiveOf(config).installer, candidates, virtual?.media ?? []),
+    ...installerFor(effectiveConfigOf(config).installer, candidates, virtual?.media ?? []),
     ...(machine.image !== undefined && { installer: machine.image }),
     ...(kubernetes !== undefined && { kubernetes }),
     ...(virtual && { name: virtual.name, macs: virtual.macs }),
@@ -157,7 +157,7 @@ export function terraformHandoverSteps({ owned }: TerraformState): readonly stri
   ];
 }
 
-function parsed(text: string, name: string): PlainMap {
+function parseStateJson(text: string, name: string): PlainMap {
   const value = parseJsonFile(text, name, 'Create the file with `terraform show -json > state.json`.');
   if (isRecord(value) && isRecord(value['values'])) return value;
   throw new IchorError('invalid-input', `${name} is not what \`terraform show -json\` prints: it has no \`values\``, {

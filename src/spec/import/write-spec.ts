@@ -112,7 +112,7 @@ function patchLines(patches: readonly DraftPatch[], indent: number): readonly st
       return [...commentLines, ...withRemarks([`${margin}- ${JSON.stringify(reference)}`], remarks, margin)];
     // Move an inline comment above the patch, or it would seem to describe only the first line.
     const above = remarks.map(({ beside = [], ...rest }) => ({ ...rest, above: [...rest.above, beside].flat() }));
-    const body = documentsOf(text).flatMap((document) => embedded(document, margin));
+    const body = documentsOf(text).flatMap((document) => embedPatch(document, margin));
     return [...commentLines, ...withRemarks(body, above, margin)];
   });
 }
@@ -123,13 +123,13 @@ function documentsOf(text: string): readonly string[] {
     .replaceAll('\r\n', '\n')
     .split(/^---(?:[ \t].*)?$/m)
     .filter((part) => part.trim() !== '');
-  const whole = readable(text);
-  const each = parts.map(readable);
+  const whole = tryParseDocuments(text);
+  const each = parts.map(tryParseDocuments);
   const isSame = whole !== undefined && each.every((part) => part?.length === 1) && sameJson(each.flat(), whole);
   return isSame ? parts : [text];
 }
 
-function readable(text: string): readonly unknown[] | undefined {
+function tryParseDocuments(text: string): readonly unknown[] | undefined {
   try {
     return plainDocuments(text);
   } catch {
@@ -138,14 +138,14 @@ function readable(text: string): readonly unknown[] | undefined {
 }
 
 /** Uses the first form that round-trips: inline YAML, a block scalar, or the re-serialised values. */
-function embedded(text: string, margin: string): readonly string[] {
+function embedPatch(text: string, margin: string): readonly string[] {
   const body = text.replace(/^(?:[ \t]*\n)+/, '').replace(/\n(?:[ \t]*\n)*[ \t]*$/, '');
-  const values = readable(text);
+  const values = tryParseDocuments(text);
   const lines = indented(body, margin, '- ');
   const hasReferences = /(^|[\s:,[{])[*&][\w-]/.test(body);
-  const isSame = sameJson(readable(`${lines.join('\n')}\n\n`)?.[0], values);
+  const isSame = sameJson(tryParseDocuments(`${lines.join('\n')}\n\n`)?.[0], values);
   if (isSame && !hasReferences && !/^\s*["'|>{[]/.test(body)) return lines;
-  if (values === undefined || sameJson(readable(`${body}\n`), values))
+  if (values === undefined || sameJson(tryParseDocuments(`${body}\n`), values))
     return [`${margin}- |`, ...indented(body, `${margin}  `, '')];
   return values.flatMap((value) => indented(yamlOf(value), margin, '- '));
 }

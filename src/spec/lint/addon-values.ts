@@ -12,7 +12,7 @@ import { calicoProblems } from './calico-values.ts';
 import { ciliumProblems } from './cilium-values.ts';
 import { featureProblems } from './feature-values.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
-import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
+import { badValueProblem, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 export const addonValuesRule: ConfigRule = { name: 'add-on values are compatible with the cluster', check };
 
@@ -34,7 +34,9 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     const context = { cluster, kubernetes, values };
     const wrapper = wrappers.find((name) => isRecord(values[name]));
     const found =
-      wrapper === undefined ? [...(problems?.(context) ?? []), ...clusterDomainProblems(context)] : [nested(wrapper)];
+      wrapper === undefined
+        ? [...(problems?.(context) ?? []), ...clusterDomainProblems(context)]
+        : [nestedValuesProblem(wrapper)];
     return found.map(({ value, message, ...problem }) =>
       findingAt(
         cluster,
@@ -86,7 +88,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
   return addons.filter((addon) => addon !== false);
 }
 
-function nested(wrapper: string): ValuesProblem {
+function nestedValuesProblem(wrapper: string): ValuesProblem {
   return {
     ...byRule('addon-values-nested'),
     value: wrapper,
@@ -104,7 +106,7 @@ function clusterDomainProblems({ values, kubernetes: { domain } }: ValuesContext
         !['', domain, `${domain}.`].includes(value),
     )
     .map(([name]) =>
-      cannotWork(name, `is not the cluster's domain, so names of Services do not resolve`, `Write ${domain}.`),
+      badValueProblem(name, `is not the cluster's domain, so names of Services do not resolve`, `Write ${domain}.`),
     );
 }
 
@@ -117,16 +119,16 @@ function argoCdProblems({ values, kubernetes }: ValuesContext): readonly ValuesP
     written.has('configs.params.redis.server');
   return [
     namespace !== 'argocd' &&
-      cannotWork(
+      badValueProblem(
         'namespaceOverride',
         'moves Argo CD out of the namespace argocd, where Ichor puts its Application and Secrets',
       ),
     written.get('crds.install') === false &&
       !kubernetes.manifests.some((text) => text.includes('argoproj')) &&
-      cannotWork('crds.install', 'is false, so a new cluster lacks the Application CRD'),
+      badValueProblem('crds.install', 'is false, so a new cluster lacks the Application CRD'),
     written.get('redis.enabled') === false &&
       !hasRedis &&
-      cannotWork(
+      badValueProblem(
         'redis.enabled',
         'is false, and no other Redis is configured',
         'Remove the value, or set `redis-ha` or `externalRedis`.',

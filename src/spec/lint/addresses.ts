@@ -174,7 +174,7 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
   });
 }
 
-interface Claim {
+interface NodeIdentifier {
   /** The severity of a duplicate; `error` by default. It is lower for disk serials, because hypervisors reuse them across VMs. */
   readonly severity?: Finding['severity'];
   readonly what: string;
@@ -185,7 +185,7 @@ interface Claim {
 }
 
 function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
-  const first = new Map<string, Claim>();
+  const first = new Map<string, NodeIdentifier>();
   const found: Finding[] = [];
   for (const claim of cluster.nodes.flatMap(uniqueIdentifiers)) {
     const key = `${claim.rule}\0${claim.value}`;
@@ -196,7 +196,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
         other.node === claim.node
           ? `twice on \`${claim.node.name}\``
           : `on \`${other.node.name}\` and \`${claim.node.name}\``;
-      const isApart = claim.rule === 'duplicate-vmid' && haveOtherHosts(other.node, claim.node);
+      const isApart = claim.rule === 'duplicate-vmid' && haveDifferentHosts(other.node, claim.node);
       const unless = isApart ? ', which works only if their hosts are not in the same Proxmox VE cluster' : '';
       // Cloned machines share a UUID or serial. Their MACs still tell them apart, because a machine must match all of a node's identifiers.
       const areClones =
@@ -221,13 +221,13 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
 }
 
 /** Proxmox hosts that are not clustered assign VM ids independently. */
-function haveOtherHosts({ proxmox: one }: NodeSpec, { proxmox: other }: NodeSpec): boolean {
+function haveDifferentHosts({ proxmox: one }: NodeSpec, { proxmox: other }: NodeSpec): boolean {
   const differ = (left?: string, right?: string): boolean =>
     left !== undefined && right !== undefined && left !== right;
   return differ(one?.host, other?.host) || differ(one?.api?.host, other?.api?.host);
 }
 
-function uniqueIdentifiers(node: NodeSpec): readonly Claim[] {
+function uniqueIdentifiers(node: NodeSpec): readonly NodeIdentifier[] {
   const ip = wantedIp(node);
   const { macs, uuid, serial, vmid } = node.identity;
   return [
@@ -244,12 +244,12 @@ function uniqueIdentifiers(node: NodeSpec): readonly Claim[] {
     ...(serial === undefined
       ? []
       : [{ what: 'serial number', rule: 'duplicate-serial' as const, value: serial, node, path: ['serial'] }]),
-    ...diskClaims(node),
+    ...diskIdentifiers(node),
   ];
 }
 
 /** Returns the install disk serial for the duplicate check. Skips a serial with `*`, which is a pattern that may match several machines. */
-function diskClaims(node: NodeSpec): readonly Claim[] {
+function diskIdentifiers(node: NodeSpec): readonly NodeIdentifier[] {
   const serial = node.install.disk?.serial;
   if (serial === undefined || serial.includes('*')) return [];
   return [

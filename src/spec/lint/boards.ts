@@ -2,7 +2,7 @@
 import { BOARD_PROFILES, guessBoard, findBoard } from '../../catalog/hardware/boards.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { isBeyondCatalogue } from '../../catalog/versions.ts';
+import { isNewerThanExtensionList } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { ImageWants, NodeSpec } from '../model.ts';
@@ -14,7 +14,7 @@ export const boardRule: LintRule = {
 };
 
 type Overlay = NonNullable<ImageWants['overlay']>;
-type Found = readonly (Problem | false)[];
+type OptionalProblems = readonly (Problem | false)[];
 
 export function overlayOf({ image, hardware }: NodeSpec): Overlay | undefined {
   return image.overlay ?? hardware.flatMap((name) => findBoard(name)?.overlay ?? [])[0];
@@ -33,7 +33,7 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
 }
 
 /** Checks the board overlay against the official overlays. The Image Factory looks up an overlay by its name alone. */
-function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: source }: Overlay): Found {
+function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: source }: Overlay): OptionalProblems {
   const board = findBoard(name);
   const isOfficial = (image.factory ?? image.installer ?? image.schematic) === undefined;
   const suggestion =
@@ -45,7 +45,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
   if (board === undefined)
     return [
       {
-        severity: isOfficial && !isBeyondCatalogue(talos) ? 'error' : 'warning',
+        severity: isOfficial && !isNewerThanExtensionList(talos) ? 'error' : 'warning',
         rule: 'overlay-unknown',
         message: `\`${name}\` is not an official overlay that Ichor knows, and the public Image Factory builds only official ones`,
         hint:
@@ -79,7 +79,7 @@ function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: sou
 
 const PI_OPTIONS = ['configTxt', 'configTxtAppend'];
 
-function optionProblems({ name, options = {} }: Overlay): Found {
+function optionProblems({ name, options = {} }: Overlay): OptionalProblems {
   const source = findBoard(name)?.overlay?.image;
   if (source === undefined) return [];
   const warn = (message: string, hint: string): Problem => ({
@@ -112,7 +112,7 @@ function optionProblems({ name, options = {} }: Overlay): Found {
   });
 }
 
-function machineProblems({ name, hardware, image, platform }: NodeSpec, overlay: Overlay): Found {
+function machineProblems({ name, hardware, image, platform }: NodeSpec, overlay: Overlay): OptionalProblems {
   const other = hardware.find((one) => one !== overlay.name && findBoard(one) !== undefined);
   return [
     other !== undefined && {

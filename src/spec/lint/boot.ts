@@ -13,7 +13,7 @@ export const bootRules: readonly LintRule[] = [
       cluster.nodes.flatMap((node) =>
         [
           ...checkPersistent(node),
-          ...checkLoop(node),
+          ...checkRebootIntoMedia(node),
           ...checkUsbOrder(node),
           ...checkMedia(node),
           ...checkPolicy(node),
@@ -29,12 +29,12 @@ export const bootRules: readonly LintRule[] = [
   },
   {
     name: 'no machine config crosses the network unencrypted',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkPlainConfig(cluster, node)),
+    check: (cluster) => cluster.nodes.flatMap((node) => checkUnencryptedConfigUrl(cluster, node)),
   },
 ];
 
 /** Warns if the machine config is fetched over plain HTTP, which exposes the cluster's keys on the network. */
-function checkPlainConfig(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function checkUnencryptedConfigUrl(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return node.image.kernelArgs.flatMap((argument, index) => {
     const url = /^talos\.config=(http:\/\/[^\s?]+)/i.exec(argument)?.[1]?.replace(/\/\/[^/@]*@/, '//');
     if (url === undefined) return [];
@@ -49,13 +49,13 @@ function checkPlainConfig(cluster: LintedCluster, node: NodeSpec): readonly Find
 type BootProblem = Problem & { readonly key: 'primary' | 'backup' | 'persistent' | 'media' };
 
 const REMOVABLE_MEDIA: readonly BootMedium[] = ['usb', 'iso'];
-const NETWORK: readonly BootMedium[] = ['pxe', 'http'];
+const NETWORK_BOOT_METHODS: readonly BootMedium[] = ['pxe', 'http'];
 
 /**
  * The ISO's `talos.halt_if_installed` stops an installed machine from booting the ISO. A schematic known only by id may have removed that
  * argument.
  */
-function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem[] {
+function checkRebootIntoMedia({ name, boot, image, talos }: NodeSpec): readonly BootProblem[] {
   const { primary, media } = boot;
   if (primary === undefined || !REMOVABLE_MEDIA.includes(primary) || !isHaltRemoved(image.kernelArgs)) return [];
   const what = primary === 'usb' ? 'stick' : 'ISO';
@@ -74,10 +74,10 @@ function checkLoop({ name, boot, image, talos }: NodeSpec): readonly BootProblem
   ];
 }
 
-/** Users may misread `primary: usb` as "first in the boot order". Skipped if `checkLoop` already warns. */
+/** Users may misread `primary: usb` as "first in the boot order". Skipped if `checkRebootIntoMedia` already warns. */
 function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
   const { name, boot, proxmox } = node;
-  if (boot.primary !== 'usb' || proxmox !== undefined || checkLoop(node).length > 0) return [];
+  if (boot.primary !== 'usb' || proxmox !== undefined || checkRebootIntoMedia(node).length > 0) return [];
   return [
     {
       key: 'primary',
@@ -94,7 +94,7 @@ function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
  */
 function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
   const { persistent, primary } = boot;
-  if (persistent !== true || (primary !== undefined && NETWORK.includes(primary))) return [];
+  if (persistent !== true || (primary !== undefined && NETWORK_BOOT_METHODS.includes(primary))) return [];
   return [
     {
       key: 'persistent',
@@ -151,7 +151,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       message: `\`${name}\` is a virtual machine, which has no USB stick`,
       hint: 'Use `iso` instead of `usb`.',
     });
-  if (boot.server === undefined && media.some((medium) => NETWORK.includes(medium)))
+  if (boot.server === undefined && media.some((medium) => NETWORK_BOOT_METHODS.includes(medium)))
     found.push({
       key: 'primary',
       ...byRule('boot-without-server'),

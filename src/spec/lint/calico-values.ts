@@ -1,7 +1,7 @@
 /** Settings of Calico's Installation that Talos or the operator refuses (tigera/operator, pkg/controller/installation/validation.go). */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { listAt, textAt } from '../../talos/effective/accessors.ts';
-import { cannotWork, poolProblems, type ValuesProblem, type ValuesContext } from './values-problem.ts';
+import { badValueProblem, poolProblems, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 const POOLS = 'calicoNetwork.ipPools';
 
@@ -29,26 +29,26 @@ export function calicoProblems(context: ValuesContext): readonly ValuesProblem[]
     ipam === 'Calico' &&
       routed.length > 0 &&
       !hasRoutes &&
-      cannotWork(
+      badValueProblem(
         POOLS,
         'has a pool without VXLAN, which needs BGP',
         'Write `encapsulation: VXLAN` in the pool, or `calicoNetwork.bgp: Enabled`.',
       ),
     ipam === 'HostLocal' &&
       (pools.length === 0 || routed.length < pools.length) &&
-      cannotWork('cni.ipam.type', 'is HostLocal, which does not support VXLAN pools'),
+      badValueProblem('cni.ipam.type', 'is HostLocal, which does not support VXLAN pools'),
     pools.some(({ cidr, encapsulation }) => cidr.includes(':') && encapsulation.startsWith('IPIP')) &&
-      cannotWork(POOLS, 'has an IPv6 pool with IPIP, which carries only IPv4', 'Write `encapsulation: VXLAN`.'),
+      badValueProblem(POOLS, 'has an IPv6 pool with IPIP, which carries only IPv4', 'Write `encapsulation: VXLAN`.'),
     textAt(values, 'calicoNetwork', 'linuxDataplane') === 'BPF' &&
       !context.kubernetes.kubeProxy &&
       !context.kubernetes.manifests.some((text) => text.includes('kubernetes-services-endpoint')) &&
-      cannotWork(
+      badValueProblem(
         'calicoNetwork.linuxDataplane',
         'is BPF without kube-proxy, so the operator of a new cluster cannot reach the API',
         'Add the ConfigMap tigera-operator/kubernetes-services-endpoint as an inline manifest.',
       ),
     textAt(values, 'flexVolumePath')?.startsWith('/usr/') === true &&
       context.cluster.nodes.some(({ talos }) => isAtLeastMinor(talos, '1.14')) &&
-      cannotWork('flexVolumePath', 'is below /usr, which is read-only from Talos 1.14 on'),
+      badValueProblem('flexVolumePath', 'is below /usr, which is read-only from Talos 1.14 on'),
   ].filter((problem) => problem !== false);
 }

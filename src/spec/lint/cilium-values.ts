@@ -4,17 +4,23 @@ import { byRule } from '../../reference/rules/rules.ts';
 import { valueAt } from '../../talos/effective/accessors.ts';
 import { isInside } from '../ip.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
-import { cannotWork, poolProblems, rangesOverlap, type ValuesProblem, type ValuesContext } from './values-problem.ts';
+import {
+  badValueProblem,
+  poolProblems,
+  rangesOverlap,
+  type ValuesProblem,
+  type ValuesContext,
+} from './values-problem.ts';
 
-type Found = readonly (ValuesProblem | false)[];
+type OptionalProblems = readonly (ValuesProblem | false)[];
 
 export function ciliumProblems(context: ValuesContext): readonly ValuesProblem[] {
-  return [apiAddress, talosCompatibilityProblems, addresses, dependencies, missingKinds]
+  return [apiAddressProblems, talosCompatibilityProblems, podRangeProblems, dependencyProblems, missingCrdProblems]
     .flatMap((check) => check(context))
     .filter((problem) => problem !== false);
 }
 
-const MONITORED = [
+const MONITORED_COMPONENTS = [
   'prometheus',
   'operator.prometheus',
   'envoy.prometheus',
@@ -25,7 +31,9 @@ const MONITORED = [
 /** Lists the values that depend on missing CRDs. A CRD is missing if neither a new cluster nor Talos' `manifests` provide it. */
 export function valuesNeedingCrds(values: Fields, manifests: readonly string[]): readonly string[] {
   const lacks = (project: RegExp): boolean => !manifests.some((text) => project.test(text));
-  const monitors = MONITORED.filter((part) => at(values, `${part}.enabled`) ?? /^(operator|envoy)/.test(part))
+  const monitors = MONITORED_COMPONENTS.filter(
+    (part) => valueAtDottedPath(values, `${part}.enabled`) ?? /^(operator|envoy)/.test(part),
+  )
     .map((part) => `${part}.serviceMonitor.enabled`)
     .filter((name) => isOn(values, name));
   const issued = [
@@ -33,11 +41,11 @@ export function valuesNeedingCrds(values: Fields, manifests: readonly string[]):
     ...(isOn(values, 'clustermesh.useAPIServer') ? ['clustermesh.apiserver'] : []),
   ]
     .map((part) => `${part}.tls.auto.method`)
-    .filter((name) => at(values, name) === 'certmanager');
+    .filter((name) => valueAtDottedPath(values, name) === 'certmanager');
   return [...(lacks(/monitoring\.coreos\.com|prometheus/) ? monitors : []), ...(lacks(/cert-manager/) ? issued : [])];
 }
 
-function missingKinds({ values, kubernetes }: ValuesContext): Found {
+function missingCrdProblems({ values, kubernetes }: ValuesContext): OptionalProblems {
   const names = valuesNeedingCrds(values, kubernetes.manifests);
   const [value] = names;
   return [
@@ -50,18 +58,20 @@ function missingKinds({ values, kubernetes }: ValuesContext): Found {
   ];
 }
 
-function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
+function apiAddressProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
   const own = !kubernetes.kubeProxy && cluster.network.kubePrism.enabled ? cluster.network.kubePrism.port : undefined;
   const host = String(values['k8sServiceHost'] ?? (own === undefined ? '' : 'localhost'));
   const port = Number(values['k8sServicePort'] ?? own);
   const hint = kubernetes.kubePrism
     ? `Use KubePrism, which answers on every node: \`k8sServiceHost: localhost\` and \`k8sServicePort: ${kubernetes.kubePrismPort}\`.`
     : 'Switch `network.kubePrism` on, or write the host and port of `endpoint`.';
-  const addressProblem = (predicate: string, value = 'k8sServiceHost'): Found => [cannotWork(value, predicate, hint)];
-  if (at(values, 'k8sServiceHostRef.name'))
+  const addressProblem = (predicate: string, value = 'k8sServiceHost'): OptionalProblems => [
+    badValueProblem(value, predicate, hint),
+  ];
+  if (valueAtDottedPath(values, 'k8sServiceHostRef.name'))
     return [
       host !== '' &&
-        cannotWork('k8sServiceHostRef', 'cannot be combined with `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
+        badValueProblem('k8sServiceHostRef', 'cannot be combined with `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
     ];
   if (host === 'auto') return [];
   if (host === '' || kubernetes.services.some((range) => isInside(host, range)))
@@ -102,21 +112,25 @@ function apiAddress({ cluster, kubernetes, values }: ValuesContext): Found {
   ];
 }
 
-function talosCompatibilityProblems({ kubernetes, values }: ValuesContext): Found {
+function talosCompatibilityProblems({ kubernetes, values }: ValuesContext): OptionalProblems {
   const paths = { 'cni.binPath': '/opt/cni/bin', 'cni.confPath': '/etc/cni/net.d' };
   const routesByBpf = !kubernetes.kubeProxy && isOn(values, 'bpf.masquerade') && isOff(values, 'bpf.hostLegacyRouting');
   return [
     ...['ciliumAgent', 'cleanCiliumState']
       .map((container) => `securityContext.capabilities.${container}`)
-      .filter((name) => !isOn(values, 'securityContext.privileged') && [at(values, name)].flat().includes('SYS_MODULE'))
-      .map((name) => cannotWork(name, 'has SYS_MODULE, which Talos grants to no pod, so the agents do not start')),
+      .filter(
+        (name) =>
+          !isOn(values, 'securityContext.privileged') &&
+          [valueAtDottedPath(values, name)].flat().includes('SYS_MODULE'),
+      )
+      .map((name) => badValueProblem(name, 'has SYS_MODULE, which Talos grants to no pod, so the agents do not start')),
     ...Object.entries(paths)
-      .filter(([name, path]) => String(at(values, name) ?? path).replace(/\/$/, '') !== path)
-      .map(([name, path]) => cannotWork(name, `is not ${path}, where Talos' containerd looks`)),
+      .filter(([name, path]) => String(valueAtDottedPath(values, name) ?? path).replace(/\/$/, '') !== path)
+      .map(([name, path]) => badValueProblem(name, `is not ${path}, where Talos' containerd looks`)),
     routesByBpf &&
       kubernetes.forwardsDnsToHost &&
       kubernetes.coreDns &&
-      cannotWork(
+      badValueProblem(
         'bpf.hostLegacyRouting',
         "is false with `bpf.masquerade`, which is known to cut CoreDNS off from Talos' host DNS",
         'Remove the value, or set `hostDNS.forwardKubeDNSToHost: false` in a patch.',
@@ -129,23 +143,23 @@ const FAMILIES = [
   { key: 'ipv6', name: 'IPv6', mark: ':', pool: 'fd00::/104' },
 ] as const;
 
-function addresses(context: ValuesContext): Found {
+function podRangeProblems(context: ValuesContext): OptionalProblems {
   const { kubernetes, values } = context;
-  const mode = String(at(values, 'ipam.mode') ?? 'kubernetes');
+  const mode = String(valueAtDottedPath(values, 'ipam.mode') ?? 'kubernetes');
   if (!['kubernetes', 'cluster-pool'].includes(mode) || isOn(values, 'eni.enabled')) return [];
-  return FAMILIES.flatMap(({ key, name, mark, pool }): Found => {
+  return FAMILIES.flatMap(({ key, name, mark, pool }): OptionalProblems => {
     const pods = kubernetes.pods.filter((range) => range.includes(mark));
-    if (String(at(values, `${key}.enabled`) ?? pods.length > 0) !== 'true') return [];
+    if (String(valueAtDottedPath(values, `${key}.enabled`) ?? pods.length > 0) !== 'true') return [];
     if (mode === 'kubernetes' && pods.length === 0)
       return [
-        cannotWork(
+        badValueProblem(
           `${key}.enabled`,
           `is true, but \`network.pods\` has no ${name} range, so the agents wait for one`,
           'Add the range, or remove the value.',
         ),
       ];
     const [poolKey, nativeKey] = [`ipam.operator.clusterPool${name}PodCIDRList`, `${key}NativeRoutingCIDR`];
-    const ranges = mode === 'kubernetes' ? pods : [at(values, poolKey) ?? pool].flat().map(String);
+    const ranges = mode === 'kubernetes' ? pods : [valueAtDottedPath(values, poolKey) ?? pool].flat().map(String);
     const needsRange =
       values['routingMode'] === 'native' &&
       !isOff(values, `enable${name}Masquerade`) &&
@@ -155,21 +169,22 @@ function addresses(context: ValuesContext): Found {
       ...(mode === 'kubernetes' ? [] : poolProblems(context, poolKey, ranges)),
       needsRange &&
         !ranges.some((range) => rangesOverlap(range, String(values[nativeKey]))) &&
-        cannotWork(nativeKey, 'must contain the pod range with `routingMode: native`', `Write ${ranges[0]}.`),
+        badValueProblem(nativeKey, 'must contain the pod range with `routingMode: native`', `Write ${ranges[0]}.`),
     ];
   });
 }
 
-function dependencies({ cluster, kubernetes, values }: ValuesContext): Found {
+function dependencyProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
   const needs = (name: string, what: string, isMet: boolean) =>
     isOn(values, name) &&
     !isMet &&
-    cannotWork(name, `needs ${what}`, 'Add the required setting, or remove this value.');
+    badValueProblem(name, `needs ${what}`, 'Add the required setting, or remove this value.');
   const replacesProxy =
     !kubernetes.kubeProxy || isOn(values, 'kubeProxyReplacement') || isOn(values, 'nodePort.enabled');
   const proxied = ['gatewayAPI.enabled', 'ingressController.enabled'];
   const knowsDomain =
-    kubernetes.domain === 'cluster.local' || at(values, 'hubble.peerService.clusterDomain') !== undefined;
+    kubernetes.domain === 'cluster.local' ||
+    valueAtDottedPath(values, 'hubble.peerService.clusterDomain') !== undefined;
   return [
     ...[...proxied, 'l2announcements.enabled'].map((name) => needs(name, '`network.kubeProxy: false`', replacesProxy)),
     ...proxied.map((name) => needs(name, '`l7Proxy: true`', !isOff(values, 'l7Proxy'))),
@@ -182,20 +197,20 @@ function dependencies({ cluster, kubernetes, values }: ValuesContext): Found {
     needs('hubble.relay.enabled', '`hubble.enabled: true`', !isOff(values, 'hubble.enabled')),
     needs('hubble.relay.enabled', `\`hubble.peerService.clusterDomain: ${kubernetes.domain}\``, knowsDomain),
     Boolean(values['tunnel']) &&
-      cannotWork('tunnel', 'was removed in Cilium 1.15', 'Use `routingMode` and `tunnelProtocol`.'),
-    Number(at(values, 'operator.replicas')) > cluster.nodes.length &&
-      cannotWork('operator.replicas', 'exceeds the number of nodes, and each replica needs its own node'),
+      badValueProblem('tunnel', 'was removed in Cilium 1.15', 'Use `routingMode` and `tunnelProtocol`.'),
+    Number(valueAtDottedPath(values, 'operator.replicas')) > cluster.nodes.length &&
+      badValueProblem('operator.replicas', 'exceeds the number of nodes, and each replica needs its own node'),
   ];
 }
 
-function at(values: Fields, name: string): unknown {
+function valueAtDottedPath(values: Fields, name: string): unknown {
   return valueAt(values, ...name.split('.'));
 }
 
 function isOn(values: Fields, name: string): boolean {
-  return String(at(values, name)) === 'true';
+  return String(valueAtDottedPath(values, name)) === 'true';
 }
 
 function isOff(values: Fields, name: string): boolean {
-  return String(at(values, name)) === 'false';
+  return String(valueAtDottedPath(values, name)) === 'false';
 }

@@ -11,13 +11,14 @@ export interface CniPort {
 
 /** Returns no ports if the CNI is unknown. `ofPlane` must come from a control plane, because worker configs do not name the CNI. */
 export function cniPorts(cni: Cni, ofPlane: EffectiveKubernetes | undefined): readonly CniPort[] {
-  if (ofPlane?.cni.kind === 'flannel') return ofPlane.flannelPort === undefined ? [] : [tunnel(ofPlane.flannelPort)];
+  if (ofPlane?.cni.kind === 'flannel')
+    return ofPlane.flannelPort === undefined ? [] : [tunnelPort(ofPlane.flannelPort)];
   const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};
   if (product === 'cilium') return ciliumPorts(values);
   return product === 'calico' ? calicoPorts(mapAt(values, 'calicoNetwork')) : [];
 }
 
-function tunnel(port: number): CniPort {
+function tunnelPort(port: number): CniPort {
   return { protocol: 'udp', port, effectIfClosed: 'pods do not reach pods on other nodes' };
 }
 
@@ -29,10 +30,10 @@ function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
       : [{ protocol: 'tcp', port, effectIfClosed: 'Cilium reports the node as unreachable' }];
   // With WireGuard encryption, the pod tunnel needs only the WireGuard port. IPsec does not use a port.
   if (valueAt(values, 'encryption', 'enabled') === true)
-    return textAt(values, 'encryption', 'type') === 'wireguard' ? [tunnel(51_871), ...health] : health;
+    return textAt(values, 'encryption', 'type') === 'wireguard' ? [tunnelPort(51_871), ...health] : health;
   if (values['routingMode'] === 'native') return health;
   return [
-    tunnel(Number(values['tunnelPort'] ?? 0) || (values['tunnelProtocol'] === 'geneve' ? 6081 : 8472)),
+    tunnelPort(Number(values['tunnelPort'] ?? 0) || (values['tunnelProtocol'] === 'geneve' ? 6081 : 8472)),
     ...health,
   ];
 }
@@ -47,7 +48,7 @@ function calicoPorts(network: ConfigRecord): readonly CniPort[] {
     effectIfClosed: 'Calico learns no routes to the pods of other nodes',
   };
   return [
-    ...(hasVxlan ? [tunnel(4789)] : []),
+    ...(hasVxlan ? [tunnelPort(4789)] : []),
     ...(network['bgp'] === 'Enabled' ? [bgp] : []),
     { protocol: 'tcp', port: 5473, effectIfClosed: 'calico-node cannot reach a Typha pod on that node' },
   ];

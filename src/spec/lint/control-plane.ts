@@ -14,13 +14,13 @@ import {
 } from './rule.ts';
 
 export const controlPlaneRules: readonly ConfigRule[] = [
-  { name: 'etcd’s arguments are valid', check: onEach(checkEtcd) },
-  { name: 'the API server can authenticate and authorize', check: onEach(checkAccess) },
+  { name: 'etcd’s arguments are valid', check: onEachControlPlane(checkEtcd) },
+  { name: 'the API server can authenticate and authorize', check: onEachControlPlane(checkAccess) },
 ];
 
 type Check = (cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig) => readonly Finding[];
 
-function onEach(check: Check): ConfigRule['check'] {
+function onEachControlPlane(check: Check): ConfigRule['check'] {
   return (cluster) =>
     controlPlanes(cluster).flatMap((node) => {
       const config = cluster.configOf(node);

@@ -1,17 +1,17 @@
 /** Detects chart values that override settings which Talos or the feature's options require. */
 import { valueAt } from '../../talos/effective/accessors.ts';
 import type { InstalledFeature } from '../node-features.ts';
-import { cannotWork, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
+import { badValueProblem, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
-const IN_IMAGE = 'Talos has the driver in its image, and no pod can install one';
+const DRIVER_IN_IMAGE_REASON = 'Talos has the driver in its image, and no pod can install one';
 
 /** The chart values that must stay as Ichor sets them, with the reason, keyed by feature. */
-const FIXED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const FIXED_CHART_VALUES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   nvidia: {
-    'driver.enabled': IN_IMAGE,
+    'driver.enabled': DRIVER_IN_IMAGE_REASON,
     'toolkit.enabled': 'Talos has the toolkit in its image, and no pod can install one',
   },
-  'amd-gpu': { 'deviceConfig.spec.driver.enable': IN_IMAGE },
+  'amd-gpu': { 'deviceConfig.spec.driver.enable': DRIVER_IN_IMAGE_REASON },
   longhorn: {
     'defaultSettings.createDefaultDiskLabeledNodes':
       'Longhorn would ignore the disks that Ichor configures for each node',
@@ -27,21 +27,21 @@ export function featureProblems(
   const own = new Map(leavesOf(addon.chart?.values ?? {}));
   const kubeletRoot = kubernetes.parts.kubelet.args['root-dir']?.at(-1) ?? '/var/lib/kubelet';
   return leavesOf(values).flatMap(([key, value]) => {
-    const reason = FIXED[name]?.[key];
+    const reason = FIXED_CHART_VALUES[name]?.[key];
     if (reason !== undefined && own.has(key) && String(value) !== String(own.get(key)))
-      return cannotWork(key, `must be ${String(own.get(key))}: ${reason}`);
+      return badValueProblem(key, `must be ${String(own.get(key))}: ${reason}`);
     if (
       /\.kubelet(Root)?Dir$/.test(key) &&
       typeof value === 'string' &&
       !['', kubeletRoot, `${kubeletRoot}/`].includes(value)
     )
-      return cannotWork(key, `is not the kubelet's directory ${kubeletRoot}`);
+      return badValueProblem(key, `is not the kubelet's directory ${kubeletRoot}`);
     const isTooMany =
       name === 'longhorn' &&
       key === 'persistence.defaultClassReplicaCount' &&
       Number(value) > (addon.nodes?.length ?? Infinity);
     if (isTooMany && String(valueAt(values, 'defaultSettings', 'replicaSoftAntiAffinity')) !== 'true')
-      return cannotWork(key, 'exceeds the number of storage nodes, so every volume stays degraded');
+      return badValueProblem(key, 'exceeds the number of storage nodes, so every volume stays degraded');
     return [];
   });
 }

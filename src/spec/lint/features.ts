@@ -17,13 +17,13 @@ export const featureRules: readonly LintRule[] = [
   { name: 'features and their options are in the catalogue', check: checkNames },
   { name: 'features wait only for features that exist, and never in a cycle', check: checkOrder },
   { name: 'each feature fits its nodes', check: checkNodes },
-  { name: 'install options apply to the add-on', check: checkInstalled },
+  { name: 'install options apply to the add-on', check: checkInstallOptions },
   { name: 'no patch writes the same containerd file as a feature', check: checkContainerd },
   { name: 'containerd config fragments match its version', check: checkObsoleteCriTables },
 ];
 
 /** Expiry reminders from the cluster's features. */
-export function lapsingFindings(cluster: Cluster, now: Date): readonly Finding[] {
+export function featureExpiryFindings(cluster: Cluster, now: Date): readonly Finding[] {
   return cluster.features.flatMap((feature) => {
     const lookup = findFeature(feature.name);
     const remark = lookup.kind === 'exact' ? lookup.definition.remind?.(feature.options, now) : undefined;
@@ -119,7 +119,7 @@ function checkNodes(cluster: LintedCluster): readonly Finding[] {
 }
 
 /** Reports install options that would be silently ignored: values without a chart, or a version for an unversioned add-on. */
-function checkInstalled(cluster: LintedCluster): readonly Finding[] {
+function checkInstallOptions(cluster: LintedCluster): readonly Finding[] {
   return installedFeatures(cluster).flatMap(({ name, addon, wants }) => {
     const hasChart = wants.manifests === undefined && (wants.chart ?? addon.chart) !== undefined;
     const unused = [

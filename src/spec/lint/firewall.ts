@@ -42,7 +42,7 @@ interface RequiredPort {
   readonly effectIfClosed: string;
 }
 
-const NEEDS: readonly RequiredPort[] = [
+const REQUIRED_PORTS: readonly RequiredPort[] = [
   {
     protocol: 'tcp',
     port: 2379,
@@ -78,7 +78,7 @@ function requiredPorts(cluster: ConfiguredCluster, { kubeSpan, kubernetes }: Eff
   if (kubeSpan) return [KUBESPAN];
   const plane = cluster.nodes.find(({ role }) => role === 'controlplane');
   return [
-    ...NEEDS,
+    ...REQUIRED_PORTS,
     {
       protocol: 'tcp',
       port: kubernetes.apiPort,
@@ -96,10 +96,12 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
     const rules = firewall.rules.filter((rule) => coversPort(rule, need));
     const peer = cluster.nodes.find((other) => {
       const ip =
-        other === node || (need.from ?? other.role) !== other.role ? undefined : sourceOf(cluster, other, need);
+        other === node || (need.from ?? other.role) !== other.role ? undefined : sourceAddressOf(cluster, other, need);
       if (ip === undefined) return false;
       // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
-      return firewall.blocks ? !rules.some((rule) => admits(rule, ip)) : !rules.every((rule) => admits(rule, ip));
+      return firewall.blocks
+        ? !rules.some((rule) => allowsSource(rule, ip))
+        : !rules.every((rule) => allowsSource(rule, ip));
     });
     return peer === undefined ? [] : [{ need, peer, rule: rules[0] }];
   });
@@ -119,7 +121,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec, config: Effective
 }
 
 /** The Linux range of source ports for outgoing connections. */
-const EPHEMERAL = { low: 32_768, high: 60_999 };
+const EPHEMERAL_PORTS = { low: 32_768, high: 60_999 };
 /** If a rule covers fewer ephemeral ports than this, a retry is likely to succeed. */
 const MANY_PORTS = 300;
 
@@ -133,10 +135,13 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
   const isAnswered = (rule: FirewallRule): boolean =>
     rule.sources.some(({ subnet, except }) => subnet === '0.0.0.0/0' && except === undefined) ||
     (rule.protocol === 'udp' &&
-      [nameservers, timeservers].every((servers) => servers.length > 0 && servers.every((ip) => admits(rule, ip))));
+      [nameservers, timeservers].every(
+        (servers) => servers.length > 0 && servers.every((ip) => allowsSource(rule, ip)),
+      ));
   const covered = ({ ports }: FirewallRule): number =>
     ports.reduce(
-      (sum, [low, high]) => sum + Math.max(0, Math.min(high, EPHEMERAL.high) - Math.max(low, EPHEMERAL.low) + 1),
+      (sum, [low, high]) =>
+        sum + Math.max(0, Math.min(high, EPHEMERAL_PORTS.high) - Math.max(low, EPHEMERAL_PORTS.low) + 1),
       0,
     );
   return firewall.rules
@@ -146,7 +151,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
       return {
         ...byRule('firewall-drops-answers'),
         message: `the firewall rule ${name} of \`${node.name}\` covers the source ports of outgoing connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} replies from ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not list`,
-        hint: `Leave ${EPHEMERAL.low}-${EPHEMERAL.high} out of the rule, or block by default (NetworkDefaultActionConfig), which always allows replies.`,
+        hint: `Leave ${EPHEMERAL_PORTS.low}-${EPHEMERAL_PORTS.high} out of the rule, or block by default (NetworkDefaultActionConfig), which always allows replies.`,
         node: node.name,
         ...(where && { where }),
       };
@@ -154,7 +159,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
 }
 
 /** The node's source address for this traffic. Undefined if the node uses DHCP or a different network. */
-function sourceOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: RequiredPort): string | undefined {
+function sourceAddressOf(cluster: ConfiguredCluster, node: NodeSpec, { port }: RequiredPort): string | undefined {
   const [ip, config] = [wantedIp(node), cluster.configOf(node)];
   const subnets = (port === 2379 || port === 2380 ? config?.etcdSubnets : config?.nodeSubnets) ?? [];
   const isUsed =
@@ -166,7 +171,7 @@ function coversPort({ protocol, ports }: FirewallRule, need: RequiredPort): bool
   return protocol === need.protocol && ports.some(([low, high]) => need.port >= low && need.port <= high);
 }
 
-function admits({ sources }: FirewallRule, ip: string): boolean {
+function allowsSource({ sources }: FirewallRule, ip: string): boolean {
   return (
     sources.some(({ subnet }) => isInside(ip, subnet)) && !sources.some(({ except }) => isInside(ip, except ?? ''))
   );

@@ -12,7 +12,7 @@ export const gatewayRules: readonly ConfigRule[] = [
   { name: 'every node has a default route', check: checkGateway },
   {
     name: 'gateways are reachable from their links',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkReach(cluster, node)),
+    check: (cluster) => cluster.nodes.flatMap((node) => checkGatewayReachable(cluster, node)),
   },
 ];
 
@@ -86,7 +86,7 @@ function lacksRoute(node: NodeSpec, { links, defaultDhcp, hasRoutingDaemon }: Ef
 }
 
 /** The kernel rejects an off-link gateway with "network is unreachable", and Talos retries forever. */
-function checkReach(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+function checkGatewayReachable(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { gateway: common, subnet = '' } = cluster.network;
   // Other rules already report an address or gateway outside the subnet.
   const isAlreadyReported =

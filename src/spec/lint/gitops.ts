@@ -9,7 +9,7 @@ import { findingAt, type LintRule, type Problem } from './rule.ts';
 
 export const gitOpsRules: readonly LintRule[] = [
   { name: 'there is one GitOps tool', check: checkTools },
-  { name: 'Flux does not uninstall the CNI', check: checkSeededCni },
+  { name: 'Flux does not uninstall the CNI', check: checkFluxCniTakeover },
   { name: 'Flux has a version that fits Kubernetes', check: checkFluxVersion },
   { name: 'Flux can fetch the repository', check: checkFluxRepository },
   { name: 'Argo CD knows the key of its SSH host', check: checkArgoCdHost },
@@ -25,7 +25,7 @@ function checkTools(cluster: Cluster): readonly Finding[] {
 }
 
 /** If the CNI has no Helm release, Flux attempts a fresh install. On failure it uninstalls between retries, which removes the pod network. */
-function checkSeededCni(cluster: Cluster): readonly Finding[] {
+function checkFluxCniTakeover(cluster: Cluster): readonly Finding[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   if (gitOpsOf(cluster).flux?.repo === undefined || wants?.product !== 'manifests') return [];
@@ -63,12 +63,12 @@ function checkFluxRepository(cluster: Cluster): readonly Finding[] {
   const { flux } = gitOpsOf(cluster);
   if (flux?.repo === undefined) return [];
   const at = (key: string): readonly string[] => ['gitops', 'flux', key];
-  if (!/^(?:https?|ssh):\/\//.test(flux.repo)) return [findingAt(cluster, fluxAddress(flux.repo), at('repo'))];
-  return fluxCredentials(flux).map((problem) => findingAt(cluster, problem, at('credentials'), at('repo')));
+  if (!/^(?:https?|ssh):\/\//.test(flux.repo)) return [findingAt(cluster, fluxUrlProblem(flux.repo), at('repo'))];
+  return fluxCredentialProblems(flux).map((problem) => findingAt(cluster, problem, at('credentials'), at('repo')));
 }
 
 /** The GitRepository CRD accepts only http://, https:// and ssh:// URLs. */
-function fluxAddress(repo: string): Problem {
+function fluxUrlProblem(repo: string): Problem {
   const [, host, path] = /^([\w.-]+@[\w.-]+):\/?([\w.~/-]+)$/.exec(repo) ?? [];
   return {
     ...byRule('flux-repository'),
@@ -78,7 +78,7 @@ function fluxAddress(repo: string): Problem {
 }
 
 /** Mirrors the checks that Flux makes before it connects (fluxcd/pkg git/options.go). */
-function fluxCredentials({ repo = '', credentials = {} }: RepositoryWants): readonly Problem[] {
+function fluxCredentialProblems({ repo = '', credentials = {} }: RepositoryWants): readonly Problem[] {
   const { username, password, sshKey, knownHosts } = credentials;
   const missingCredential = (message: string, hint: string): Problem => ({
     ...byRule('flux-credentials'),

@@ -67,7 +67,8 @@ const CONFIG_PATHS: readonly Path[] = [
 function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const target = cluster.configOf(node)?.install;
   if (target === undefined || isUnknownExpression(node)) return [];
-  const problem = target.kind === 'none' ? noDisk(node) : installDiskProblem(cluster, node, choiceOf(target));
+  const problem =
+    target.kind === 'none' ? missingDiskProblem(node) : installDiskProblem(cluster, node, choiceOf(target));
   if (problem === undefined) return [];
   const place = target.kind === 'none' ? [] : CONFIG_PATHS;
   return [findingIn(cluster, { ...problem, node: node.name }, { node, config: place, spec: specPaths(node) })];
@@ -89,7 +90,7 @@ function choiceOf(target: InstallTarget): DiskChoice {
   }
 }
 
-function noDisk(node: NodeSpec): Problem | undefined {
+function missingDiskProblem(node: NodeSpec): Problem | undefined {
   if (!PLATFORMS_NEEDING_INSTALL_DISK.includes(node.platform)) return undefined;
   return {
     severity: 'error',
@@ -146,9 +147,9 @@ function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readon
   return cluster
     .patchesOf(node)
     .documents.flatMap((document) => [
-      ...kernelArguments(cluster, node, document),
-      ...extensions(node, document),
-      ...extensionFiles(node, document),
+      ...checkKernelArguments(cluster, node, document),
+      ...checkInstallExtensions(node, document),
+      ...checkExtensionFiles(node, document),
     ]);
 }
 
@@ -156,7 +157,7 @@ function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readon
  * Since the 1.12 contract, generated configs set `grubUseUKICmdline: true`, which conflicts with `extraKernelArgs`. If a patch sets it to
  * false, GRUB uses the arguments, but systemd-boot (UEFI) does not.
  */
-function kernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
+function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
   const path = ['machine', 'install', 'extraKernelArgs'];
   if (listAt(document.value, ...path).length === 0 || !isAtLeastMinor(node.talos, '1.12')) return [];
   const where = document.place(path);
@@ -178,7 +179,7 @@ function kernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: P
   ];
 }
 
-function extensions(node: NodeSpec, document: PatchDocument): readonly Finding[] {
+function checkInstallExtensions(node: NodeSpec, document: PatchDocument): readonly Finding[] {
   const path = ['machine', 'install', 'extensions'];
   if (listAt(document.value, ...path).length === 0) return [];
   const where = document.place(path);
@@ -194,7 +195,7 @@ function extensions(node: NodeSpec, document: PatchDocument): readonly Finding[]
   ];
 }
 
-function extensionFiles(node: NodeSpec, document: PatchDocument): readonly Finding[] {
+function checkExtensionFiles(node: NodeSpec, document: PatchDocument): readonly Finding[] {
   return listAt(document.value, 'machine', 'files').flatMap((file, index) => {
     const path = valueAt(file, 'path');
     if (typeof path !== 'string' || !path.startsWith('/var/lib/extensions')) return [];

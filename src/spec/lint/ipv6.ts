@@ -13,7 +13,7 @@ export const ipv6Rule: ConfigRule = {
   check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
 };
 
-type Found = readonly ((Problem & { readonly config?: readonly Path[]; readonly key?: Path }) | false)[];
+type OptionalProblems = readonly ((Problem & { readonly config?: readonly Path[]; readonly key?: Path }) | false)[];
 
 interface Addressing {
   readonly node: NodeSpec;
@@ -33,7 +33,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   );
   const mayGetIpv4 = node.address.kind !== 'static' || links.some(({ leases }) => leases.includes('ipv4'));
   const addressing = { node, config, addresses, mayGetIpv4 };
-  return [...ipv6Only(addressing), ...dualStack(addressing), ...emptyFilters(addressing)]
+  return [...ipv6OnlyProblems(addressing), ...dualStackProblems(addressing), ...unmatchedFilterProblems(addressing)]
     .filter((problem) => problem !== false)
     .map(({ config: paths = [], key = ['network'], ...problem }) =>
       findingIn(
@@ -48,7 +48,7 @@ function isIpv6(text: string): boolean {
   return text.includes(':');
 }
 
-function ipv6Only({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
+function ipv6OnlyProblems({ node, config, addresses, mayGetIpv4 }: Addressing): OptionalProblems {
   if (mayGetIpv4 || addresses.length === 0 || !addresses.every(isIpv6)) return [];
   const { nameservers, timeservers, host, registries } = config;
   const lacksResolver = nameservers.length === 0 ? !host.hasDhcpV6 : !nameservers.some(isIpv6);
@@ -86,7 +86,12 @@ const NODE_FILTER = [
   ['nodeIP', 'validSubnets'],
 ];
 
-function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGetIpv4 }: Addressing): Found {
+function dualStackProblems({
+  node,
+  config: { kubernetes, nodeSubnets },
+  addresses,
+  mayGetIpv4,
+}: Addressing): OptionalProblems {
   const { pods, services } = kubernetes;
   const [podFamilies, serviceFamilies] = [pods, services].map((ranges) =>
     ranges.map((range) => (isIpv6(range) ? 'IPv6' : 'IPv4')).join(', '),
@@ -122,7 +127,7 @@ function dualStack({ node, config: { kubernetes, nodeSubnets }, addresses, mayGe
   ];
 }
 
-function emptyFilters({ node, config, addresses, mayGetIpv4 }: Addressing): Found {
+function unmatchedFilterProblems({ node, config, addresses, mayGetIpv4 }: Addressing): OptionalProblems {
   if (mayGetIpv4 || addresses.length === 0) return [];
   const filters = [
     { user: 'the kubelet', subnets: config.nodeSubnets, config: NODE_FILTER },

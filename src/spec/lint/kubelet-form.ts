@@ -16,12 +16,12 @@ export const kubeletFormRule: LintRule = {
       const { documents } = cluster.patchesOf(node);
       const last = documents.findLast(({ kind }) => kind === 'KubeletConfig');
       return last?.value['$patch'] === 'delete'
-        ? withoutDocument(node, documents, last)
-        : withDocument(node, documents);
+        ? checkDeletedKubeletConfig(node, documents, last)
+        : checkStaticPodDirectory(node, documents);
     }),
 };
 
-function withoutDocument(
+function checkDeletedKubeletConfig(
   node: NodeSpec,
   documents: readonly PatchDocument[],
   deletion: PatchDocument,
@@ -41,7 +41,7 @@ function withoutDocument(
   });
 }
 
-function withDocument(node: NodeSpec, documents: readonly PatchDocument[]): readonly Finding[] {
+function checkStaticPodDirectory(node: NodeSpec, documents: readonly PatchDocument[]): readonly Finding[] {
   const patch = documents.findLast(({ value }) => valueAt(value, ...MANIFESTS) !== undefined);
   if (patch === undefined || valueAt(patch.value, ...MANIFESTS) !== false) return [];
   return warning(node, patch.place(MANIFESTS), {

@@ -29,11 +29,14 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
   const twice = meta.find(({ key }, index) => meta.findIndex((other) => other.key === key) < index);
   if (twice !== undefined)
     return [
-      invalid(`META key ${twice.key} is set twice`, 'Set each META key only once. `image.staticAddress` sets key 10.'),
+      invalidMetaProblem(
+        `META key ${twice.key} is set twice`,
+        'Set each META key only once. `image.staticAddress` sets key 10.',
+      ),
     ];
   if ((boot.media?.schematic ?? image.schematic) !== undefined)
     return [
-      invalid(
+      invalidMetaProblem(
         'META values cannot be added to a schematic that is named by its id',
         'List the schematic’s extensions instead of the id.',
       ),
@@ -43,11 +46,11 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
     const text = metaNetworkText(node);
     return text === undefined ? [] : networkProblems(node, text);
   } catch (reason) {
-    return [invalid(messageOf(reason), 'Correct the META value, or Talos will ignore all of it.')];
+    return [invalidMetaProblem(messageOf(reason), 'Correct the META value, or Talos will ignore all of it.')];
   }
 }
 
-function invalid(message: string, hint: string): Problem {
+function invalidMetaProblem(message: string, hint: string): Problem {
   return { ...byRule('meta-invalid'), message, hint };
 }
 

@@ -22,7 +22,7 @@ export const networkRules: readonly ConfigRule[] = [
   { name: 'a link with a VIP or MTU has an address or DHCP', check: (cluster) => onEachNode(cluster, checkBareLinks) },
   { name: 'patches do not override `address` and `gateway`', check: (cluster) => onEachNode(cluster, checkOverridden) },
   { name: 'VIPs are on control planes', check: (cluster) => onEachNode(cluster, checkWorkerVips) },
-  { name: 'links are not chosen by kernel names', check: (cluster) => onEachNode(cluster, checkNames) },
+  { name: 'links are not chosen by kernel names', check: (cluster) => onEachNode(cluster, checkLinkNames) },
   { name: 'a LAN inside 100.64.0.0/10 is declared to etcd, kubelet and Tailscale', check: checkCgnat },
   {
     name: 'etcd and kubelet need no extension service',
@@ -47,7 +47,7 @@ function onEachNode(cluster: ConfiguredCluster, check: NodeCheck): readonly Find
   });
 }
 
-function atLink(
+function findingAtLink(
   cluster: LintedCluster,
   node: NodeSpec,
   link: EffectiveLink,
@@ -67,7 +67,7 @@ function checkStaticBesideDhcp(
     // Several IPv6 addresses on one link are normal, and Talos never takes a link-local address for the node.
     const fixed = link.addresses.filter((address) => !address.includes(':') && !address.startsWith('169.254.'));
     if (!link.leases.includes('ipv4') || fixed.length === 0) return [];
-    return atLink(cluster, node, link, {
+    return findingAtLink(cluster, node, link, {
       ...byRule('static-beside-dhcp'),
       message: `link ${describeSelector(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
       hint: 'Set `dhcp: false` on that link, or leave the static address out.',
@@ -122,7 +122,7 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     const effect = `the entry switches default DHCP off${isReached ? ' on that link' : ', and the node loses its network connection'}`;
     const message = `link ${describeSelector(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
     return [
-      atLink(cluster, node, link, {
+      findingAtLink(cluster, node, link, {
         severity: unless !== undefined || isReached ? 'warning' : 'error',
         rule: 'link-without-address',
         message,
@@ -180,7 +180,7 @@ function patchedVips(
   );
 }
 
-function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
+function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
   if (isContainer(node)) return [];
   const isPinned = hasPlainLinkNames(node.platform) || node.image.kernelArgs.includes('net.ifnames=0');
   return links.flatMap((link) => {
@@ -189,7 +189,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
     if (/^eth\d+$/.test(name) && !isPinned) {
       const message = `link ${name} of \`${node.name}\` will most likely not exist: Talos names links by their place in the hardware (eno1, enp3s0)`;
       return [
-        atLink(cluster, node, link, {
+        findingAtLink(cluster, node, link, {
           ...byRule('link-name-unlikely'),
           message,
           hint: 'Select the link by `mac`, or add the kernel argument net.ifnames=0.',
@@ -199,7 +199,7 @@ function checkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effective
     if (!/^(eth|en|wl|ww)/.test(name)) return [];
     const message = `link ${name} of \`${node.name}\` is chosen by its name: adding a card or disk can rename it, and the node comes up without an address`;
     return [
-      atLink(cluster, node, link, {
+      findingAtLink(cluster, node, link, {
         ...byRule('link-pinned-by-name'),
         message,
         hint: 'Select the link by `mac`, or by a selector such as {physical: true}.',
@@ -237,7 +237,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
       : []),
   ];
   const hint =
-    remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capital(remedies.join(', and '))}.`;
+    remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capitalize(remedies.join(', and '))}.`;
   const severity = undeclared.length > 0 && usesTailscale ? 'error' : 'warning';
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
 }
@@ -249,7 +249,7 @@ function hasNetfilterModeFlag(cluster: LintedCluster): boolean {
   );
 }
 
-function capital(text: string): string {
+function capitalize(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 

@@ -17,7 +17,7 @@ export const noEffectRule: LintRule = {
     ...noEffectFindings(
       cluster,
       [],
-      [...withoutRepository(cluster), ...unusedVolumeDependencies(cluster), ...unusedChartRepositories(cluster)],
+      [...gitOpsKeysWithoutRepo(cluster), ...unusedVolumeDependencies(cluster), ...unusedChartRepositories(cluster)],
     ),
   ],
 };
@@ -66,7 +66,7 @@ function ineffectiveKeys({ network, originOf }: Cluster, node: NodeSpec): readon
   return ineffective;
 }
 
-function withoutRepository(cluster: Cluster): readonly IneffectiveKeys[] {
+function gitOpsKeysWithoutRepo(cluster: Cluster): readonly IneffectiveKeys[] {
   return Object.entries(gitOpsOf(cluster))
     .filter(([, { repo, checkout }]) => repo === undefined && checkout === undefined)
     .map(([tool]) => ({

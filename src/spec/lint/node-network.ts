@@ -38,14 +38,14 @@ export function linkSourcePosition(
   const patched = cluster
     .patchesOf(node)
     .documents.flatMap((document) => entriesOf(document, link).map(({ path }) => document.place(path)));
-  const listed = ownLinks(node, link).map((index) => ['nodes', node.name, 'links', index]);
+  const listed = linkEntryPositions(node, link).map((index) => ['nodes', node.name, 'links', index]);
   return (
     patched.at(-1) ?? firstSourcePosition(cluster, ...listed, ['nodes', node.name, 'address'], ['nodes', node.name])
   );
 }
 
 /** The positions of the link's entries under `links`. */
-function ownLinks(node: NodeSpec, link: EffectiveLink): readonly number[] {
+function linkEntryPositions(node: NodeSpec, link: EffectiveLink): readonly number[] {
   return node.links.flatMap((one, index) => {
     const form = linkForm(one);
     const isByAddress = [form, ...form.vlans].some(({ addresses }) =>

@@ -20,7 +20,7 @@ export function checkOverridden(
 ): readonly Finding[] {
   return [
     ...checkAddressOverride(cluster, node, links),
-    ...withoutLink(cluster, node, links),
+    ...checkDeletedPrimaryLink(cluster, node, links),
     ...checkMtuOverride(cluster, node, links),
   ];
 }
@@ -28,7 +28,11 @@ export function checkOverridden(
 export const PRIMARY_LINK_DELETED_HINT = `A patch deletes the link \`${PRIMARY_ALIAS}\`. Move this setting into the node's network patch, or remove both patches.`;
 
 /** Reports VIP and DHCP documents that refer to the primary link's alias after a patch has deleted that alias. */
-function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
+function checkDeletedPrimaryLink(
+  cluster: LintedCluster,
+  node: NodeSpec,
+  links: readonly EffectiveLink[],
+): readonly Finding[] {
   const link = links.find(({ selector }) => selector.kind === 'name' && selector.name === PRIMARY_ALIAS);
   const keys = [
     ...(link?.dhcp === true && node.address.kind === 'dhcp' ? ['`address: dhcp`'] : []),
@@ -36,7 +40,7 @@ function withoutLink(cluster: LintedCluster, node: NodeSpec, links: readonly Eff
   ];
   if (link === undefined || keys.length === 0) return [];
   const message = `${keys.join(' and ')} ${plural(keys.length, 'has', 'have')} no effect on \`${node.name}\`: its link does not exist`;
-  return [{ ...overriddenAt(cluster, node, link), message, hint: PRIMARY_LINK_DELETED_HINT }];
+  return [{ ...overrideFindingFields(cluster, node, link), message, hint: PRIMARY_LINK_DELETED_HINT }];
 }
 
 function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonly EffectiveLink[]): readonly Finding[] {
@@ -44,11 +48,11 @@ function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonl
     const link = links.find(({ selector }) => selector.kind === 'mac' && selector.mac === mac?.toLowerCase());
     if (mtu === undefined || link === undefined || link.mtu === mtu) return [];
     const message = `\`mtu\` ${mtu} has no effect on \`${node.name}\`: a patch gives its link ${link.mtu ?? 'the default'} instead`;
-    return [{ ...overriddenAt(cluster, node, link), message }];
+    return [{ ...overrideFindingFields(cluster, node, link), message }];
   });
 }
 
-function overriddenAt(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
+function overrideFindingFields(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
   const where = linkSourcePosition(cluster, node, link);
   const hint = 'Write the same value into the patch, or remove the link from the patches.';
   return { ...byRule('overridden-by-patch'), hint, node: node.name, ...(where && { where }) };
@@ -66,7 +70,7 @@ function checkAddressOverride(
   if (link === undefined) return [];
   const overridden = (key: string, wanted: string, given: readonly string[]): readonly Finding[] => {
     const message = `\`${key}\` ${wanted} has no effect on \`${node.name}\`: a patch gives it ${given.join(', ')} instead`;
-    return [{ ...overriddenAt(cluster, node, link), message }];
+    return [{ ...overrideFindingFields(cluster, node, link), message }];
   };
   if (own === undefined) return overridden('address', address.ip, link.addresses);
   const { gateway } = node;
@@ -78,7 +82,7 @@ function checkAddressOverride(
     const message = `\`gateway\` ${gateway} has no effect on \`${node.name}\`: its default route leads to ${gateways.join(', ')} instead`;
     const hint =
       'A default route under `links` replaces `gateway`. To use both gateways, list both routes under `links`.';
-    return [{ ...overriddenAt(cluster, node, link), message, hint }];
+    return [{ ...overrideFindingFields(cluster, node, link), message, hint }];
   }
   return overridden('gateway', gateway, gateways);
 }

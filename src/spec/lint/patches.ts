@@ -4,7 +4,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
 import { mapAt, valueAt, type PatchDocument } from '../patch-facts.ts';
-import { unfilledFinding, unfilledIn, type Unfilled } from '../unfilled.ts';
+import { unfilledFinding, findUnfilledValues, type UnfilledValue } from '../unfilled.ts';
 import {
   findingAt,
   isRendered,
@@ -88,14 +88,14 @@ function holdsList(value: unknown): boolean {
 /** Unfilled placeholders and empty values would reach Talos unchanged. */
 function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
   // Cache the results, because most documents are shared by many nodes.
-  const known = new Map<PatchDocument, readonly Unfilled[]>();
+  const known = new Map<PatchDocument, readonly UnfilledValue[]>();
   const allowedLiterals = [
     ...(cluster.literal ?? []),
     ...Object.keys(cluster.variables ?? {}).map((name) => `\${${name}}`),
   ];
   return cluster.nodes.flatMap((node) =>
     cluster.patchesOf(node).documents.flatMap((document) => {
-      const found = known.get(document) ?? unfilledIn(document.value, allowedLiterals);
+      const found = known.get(document) ?? findUnfilledValues(document.value, allowedLiterals);
       known.set(document, found);
       return found
         .filter(({ text }) => isRendered(cluster, node, text))

@@ -19,7 +19,7 @@ import {
 export const registrationRules: readonly LintRule[] = [
   {
     name: 'labels and taints are valid in Kubernetes',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkForm(cluster, node)),
+    check: (cluster) => cluster.nodes.flatMap((node) => checkLabelAndTaintSyntax(cluster, node)),
   },
   {
     name: 'taints of workers are in the file, not in a patch',
@@ -38,7 +38,7 @@ export const registrationConfigRules: readonly ConfigRule[] = [
 const LABEL_KEY = /^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?\/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_VALUE = /^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$/;
 
-const ALLOWED = new RegExp(
+const KUBELET_ALLOWED_LABELS = new RegExp(
   [
     String.raw`^(beta\.)?kubernetes\.io/(arch|os)$`,
     String.raw`^kubernetes\.io/hostname$`,
@@ -47,13 +47,13 @@ const ALLOWED = new RegExp(
     String.raw`^([a-z0-9.-]+\.)?(node|kubelet)\.kubernetes\.io/.`,
   ].join('|'),
 );
-const RESTRICTED = /(^|\.)(kubernetes|k8s)\.io\//;
+const RESTRICTED_LABEL_DOMAINS = /(^|\.)(kubernetes|k8s)\.io\//;
 
 function workers(cluster: LintedCluster): readonly NodeSpec[] {
   return cluster.nodes.filter(({ role }) => role === 'worker');
 }
 
-function checkForm(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function checkLabelAndTaintSyntax(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const labels = Object.entries(node.labels).map(([key, value]) => ({ kind: 'labels', key, value }));
   const taints = Object.entries(node.taints).map(([key, { value = '' }]) => ({ kind: 'taints', key, value }));
   return [...labels, ...taints].flatMap(({ kind, key, value }) => {
@@ -70,7 +70,7 @@ function checkForm(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
 
 /** True if NodeRestriction forbids a kubelet to set this label on its own Node. */
 export function isRefusedToKubelets(label: string): boolean {
-  return RESTRICTED.test(label) && !ALLOWED.test(label);
+  return RESTRICTED_LABEL_DOMAINS.test(label) && !KUBELET_ALLOWED_LABELS.test(label);
 }
 
 function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {

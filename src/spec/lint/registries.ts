@@ -47,7 +47,7 @@ function mirrorProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem
     const correctName = HUB_NAMES.includes(hostOf(registry)) ? 'docker.io' : hostOf(registry);
     if (registry === '*' || registry === correctName) return [];
     const message = `the mirror for ${JSON.stringify(registry)} is never used: Talos looks up mirrors by the registry in the image name, \`${correctName}\``;
-    return [unmatched(registry, message, correctName)];
+    return [unmatchedRegistryProblem(registry, message, correctName)];
   });
 }
 
@@ -63,7 +63,7 @@ function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly Nam
     const correctName = isHub && !mirrorHosts.includes(host) ? HUB : (other ?? host);
     if (name === '*' || name === correctName) return [];
     const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that Talos connects to, \`${correctName}\``;
-    return [unmatched(name, message, correctName)];
+    return [unmatchedRegistryProblem(name, message, correctName)];
   });
 }
 
@@ -82,7 +82,7 @@ function plainHttpProblems({ mirrors, tls }: EffectiveRegistries): readonly Name
     }));
 }
 
-function unmatched(name: string, message: string, correctName: string): NamedProblem {
+function unmatchedRegistryProblem(name: string, message: string, correctName: string): NamedProblem {
   return { name, ...byRule('registry-never-matches'), message, hint: `Write \`${correctName}\`.` };
 }
 

@@ -119,7 +119,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
 ];
 
 export function lintCluster(cluster: Cluster): readonly Finding[] {
-  const linted = prepared(cluster);
+  const linted = withParsedPatches(cluster);
   return deduplicateAcrossNodes(
     markAccepted(
       cluster,
@@ -130,7 +130,7 @@ export function lintCluster(cluster: Cluster): readonly Finding[] {
 
 /** `configs` maps node names to effective configs. Nodes without one are skipped. */
 export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
-  const configured: ConfiguredCluster = { ...prepared(cluster), configOf: ({ name }) => configs.get(name) };
+  const configured: ConfiguredCluster = { ...withParsedPatches(cluster), configOf: ({ name }) => configs.get(name) };
   const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured))
     .filter((one) => !isAboutSample(one))
     .map((one) => downgradeIfUnknownDocuments(one, configs));
@@ -168,15 +168,15 @@ function deduplicateAcrossNodes(findings: readonly Finding[]): readonly Finding[
     const key = [rule, where.file, where.line, where.column].join('\0');
     const known = reported.get(key);
     if (known?.node === node) return true;
-    if (known !== undefined && WEIGHT[severity] <= WEIGHT[known.severity]) return false;
+    if (known !== undefined && SEVERITY_RANK[severity] <= SEVERITY_RANK[known.severity]) return false;
     reported.set(key, { node, severity });
     return true;
   });
 }
 
-const WEIGHT = { notice: 0, warning: 1, error: 2 } as const;
+const SEVERITY_RANK = { notice: 0, warning: 1, error: 2 } as const;
 
-function prepared(cluster: Cluster): LintedCluster {
+function withParsedPatches(cluster: Cluster): LintedCluster {
   const readPatches = createPatchReader();
   const patches = new Map(cluster.nodes.map((node) => [node, readPatches(node)]));
   return { ...cluster, patchesOf: (node) => patches.get(node) ?? readPatches(node) };

@@ -70,7 +70,7 @@ export function findingIn(cluster: LintedCluster, problem: Problem, origin: Conf
 /** The source position in the node's last patch that sets one of the paths. */
 function patchPosition(cluster: LintedCluster, node: NodeSpec, paths: readonly Path[]): SourcePosition | undefined {
   for (const document of cluster.patchesOf(node).documents.toReversed()) {
-    const path = paths.find((one) => holds(document.value, one));
+    const path = paths.find((one) => hasPath(document.value, one));
     if (path !== undefined) return document.place(path);
   }
   return undefined;
@@ -88,16 +88,16 @@ export function documentPosition(
     .documents.filter((document) => document.kind === kind && (name === undefined || document.name === name))
     .toReversed();
   for (const path of paths) {
-    const found = documents.find(({ value }) => holds(value, path));
+    const found = documents.find(({ value }) => hasPath(value, path));
     if (found !== undefined) return found.place(path);
   }
   return undefined;
 }
 
-function holds(value: unknown, [key, ...rest]: Path): boolean {
+function hasPath(value: unknown, [key, ...rest]: Path): boolean {
   if (key === undefined) return true;
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return false;
-  return holds(Reflect.get(value, key), rest);
+  return hasPath(Reflect.get(value, key), rest);
 }
 
 /** True if the text appears in the node's rendered config, or if no config could be rendered. */

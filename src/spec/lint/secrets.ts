@@ -22,16 +22,16 @@ export const secretRules: readonly LintRule[] = [
 function checkSpec(cluster: LintedCluster): readonly Finding[] {
   const found: Finding[] = [];
   for (const { name, options, ofNodes = {} } of cluster.features) {
-    found.push(...textSecrets(cluster, withoutValues(options), ['features', name]));
+    found.push(...plaintextSecretFindings(cluster, withoutValues(options), ['features', name]));
     for (const [node, own] of Object.entries(ofNodes))
-      found.push(...textSecrets(cluster, withoutValues(own), ['nodes', node, 'features', name]));
+      found.push(...plaintextSecretFindings(cluster, withoutValues(own), ['nodes', node, 'features', name]));
   }
   for (const [tool, wants] of Object.entries(cluster.gitops ?? {})) {
     const { values: _, ...own } = isRecord(wants) ? wants : {};
-    found.push(...textSecrets(cluster, own, ['gitops', tool]));
+    found.push(...plaintextSecretFindings(cluster, own, ['gitops', tool]));
   }
   for (const node of cluster.nodes)
-    found.push(...textSecrets(cluster, node.power?.written, ['nodes', node.name, 'power']));
+    found.push(...plaintextSecretFindings(cluster, node.power?.written, ['nodes', node.name, 'power']));
   return found;
 }
 
@@ -42,20 +42,21 @@ function withoutValues({ install, ...others }: Feature['options']): Feature['opt
   return { ...others, install: own };
 }
 
-function textSecrets(cluster: LintedCluster, value: unknown, path: Path): readonly Finding[] {
+function plaintextSecretFindings(cluster: LintedCluster, value: unknown, path: Path): readonly Finding[] {
   if (typeof value === 'string') return embeddedSecretFindings(cluster, value, path);
-  if (Array.isArray(value)) return value.flatMap((item, index) => textSecrets(cluster, item, [...path, index]));
+  if (Array.isArray(value))
+    return value.flatMap((item, index) => plaintextSecretFindings(cluster, item, [...path, index]));
   if (!isRecord(value) || parseSecretReference(value, cluster.file) !== undefined) return [];
   return Object.entries(value).flatMap(([key, item]) => {
     const here = [...path, key];
-    if (!isSecretKey(key) || !isWritten(item)) return textSecrets(cluster, item, here);
+    if (!isSecretKey(key) || !isLiteralValue(item)) return plaintextSecretFindings(cluster, item, here);
     const message = `\`${here.join('.')}\` is in the cluster file as plain text`;
     return [findingAt(cluster, { severity: 'error', rule: 'secret-as-text', message, hint: SECRET_HINT }, here)];
   });
 }
 
 /** True for a non-empty string or a number. Numbers count because YAML parses an unquoted all-digit password as a number. */
-function isWritten(value: unknown): boolean {
+function isLiteralValue(value: unknown): boolean {
   return (typeof value === 'string' && value !== '') || typeof value === 'number' || typeof value === 'bigint';
 }
 
@@ -197,7 +198,7 @@ function secretsOfPatch({ kind, value }: PatchDocument): readonly WrittenSecret[
 function secretsIn(value: unknown, path: Path): readonly WrittenSecret[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => secretsIn(item, [...path, index]));
   if (isRecord(value)) return Object.entries(value).flatMap(([key, item]) => secretsIn(item, [...path, key]));
-  if (!isWritten(value) || isReferenceText(String(value))) return [];
+  if (!isLiteralValue(value) || isReferenceText(String(value))) return [];
   const text = String(value);
   const key = path.findLast((step) => typeof step === 'string') ?? '';
   const hasSecretName = key === path.at(-1) && (isSecretWord(key) || (path.includes('env') && isSecretVariable(key)));

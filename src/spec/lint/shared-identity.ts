@@ -9,7 +9,7 @@ export const sharedIdentityRule: LintRule = {
   check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
 };
 
-interface Value {
+interface IdentityValue {
   readonly key: string;
   readonly text: string;
   readonly why: string | undefined;
@@ -17,7 +17,7 @@ interface Value {
 
 function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { macs, uuid, serial, vmid } = node.identity;
-  const values: readonly Value[] = [
+  const values: readonly IdentityValue[] = [
     ...macs.map((mac) => ({ key: 'mac', text: mac, why: whyMacIsShared(mac) })),
     ...(uuid === undefined ? [] : [{ key: 'uuid', text: uuid, why: whyUuidIsShared(uuid) }]),
     ...(serial === undefined ? [] : [{ key: 'serial', text: serial, why: whySerialIsShared(serial) }]),

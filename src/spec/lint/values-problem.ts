@@ -20,7 +20,7 @@ export interface ValuesProblem extends Problem {
 }
 
 /** Creates a problem about an add-on value. The message is the value's name followed by `predicate`, such as "is required". */
-export function cannotWork(value: string, predicate: string, hint = 'Remove the value.'): ValuesProblem {
+export function badValueProblem(value: string, predicate: string, hint = 'Remove the value.'): ValuesProblem {
   return { ...byRule('addon-values'), value, message: `\`${value}\` ${predicate}`, hint };
 }
 
@@ -43,7 +43,7 @@ export function poolProblems(
     if (node === undefined && services === undefined) return [];
     const clash =
       node === undefined ? `overlaps the service range ${services}` : `contains the address of ${node.name}`;
-    return cannotWork(
+    return badValueProblem(
       value,
       `gives pods the range ${pool}, which ${clash}`,
       `Use ${kubernetes.pods.join(' and ')} in a new cluster. Do not change a pool that is in use.`,

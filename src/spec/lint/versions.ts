@@ -39,14 +39,14 @@ function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 /** The first node for each distinct key, so that a version problem is reported once. */
-function distinct(cluster: LintedCluster, key: (node: NodeSpec) => string): readonly NodeSpec[] {
+function firstNodePerKey(cluster: LintedCluster, key: (node: NodeSpec) => string): readonly NodeSpec[] {
   const first = new Map<string, NodeSpec>();
   for (const node of cluster.nodes) if (!first.has(key(node))) first.set(key(node), node);
   return [...first.values()];
 }
 
 function checkKubernetes(cluster: LintedCluster): readonly Finding[] {
-  return distinct(cluster, (node) => `${node.talos} ${node.kubernetes}`).flatMap((node) =>
+  return firstNodePerKey(cluster, (node) => `${node.talos} ${node.kubernetes}`).flatMap((node) =>
     lintKubernetes(node.talos, node.kubernetes).map(({ severity, rule, message, hint }) =>
       findingAt(
         cluster,
@@ -59,7 +59,7 @@ function checkKubernetes(cluster: LintedCluster): readonly Finding[] {
 }
 
 function checkTalos(cluster: LintedCluster): readonly Finding[] {
-  return distinct(cluster, (node) => node.talos).flatMap((node) => {
+  return firstNodePerKey(cluster, (node) => node.talos).flatMap((node) => {
     const at = (problem: Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>): Finding =>
       findingAt(cluster, { ...problem, ...nodeIfOverridden(cluster, node) }, ['nodes', node.name, 'talos'], ['talos']);
     const old = isAtLeastMinor(node.talos, OLDEST.minor)
@@ -74,19 +74,20 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
     return [
       ...old,
       // Only a warning: upgrades refuse a known-bad version, but clusters already on it must stay manageable.
-      ...versionAdvice(node.talos, (setting) => uses(cluster, setting)).map(({ severity, rule, message, hint }) =>
-        at({
-          severity: severity === 'error' ? 'warning' : severity,
-          rule,
-          message,
-          ...(hint !== undefined && { hint }),
-        }),
+      ...versionAdvice(node.talos, (setting) => usesSetting(cluster, setting)).map(
+        ({ severity, rule, message, hint }) =>
+          at({
+            severity: severity === 'error' ? 'warning' : severity,
+            rule,
+            message,
+            ...(hint !== undefined && { hint }),
+          }),
       ),
     ];
   });
 }
 
-function uses({ features, nodes }: LintedCluster, setting: RegExp): boolean {
+function usesSetting({ features, nodes }: LintedCluster, setting: RegExp): boolean {
   return (
     features.some(({ name }) => setting.test(name)) ||
     nodes.some(({ patches }) => patches.some(({ text }) => setting.test(text)))

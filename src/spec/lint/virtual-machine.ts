@@ -137,7 +137,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
 
 const GIB = 2n ** 30n;
 /** The minimum memory for each role, according to the Talos documentation. */
-const LEAST_MEMORY = { controlplane: 2n * GIB, worker: GIB } as const;
+const MIN_MEMORY = { controlplane: 2n * GIB, worker: GIB } as const;
 /** CPU types below x86-64-v2, which Talos has required since 1.0 (talos/docs system-requirements). */
 const OLD_PROCESSORS =
   /^(kvm(32|64)|qemu(32|64)|[3456]86|pentium\d?|athlon|core2?duo|coreduo|phenom|Conroe|Penryn|Opteron_G[12])$/i;
@@ -175,7 +175,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
 /** Checks the minimum memory and `balloon`, which users often confuse with `memory`. */
 function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): readonly VmProblem[] {
   const { memoryBytes: memory, balloonBytes: balloon = 0n } = vm;
-  const least = LEAST_MEMORY[role];
+  const least = MIN_MEMORY[role];
   const found: VmProblem[] = [];
   if (memory !== undefined && memory < least)
     found.push({

@@ -24,7 +24,7 @@ export const volumeRules: readonly LintRule[] = [
   {
     name: 'volumes name a disk',
     check: (cluster) =>
-      cluster.nodes.flatMap((node) => declaredVolumes(node).flatMap((one) => withoutDisk(cluster, node, one))),
+      cluster.nodes.flatMap((node) => declaredVolumes(node).flatMap((one) => checkMissingDisk(cluster, node, one))),
   },
 ];
 
@@ -35,7 +35,7 @@ export const volumeConfigRules: readonly ConfigRule[] = [
   },
 ];
 
-function withoutDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVolume): readonly Finding[] {
+function checkMissingDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVolume): readonly Finding[] {
   // Skip volumes from patches: Talos' config validation already reports a missing disk, at its position in the patch.
   if (volume.isFromPatch || volume.isUnpartitioned) return [];
   if (Object.keys(volume.disk).length > 0 || volume.kind === 'system' || volume.kind === 'existing') return [];

@@ -153,7 +153,7 @@ function addressing(words: LinkFields): Addressing {
   // DHCP is off if both IP families are disabled.
   const isEmpty = options['ipv4'] === false && options['ipv6'] !== true;
   return {
-    addresses: [...addressTexts(addresses), ...addressTexts([cidr])].map(withLength),
+    addresses: [...addressTexts(addresses), ...addressTexts([cidr])].map(withPrefixLength),
     routes: (Array.isArray(routes) ? routes : []).filter(isRecord).map(routeForm),
     ...(typeof dhcp === 'boolean' && { dhcp: dhcp && !isEmpty }),
     dhcpOptions: options,
@@ -171,7 +171,7 @@ function addressTexts(entries: unknown): readonly string[] {
 }
 
 /** Adds /32 or /128 to an address without a prefix, which is how v1alpha1 reads it. */
-function withLength(address: string): string {
+function withPrefixLength(address: string): string {
   if (parseCidr(address) !== undefined) return address;
   const ip = parseIp(address);
   return ip === undefined ? address : `${address}/${ip.kind() === 'ipv6' ? 128 : 32}`;

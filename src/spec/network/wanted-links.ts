@@ -41,14 +41,14 @@ export interface DesiredPort {
 export const PRIMARY_ALIAS = 'primary';
 
 /** A cache, because both lint and render ask for each node's links. */
-const known = new WeakMap<NodeSpec, { readonly vip: string | undefined; readonly links: readonly DesiredLink[] }>();
+const linkCache = new WeakMap<NodeSpec, { readonly vip: string | undefined; readonly links: readonly DesiredLink[] }>();
 
 /** `vip` is the cluster's VIP, passed only for control planes. */
 export function desiredLinks(node: NodeSpec, vip: string | undefined): readonly DesiredLink[] {
-  const before = known.get(node);
+  const before = linkCache.get(node);
   if (before !== undefined && before.vip === vip) return before.links;
   const links = findLinks(node, vip);
-  known.set(node, { vip, links });
+  linkCache.set(node, { vip, links });
   return links;
 }
 
@@ -102,26 +102,30 @@ type PrimaryLinkLocation =
 function locatePrimaryLink(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocation {
   const mac = node.identity.macs[0]?.toLowerCase();
   if (node.link !== undefined) {
-    return byName(node.link, forms) ?? { link: undefined, form: bare({ kind: 'name', name: node.link }) };
+    return (
+      locateByName(node.link, forms) ?? { link: undefined, form: emptyLinkForm({ kind: 'name', name: node.link }) }
+    );
   }
-  const carrying = byAddress(node, forms);
+  const carrying = locateByAddress(node, forms);
   if (carrying !== undefined) return carrying;
   if (mac === undefined) {
-    const index = forms.findIndex((form) => mayCarry(node, form) && !isPort(form, forms));
+    const index = forms.findIndex((form) => mayCarryNodeAddress(node, form) && !isPort(form, forms));
     return index >= 0
       ? { link: index }
-      : { link: undefined, form: bare({ kind: 'selector', selector: { physical: true } }) };
+      : { link: undefined, form: emptyLinkForm({ kind: 'selector', selector: { physical: true } }) };
   }
-  const group = forms.findIndex(({ ports }) => ports.some((port) => macOf(port) === mac || namesMac(port, forms, mac)));
+  const group = forms.findIndex(({ ports }) =>
+    ports.some((port) => macOf(port) === mac || portHasMac(port, forms, mac)),
+  );
   if (group >= 0) return { link: group };
   const index = forms.findIndex(({ choice }) => macOf(choice) === mac);
   if (index >= 0) return { link: index };
   // If the MAC is known, narrow `{physical: true}` to that card.
-  const physical = forms.findIndex((form) => isPhysicalAlone(form.choice) && !isPort(form, forms));
-  return physical >= 0 ? { link: physical, mac } : { link: undefined, form: bare({ kind: 'mac', mac }) };
+  const physical = forms.findIndex((form) => selectsAnyPhysicalLink(form.choice) && !isPort(form, forms));
+  return physical >= 0 ? { link: physical, mac } : { link: undefined, form: emptyLinkForm({ kind: 'mac', mac }) };
 }
 
-function byName(name: string, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
+function locateByName(name: string, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
   const link = forms.findIndex(({ ownName }) => ownName === name);
   if (link >= 0) return { link };
   for (const [index, { ownName, vlans }] of forms.entries()) {
@@ -135,7 +139,7 @@ function byName(name: string, forms: readonly LinkForm[]): PrimaryLinkLocation |
   return undefined;
 }
 
-function byAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
+function locateByAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
   const { address } = node;
   if (address.kind !== 'static') return undefined;
   const carries = ({ addresses }: Addressing): boolean => addresses.some((text) => ipOf(text) === address.ip);
@@ -149,7 +153,7 @@ function byAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocat
 }
 
 /** Whether this link could carry the node's address. Used if the file gives neither MAC nor link name. */
-function mayCarry({ address }: NodeSpec, form: LinkForm): boolean {
+function mayCarryNodeAddress({ address }: NodeSpec, form: LinkForm): boolean {
   if (form.type === 'dummy' || form.type === 'wireguard' || form.isIgnored || form.addresses.length > 0) return false;
   return address.kind === 'static' ? form.dhcp !== true : form.dhcp !== false;
 }
@@ -158,7 +162,7 @@ function isPort(form: LinkForm, forms: readonly LinkForm[]): boolean {
   return form.master !== undefined || forms.some(({ ports }) => ports.some((port) => isSame(port, form)));
 }
 
-function namesMac(port: LinkChoice, forms: readonly LinkForm[], mac: string): boolean {
+function portHasMac(port: LinkChoice, forms: readonly LinkForm[], mac: string): boolean {
   return forms.some((form) => isSame(port, form) && macOf(form.choice) === mac);
 }
 
@@ -169,7 +173,7 @@ function isSame(port: LinkChoice, form: LinkForm): boolean {
   return JSON.stringify(port) === JSON.stringify(form.choice);
 }
 
-function isPhysicalAlone(choice: LinkChoice): boolean {
+function selectsAnyPhysicalLink(choice: LinkChoice): boolean {
   return choice.kind === 'selector' && JSON.stringify(choice.selector) === '{"physical":true}';
 }
 
@@ -178,7 +182,7 @@ function macOf(choice: LinkChoice): string | undefined {
   return choice.kind === 'selector' ? exactMac(choice.selector) : undefined;
 }
 
-function bare(choice: LinkChoice): LinkForm {
+function emptyLinkForm(choice: LinkChoice): LinkForm {
   return {
     type: 'physical',
     choice,
@@ -206,7 +210,7 @@ function withAddress(node: NodeSpec, holder: Addressing, vip: string | undefined
     ? holder.addresses.map((text) => (ipOf(text) === address.ip && isHostRoute(text) ? cidr : text))
     : [cidr, ...holder.addresses];
   const needsGateway =
-    gateway !== undefined && hasAddressInGatewayFamily(gateway, addresses) && !hasDefault(gateway, holder);
+    gateway !== undefined && hasAddressInGatewayFamily(gateway, addresses) && !hasDefaultRoute(gateway, holder);
   const routes = needsGateway ? [{ gateway, rest: {} }, ...holder.routes] : holder.routes;
   return { ...holder, vips: shared, addresses, routes, dhcp: holder.dhcp ?? false };
 }
@@ -225,7 +229,7 @@ function hasAddressInGatewayFamily(gateway: string, addresses: readonly string[]
   return addresses.some((text) => parseIp(ipOf(text))?.kind() === parseIp(gateway)?.kind());
 }
 
-function hasDefault(gateway: string, { routes }: Addressing): boolean {
+function hasDefaultRoute(gateway: string, { routes }: Addressing): boolean {
   return routes.some(
     (route) =>
       route.destination === undefined &&

@@ -47,8 +47,8 @@ function findingsOfIssue(context: Context, issue: Issue, under: Path): readonly 
   }
   const value = treeAt(context.tree, path);
   if (value === undefined && path.length > 0) return [missingKey(context, path)];
-  if (issue.code === 'invalid_key') return [badName(context, path, issue)];
-  return [wrongValue(context, path, issue)];
+  if (issue.code === 'invalid_key') return [invalidNameFinding(context, path, issue)];
+  return [invalidValueFinding(context, path, issue)];
 }
 
 function pathKey(key: PropertyKey): string | number {
@@ -79,7 +79,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
           ? `Known here: ${known.join(', ')}.`
           : `Did you mean \`${guess}\`?`;
   const where = keyWhereAt(context.tree, path);
-  const message = `unknown key \`${key}\`${parent.length === 0 ? '' : ` in \`${dotted(parent)}\``}`;
+  const message = `unknown key \`${key}\`${parent.length === 0 ? '' : ` in \`${dottedPath(parent)}\``}`;
   return {
     path,
     finding: { ...byRule('unknown-key'), message, hint, ...(where && { where }), ...nodeOf(path) },
@@ -111,14 +111,18 @@ function extensionHint(context: Context, path: Path): string {
 function missingKey(context: Context, path: Path): PlacedFinding {
   const parent = path.slice(0, -1);
   const where = keyWhereAt(context.tree, parent) ?? treeAt(context.tree, parent)?.origin.where;
-  const message = `\`${String(path.at(-1))}\` is missing${parent.length === 0 ? '' : ` in \`${dotted(parent)}\``}`;
+  const message = `\`${String(path.at(-1))}\` is missing${parent.length === 0 ? '' : ` in \`${dottedPath(parent)}\``}`;
   return {
     path,
     finding: { ...byRule('missing-key'), message, ...(where && { where }), ...nodeOf(path) },
   };
 }
 
-function badName(context: Context, path: Path, issue: Issue & { readonly code: 'invalid_key' }): PlacedFinding {
+function invalidNameFinding(
+  context: Context,
+  path: Path,
+  issue: Issue & { readonly code: 'invalid_key' },
+): PlacedFinding {
   const why = issue.issues[0]?.message ?? 'not a valid name';
   const where = keyWhereAt(context.tree, path);
   const message = `\`${String(path.at(-1))}\` cannot be a name here: ${why}`;
@@ -128,13 +132,13 @@ function badName(context: Context, path: Path, issue: Issue & { readonly code: '
   };
 }
 
-function wrongValue(context: Context, path: Path, issue: Issue): PlacedFinding {
+function invalidValueFinding(context: Context, path: Path, issue: Issue): PlacedFinding {
   const value = treeAt(context.tree, path);
   const { hint, suggestedValue } = valueHint(context, path, issue);
   const where = value?.origin.where;
   const isHidden =
     mayBeSecret(path) || (value?.kind === 'scalar' && findSecretsByPattern(String(value.value)).length > 0);
-  const message = `\`${dotted(path)}\`: ${explained(issue)}${value === undefined || isHidden ? '' : foundText(value)}`;
+  const message = `\`${dottedPath(path)}\`: ${issueMessage(issue)}${value === undefined || isHidden ? '' : foundText(value)}`;
   return {
     path,
     isHidden,
@@ -158,7 +162,7 @@ function foundText(value: Tree): string {
   return `, found ${typeof value.value === 'string' ? JSON.stringify(value.value) : String(value.value)}`;
 }
 
-function explained(issue: Issue): string {
+function issueMessage(issue: Issue): string {
   if (issue.code === 'invalid_value' && issue.message.startsWith('Invalid'))
     return `expected ${issue.values
       .map(String)
@@ -225,8 +229,8 @@ function keysAt(schema: z.ZodType, path: Path): readonly string[] {
 }
 
 function schemasAt(schema: z.ZodType, path: Path): readonly z.ZodType[] {
-  let current = unwrapped(schema);
-  for (const key of path) current = current.flatMap((found) => stepInto(found, key)).flatMap(unwrapped);
+  let current = unwrapSchema(schema);
+  for (const key of path) current = current.flatMap((found) => stepInto(found, key)).flatMap(unwrapSchema);
   return current;
 }
 
@@ -239,9 +243,9 @@ function stepInto(schema: z.ZodType, key: string | number): readonly z.ZodType[]
   return next instanceof z.ZodType ? [next] : [];
 }
 
-function unwrapped(schema: unknown): readonly z.ZodType[] {
-  if (schema instanceof z.ZodOptional) return unwrapped(schema.unwrap());
-  if (schema instanceof z.ZodUnion) return schema.options.flatMap(unwrapped);
+function unwrapSchema(schema: unknown): readonly z.ZodType[] {
+  if (schema instanceof z.ZodOptional) return unwrapSchema(schema.unwrap());
+  if (schema instanceof z.ZodUnion) return schema.options.flatMap(unwrapSchema);
   return schema instanceof z.ZodType ? [schema] : [];
 }
 
@@ -249,7 +253,7 @@ function nodeOf(path: Path): { readonly node?: string } {
   return path[0] === 'nodes' && path[1] !== undefined ? { node: String(path[1]) } : {};
 }
 
-function dotted(path: Path): string {
+function dottedPath(path: Path): string {
   let text = '';
   for (const key of path) text += typeof key === 'number' ? `[${key}]` : `${text === '' ? '' : '.'}${key}`;
   return text;

@@ -59,19 +59,19 @@ function withoutLayer(path: string): string {
 }
 
 function typeOf(schema: z.core.$ZodType): string {
-  return [...new Set(formsOf(schema))].join(', ').replace(/, ([^,]*)$/, ' or $1');
+  return [...new Set(typeNamesOf(schema))].join(', ').replace(/, ([^,]*)$/, ' or $1');
 }
 
-function formsOf(schema: z.core.$ZodType): readonly string[] {
+function typeNamesOf(schema: z.core.$ZodType): readonly string[] {
   if (isReference(schema)) return ['secret reference'];
   const title = z.globalRegistry.get(schema)?.title;
   if (title !== undefined) return [title];
-  if (schema instanceof z.ZodOptional) return formsOf(schema.unwrap());
-  if (schema instanceof z.ZodUnion) return schema.options.flatMap(formsOf);
+  if (schema instanceof z.ZodOptional) return typeNamesOf(schema.unwrap());
+  if (schema instanceof z.ZodUnion) return schema.options.flatMap(typeNamesOf);
   if (schema instanceof z.ZodEnum) return schema.options.map((value) => `\`${value}\``);
   if (schema instanceof z.ZodLiteral) return [...schema.values].map((value) => `\`${String(value)}\``);
   if (schema instanceof z.ZodArray) {
-    const [item, ...others] = new Set(formsOf(schema.element));
+    const [item, ...others] = new Set(typeNamesOf(schema.element));
     if (schema.element instanceof z.ZodEnum) return [`list (${[item, ...others].join(' ')})`];
     return [others.length > 0 || item === undefined ? 'list' : `list (${item})`];
   }

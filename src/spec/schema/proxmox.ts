@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { freeMap, mac, names, referenceOrText, size } from './scalars.ts';
 
-const whole = (least: number, most = 2 ** 31): z.ZodInt =>
+const integerInRange = (least: number, most = 2 ** 31): z.ZodInt =>
   z.int('expected a whole number').min(least, `expected at least ${least}`).max(most, `expected at most ${most}`);
 const flag = z.boolean('expected true or false');
 
@@ -16,7 +16,7 @@ const dataDisk = z.looseObject({
   backup: flag.optional(),
 });
 
-const mtu = whole(1, 65_520).refine(
+const mtu = integerInRange(1, 65_520).refine(
   (value) => value === 1 || value >= 576,
   'expected 576 to 65520, or 1 for the MTU of the bridge',
 );
@@ -25,7 +25,7 @@ const nic = z.strictObject({
   bridge: z
     .string('expected the name of a bridge, such as vmbr1')
     .regex(/^[\w.-]+$/, 'expected the name of a bridge, such as vmbr1'),
-  vlan: whole(0, 4094).optional(),
+  vlan: integerInRange(0, 4094).optional(),
   mtu: mtu.optional(),
   firewall: flag.optional(),
   mac: mac.optional(),
@@ -57,9 +57,9 @@ export const proxmox = z
       )
       .optional(),
     hostReserve: size.optional(),
-    vmid: whole(100, 999_999_999).optional(),
-    cores: whole(1).optional(),
-    sockets: whole(1).optional(),
+    vmid: integerInRange(100, 999_999_999).optional(),
+    cores: integerInRange(1).optional(),
+    sockets: integerInRange(1).optional(),
     cpu: z.string().optional(),
     numa: flag.optional(),
     memory: size.optional(),
@@ -70,7 +70,7 @@ export const proxmox = z
     isoStorage: z.string().optional(),
     source: z.enum(['iso', 'qcow2']).optional(),
     bridge: z.string().optional(),
-    vlan: whole(0, 4094).optional(),
+    vlan: integerInRange(0, 4094).optional(),
     firewall: flag.optional(),
     mtu: mtu.optional(),
     nics: z.array(nic).max(31, 'a VM supports at most 31 additional cards').optional(),

@@ -12,13 +12,13 @@ import { processOf, type KubernetesLocks, type LeaseContext } from './locks.ts';
 
 type Leases = ReadonlyMap<string, Lease>;
 
-const LONGEST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 5_000;
 
 export class LeaseSharding implements Division {
   readonly #deps: LeaseContext;
   readonly #locks: KubernetesLocks;
   readonly #options: DivisionOptions;
-  readonly #own = new Map<string, AbortController>();
+  readonly #ownedClusters = new Map<string, AbortController>();
   readonly #closed = new AbortController();
   #clusters: readonly string[] = [];
   #isStoreDown = false;
@@ -35,7 +35,7 @@ export class LeaseSharding implements Division {
     this.follow(this.#options.clusters);
     await this.#reconcile().catch((reason: unknown) => {
       if (!(reason instanceof IchorError) || !['unreachable', 'deadline'].includes(reason.code)) throw reason;
-      this.#failed(reason);
+      this.#reportStoreFailure(reason);
     });
     this.#running = this.#run();
   }
@@ -45,21 +45,21 @@ export class LeaseSharding implements Division {
   }
 
   claim(cluster: string): AbortSignal | undefined {
-    return this.#own.get(cluster)?.signal;
+    return this.#ownedClusters.get(cluster)?.signal;
   }
 
   /** Deletes the replica's Lease, which frees its clusters for the others. */
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#running;
-    for (const cluster of this.#own.keys()) this.#drop(cluster);
+    for (const cluster of this.#ownedClusters.keys()) this.#drop(cluster);
     const { api, id } = this.#deps;
     const place = this.#namespacedName(api.nameOf('replica', id));
     try {
       const lease = await api.lease(place);
       if (lease !== undefined) await api.deleteLease(place, lease);
     } catch (reason) {
-      this.#failed(reason);
+      this.#reportStoreFailure(reason);
     }
   }
 
@@ -67,9 +67,9 @@ export class LeaseSharding implements Division {
     const { api, leaseMs } = this.#deps;
     const { signal } = this.#closed;
     for (;;) {
-      await sleep(api.clock, Math.min(leaseMs / 6, LONGEST_PAUSE_MS), signal).catch(() => undefined);
+      await sleep(api.clock, Math.min(leaseMs / 6, MAX_PAUSE_MS), signal).catch(() => undefined);
       if (signal.aborted) return;
-      await this.#reconcile().catch((reason: unknown) => this.#failed(reason));
+      await this.#reconcile().catch((reason: unknown) => this.#reportStoreFailure(reason));
     }
   }
 
@@ -78,7 +78,7 @@ export class LeaseSharding implements Division {
     const [askedAt, clusters] = [monotonic(api.clock), this.#clusters];
     const leases = await api.leases();
     leaseExpiry.observeAll(leases, askedAt);
-    for (const cluster of this.#own.keys())
+    for (const cluster of this.#ownedClusters.keys())
       if (leases.get(api.nameOf('watch', cluster))?.holder !== id) this.#drop(cluster);
     // Replicas with different cluster lists, as happens briefly after a commit, compute their shares separately.
     const group = createHash('sha256').update(JSON.stringify(clusters)).digest('hex').slice(0, 16);
@@ -95,9 +95,9 @@ export class LeaseSharding implements Division {
   async #balance(leases: Leases, clusters: readonly string[], share: number): Promise<void> {
     const { api, id } = this.#deps;
     const leaseOf = (cluster: string): Lease | undefined => leases.get(api.nameOf('watch', cluster));
-    const held = clusters.filter((cluster) => leaseOf(cluster)?.holder === id);
-    let count = held.length;
-    for (const cluster of held.toReversed()) {
+    const heldClusters = clusters.filter((cluster) => leaseOf(cluster)?.holder === id);
+    let count = heldClusters.length;
+    for (const cluster of heldClusters.toReversed()) {
       const lease = leaseOf(cluster);
       if (count <= share || lease === undefined || this.#isBusyWith(cluster)) this.#adopt(cluster);
       else {
@@ -107,23 +107,23 @@ export class LeaseSharding implements Division {
       }
     }
     for (const cluster of clusters) {
-      if (count >= share || !this.#isFree(cluster, leases)) continue;
+      if (count >= share || !this.#isClaimable(cluster, leases)) continue;
       if (!(await this.#write(api.nameOf('watch', cluster), leases, id))) continue;
       this.#adopt(cluster);
       count += 1;
     }
   }
 
-  #isFree(cluster: string, leases: Leases): boolean {
+  #isClaimable(cluster: string, leases: Leases): boolean {
     const { api, leaseExpiry } = this.#deps;
     const holder = leases.get(api.nameOf('watch', cluster))?.holder;
     if (holder === undefined) return true;
     const lock = api.nameOf('lock', cluster);
     const isInRun = processOf(leases.get(lock)?.holder ?? '') === holder && !leaseExpiry.hasExpired(lock);
-    return this.#isGone(holder, leases) && !isInRun;
+    return this.#isReplicaGone(holder, leases) && !isInRun;
   }
 
-  #isGone(replica: string, leases: Leases): boolean {
+  #isReplicaGone(replica: string, leases: Leases): boolean {
     const { api, leaseExpiry, id } = this.#deps;
     const name = api.nameOf('replica', replica);
     return replica !== id && (!leases.has(name) || leaseExpiry.hasExpired(name));
@@ -132,12 +132,12 @@ export class LeaseSharding implements Division {
   /** Removes the Leases of dead replicas, and of clusters that are in no file any more. */
   async #sweep(leases: Leases, clusters: readonly string[]): Promise<void> {
     const { api, leaseExpiry, id } = this.#deps;
-    for (const cluster of this.#own.keys())
+    for (const cluster of this.#ownedClusters.keys())
       if (!clusters.includes(cluster) && !this.#isBusyWith(cluster)) this.#drop(cluster);
-    const wanted = new Set([...clusters, ...this.#own.keys()].map((cluster) => api.nameOf('watch', cluster)));
+    const wanted = new Set([...clusters, ...this.#ownedClusters.keys()].map((cluster) => api.nameOf('watch', cluster)));
     for (const [name, lease] of leases) {
       const isLeft = name.startsWith(api.nameOf('watch'))
-        ? !wanted.has(name) && (lease.holder === id || this.#isGone(lease.holder, leases))
+        ? !wanted.has(name) && (lease.holder === id || this.#isReplicaGone(lease.holder, leases))
         : name.startsWith(api.nameOf('replica')) && leaseExpiry.hasExpired(name);
       if (isLeft) await api.deleteLease(this.#namespacedName(name), lease);
     }
@@ -163,16 +163,16 @@ export class LeaseSharding implements Division {
   }
 
   #adopt(cluster: string): void {
-    if (!this.#own.has(cluster)) this.#own.set(cluster, new AbortController());
+    if (!this.#ownedClusters.has(cluster)) this.#ownedClusters.set(cluster, new AbortController());
   }
 
   #drop(cluster: string): void {
-    const own = this.#own.get(cluster);
-    this.#own.delete(cluster);
+    const own = this.#ownedClusters.get(cluster);
+    this.#ownedClusters.delete(cluster);
     own?.abort(new IchorError('interrupted', `${cluster} is being handed over to another replica`));
   }
 
-  #failed(reason: unknown): void {
+  #reportStoreFailure(reason: unknown): void {
     this.#deps.leaseExpiry.reset();
     if (!this.#isStoreDown) this.#options.onProblem(messageOf(reason));
     this.#isStoreDown = true;

@@ -18,7 +18,7 @@ import type { SecretTextStore } from './texts.ts';
 const CHUNK_LENGTH = 96 * 1024;
 const KEPT_RUNS = 20;
 /** Matches run ids. The journals of runs expire, while boot servers' journals have names instead of ids and are kept. */
-const ID_OF_RUN = /^[0-9a-f]{16}$/;
+const RUN_ID_PATTERN = /^[0-9a-f]{16}$/;
 
 const runIndex = z.array(z.object({ runId: z.string(), startedAt: z.number() }));
 
@@ -52,9 +52,9 @@ class ClusterJournal {
   readonly #cluster: string;
   readonly #backlogs = new Map<string, Backlog>();
   /** The first chunk that may have room, for each run that this process has indexed. */
-  readonly #ends = new Map<string, number>();
+  readonly #openChunkByRun = new Map<string, number>();
   /** A cache of the full chunks of boot journals, which are read every few seconds. */
-  readonly #full = new Map<string, string>();
+  readonly #fullChunks = new Map<string, string>();
   #last: Promise<unknown> = Promise.resolve();
   #nextFlush: Promise<void> | undefined;
 
@@ -97,7 +97,7 @@ class ClusterJournal {
 
   async #write(backlog: Backlog): Promise<void> {
     const { run, pieces, records } = backlog;
-    if (!this.#ends.has(run.runId)) await this.#indexRun(run);
+    if (!this.#openChunkByRun.has(run.runId)) await this.#indexRun(run);
     pieces.push(...splitIntoPieces(records.slice(backlog.cut)));
     backlog.cut = records.length;
     for (let [piece] = pieces; piece !== undefined; [piece] = pieces) {
@@ -110,8 +110,8 @@ class ClusterJournal {
   }
 
   async #add(runId: string, piece: string): Promise<void> {
-    for (let index = this.#ends.get(runId) ?? 0; ; index += 1) {
-      this.#ends.set(runId, index);
+    for (let index = this.#openChunkByRun.get(runId) ?? 0; ; index += 1) {
+      this.#openChunkByRun.set(runId, index);
       const chunk = await this.#texts.change(this.#chunkName(runId, index), (before = '') =>
         isFull(before) || before.includes(piece) ? before : before + piece,
       );
@@ -123,25 +123,26 @@ class ClusterJournal {
     const chunks: string[] = [];
     for (;;) {
       const name = this.#chunkName(runId, chunks.length);
-      const chunk = this.#full.get(name) ?? (await this.#texts.read(name));
+      const chunk = this.#fullChunks.get(name) ?? (await this.#texts.read(name));
       if (chunk === undefined) return chunks;
       chunks.push(chunk);
       if (!isFull(chunk)) return chunks;
-      if (!ID_OF_RUN.test(runId)) this.#full.set(name, chunk);
+      if (!RUN_ID_PATTERN.test(runId)) this.#fullChunks.set(name, chunk);
     }
   }
 
   /** Adds a run to the index before its first chunk is written. An old run stays listed until its chunks are deleted, so none is orphaned. */
   async #indexRun(run: RunSummary): Promise<void> {
     const runs = await this.#changeIndex((all) => (all.some(({ runId }) => runId === run.runId) ? all : [...all, run]));
-    this.#ends.set(run.runId, 0);
-    const others = runs.filter(({ runId }) => ID_OF_RUN.test(runId) && runId !== run.runId);
-    for (const { runId } of others.slice(ID_OF_RUN.test(run.runId) ? KEPT_RUNS - 1 : KEPT_RUNS)) {
+    this.#openChunkByRun.set(run.runId, 0);
+    const others = runs.filter(({ runId }) => RUN_ID_PATTERN.test(runId) && runId !== run.runId);
+    for (const { runId } of others.slice(RUN_ID_PATTERN.test(run.runId) ? KEPT_RUNS - 1 : KEPT_RUNS)) {
       for (let index = (await this.#chunks(runId)).length - 1; index >= 0; index -= 1)
         await this.#texts.change(this.#chunkName(runId, index), () => undefined);
       await this.#changeIndex((all) => all.filter((one) => one.runId !== runId));
     }
-    for (const runId of this.#ends.keys()) if (!runs.some((one) => one.runId === runId)) this.#ends.delete(runId);
+    for (const runId of this.#openChunkByRun.keys())
+      if (!runs.some((one) => one.runId === runId)) this.#openChunkByRun.delete(runId);
   }
 
   async #changeIndex(change: (runs: readonly RunSummary[]) => readonly RunSummary[]): Promise<readonly RunSummary[]> {

@@ -17,7 +17,7 @@ export interface SecretTextStore {
   change(name: string, change: (before: string | undefined) => string | undefined): Promise<string | undefined>;
 }
 
-interface Stored {
+interface StoredText {
   readonly text: string;
   readonly resourceVersion: string;
 }
@@ -49,7 +49,7 @@ function secretsPath({ namespace }: StoreApi): string {
   return `/api/v1/namespaces/${namespace}/secrets`;
 }
 
-async function readSecret(api: StoreApi, name: string): Promise<Stored | undefined> {
+async function readSecret(api: StoreApi, name: string): Promise<StoredText | undefined> {
   const secret = await api.exchange(
     { method: 'GET', path: `${secretsPath(api)}/${name}` },
     { statuses: [200, 404], read: ({ status, body }) => (status === 404 ? undefined : parse(body)) },
@@ -66,7 +66,7 @@ async function readSecret(api: StoreApi, name: string): Promise<Stored | undefin
 }
 
 /** False if the Secret has changed since it was read. */
-function writeSecret(api: StoreApi, name: string, before: Stored | undefined, text?: string): Promise<boolean> {
+function writeSecret(api: StoreApi, name: string, before: StoredText | undefined, text?: string): Promise<boolean> {
   const version = before && { resourceVersion: before.resourceVersion };
   const body = JSON.stringify(
     text === undefined

@@ -260,7 +260,7 @@ function streamCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'e
         call: 'Events',
         kind: 'followed',
         options,
-        run: (wire) => mapped(machine.events(wanted, wire), decodeNodeEvent),
+        run: (wire) => mapStream(machine.events(wanted, wire), decodeNodeEvent),
       });
     },
     dmesg(request, options) {
@@ -283,7 +283,7 @@ function streamCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'e
         silenceMs: request.waitMs + DEADLINES_MS.read,
         options,
         run: (wire) =>
-          mapped(
+          mapStream(
             caller.client(ClusterService).healthCheck(wanted, wire),
             (progress) => throwIfFailed(progress, 'HealthCheck').message,
           ),
@@ -292,7 +292,7 @@ function streamCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'e
   };
 }
 
-async function* mapped<T, U>(items: AsyncIterable<T>, map: (item: T) => U): AsyncGenerator<U, void, undefined> {
+async function* mapStream<T, U>(items: AsyncIterable<T>, map: (item: T) => U): AsyncGenerator<U, void, undefined> {
   for await (const item of items) yield map(item);
 }
 

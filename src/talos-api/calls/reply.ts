@@ -15,7 +15,7 @@ export async function callUnary<T extends Element>(
   caller: Caller,
   request: UnaryCall<{ readonly messages: readonly T[] }>,
 ): Promise<T> {
-  return only(await caller.unary(request), request.call);
+  return onlyElement(await caller.unary(request), request.call);
 }
 
 /** Returns the element, or throws the error in its metadata. */
@@ -63,7 +63,7 @@ export function toNumber(value: bigint): number {
   return Number(value);
 }
 
-function only<T extends Element>(reply: { readonly messages: readonly T[] }, call: string): T {
+function onlyElement<T extends Element>(reply: { readonly messages: readonly T[] }, call: string): T {
   const [element, ...more] = reply.messages;
   if (element === undefined || more.length > 0) {
     throw new TalosApiError('failed', `${call}: expected one answer, got ${reply.messages.length}`);

@@ -57,15 +57,15 @@ export const pciDeviceKind: ResourceKind<PciDevice> = defineKind({
   }),
   map: (spec, { id }) => ({
     address: id,
-    vendorId: bare(spec.vendor_id),
-    productId: bare(spec.product_id),
-    classId: `${bare(spec.class_id)}${bare(spec.subclass_id)}`,
+    vendorId: normalizeHex(spec.vendor_id),
+    productId: normalizeHex(spec.product_id),
+    classId: `${normalizeHex(spec.class_id)}${normalizeHex(spec.subclass_id)}`,
     vendor: spec.vendor,
     product: spec.product,
     driver: spec.driver,
   }),
 });
 
-function bare(hexadecimal: string): string {
+function normalizeHex(hexadecimal: string): string {
   return hexadecimal.toLowerCase().replace(/^0x/, '');
 }

@@ -41,9 +41,9 @@ export const staticPodStatusKind: ResourceKind<StaticPodStatus> = defineKind({
   map: ({ phase, conditions, containerStatuses }, { id }) => ({
     id,
     phase,
-    ...startOf(containerStatuses?.[0]?.state?.running?.startedAt),
+    ...startTimeField(containerStatuses?.[0]?.state?.running?.startedAt),
     isReady: (conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True'),
-    ...imageOf(containerStatuses?.[0]?.image),
+    ...imageField(containerStatuses?.[0]?.image),
     waiting: (containerStatuses ?? []).flatMap(({ state }) => {
       const waiting = state?.waiting;
       return waiting === undefined || waiting === null
@@ -53,11 +53,11 @@ export const staticPodStatusKind: ResourceKind<StaticPodStatus> = defineKind({
   }),
 });
 
-function startOf(startedAt = ''): Pick<StaticPodStatus, 'startedMs'> {
+function startTimeField(startedAt = ''): Pick<StaticPodStatus, 'startedMs'> {
   return startedAt === '' ? {} : { startedMs: Date.parse(startedAt) };
 }
 
-function imageOf(image = ''): Pick<StaticPodStatus, 'image'> {
+function imageField(image = ''): Pick<StaticPodStatus, 'image'> {
   return image === '' ? {} : { image };
 }
 

@@ -15,9 +15,9 @@ import { typeText } from './types.ts';
 export function celProblem(expression: string, environment: CelEnvironmentName, minor: TalosMinor): string | undefined {
   if (environment === 'link' && GENERATED_LINK_SELECTOR.test(expression)) return undefined;
   const form = `${environment} ${minor} ${blankStringLiterals(expression)}`;
-  if (goodForms.has(form)) return undefined;
-  const problem = problemOf(expression, environment, minor);
-  if (problem === undefined && goodForms.size < MAX_CACHED_FORMS) goodForms.add(form);
+  if (validFormsCache.has(form)) return undefined;
+  const problem = checkExpression(expression, environment, minor);
+  if (problem === undefined && validFormsCache.size < MAX_CACHED_FORMS) validFormsCache.add(form);
   return problem;
 }
 
@@ -28,7 +28,7 @@ export function celProblem(expression: string, environment: CelEnvironmentName, 
 const GENERATED_LINK_SELECTOR = /^mac\(link\.permanent_addr\) == "[0-9a-f:]{17}"$/;
 
 /** Caches valid expressions without their string contents, so `disk.serial == "…"` is parsed once for all nodes. */
-const goodForms = new Set<string>();
+const validFormsCache = new Set<string>();
 const MAX_CACHED_FORMS = 1_024;
 
 /** Blanks string literals, whose content affects neither syntax nor type. Expressions with unusual literals are left unchanged. */
@@ -41,7 +41,7 @@ function blankStringLiterals(expression: string): string {
   return isPlain ? parts.filter((_, index) => index % 2 === 0).join('""') : expression;
 }
 
-function problemOf(expression: string, environment: CelEnvironmentName, minor: TalosMinor): string | undefined {
+function checkExpression(expression: string, environment: CelEnvironmentName, minor: TalosMinor): string | undefined {
   const wanted = environment === 'oom-ranking' ? 'double' : 'bool';
   const parsed = parsedExpression(expression);
   if (parsed.problem !== undefined) return parsed.problem;

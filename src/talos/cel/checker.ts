@@ -10,7 +10,7 @@ import {
   mapOf,
   parseType,
   scalar,
-  substituted,
+  substituteVariables,
   typeOf,
   typeText,
 } from './types.ts';
@@ -54,7 +54,7 @@ export function outputType(expr: Expr, environment: CelEnvironment): CelType {
     fresh,
     state: { comparesMixedNumbers: false },
   });
-  return substituted(type, found, true);
+  return substituteVariables(type, found, true);
 }
 
 function inferType(expr: Expr | undefined, at: TypeCheckContext): CelType {
@@ -144,7 +144,7 @@ function selection(value: Kind<'selectExpr'>, at: TypeCheckContext): CelType {
   const name = operandName === undefined || value.testOnly ? undefined : `${operandName}.${value.field}`;
   if (name !== undefined && (TYPE_NAMES.has(name) || at.environment.messages[name] !== undefined))
     return identifier(name, at);
-  const type = fieldType(substituted(inferType(value.operand, at), at.found, false), value.field, at);
+  const type = fieldType(substituteVariables(inferType(value.operand, at), at.found, false), value.field, at);
   return value.testOnly ? BOOL : type;
 }
 
@@ -194,15 +194,15 @@ function resolve(name: string, shape: CallShape, at: TypeCheckContext): CelType 
   }
   if (result !== undefined) return result;
   if (at.state.comparesMixedNumbers && isMixedComparison(name, args, at)) return BOOL;
-  const given = args.map((arg) => typeText(substituted(arg, at.found, true))).join(', ');
-  throw new CelProblem(`${operatorWord(name)} does not take (${given})${numberHint(given)}`);
+  const given = args.map((arg) => typeText(substituteVariables(arg, at.found, true))).join(', ');
+  throw new CelProblem(`${operatorSymbol(name)} does not take (${given})${numberHint(given)}`);
 }
 
 const NUMBERS: ReadonlySet<string> = new Set(['int', 'uint', 'double']);
 
 function isMixedComparison(name: string, args: readonly CelType[], at: TypeCheckContext): boolean {
   const isComparison = ['_<_', '_<=_', '_>_', '_>=_'].includes(name);
-  return isComparison && args.every((arg) => NUMBERS.has(typeText(substituted(arg, at.found, false))));
+  return isComparison && args.every((arg) => NUMBERS.has(typeText(substituteVariables(arg, at.found, false))));
 }
 
 function matchedResult(overload: Overload, args: readonly CelType[], at: TypeCheckContext): CelType | undefined {
@@ -219,10 +219,10 @@ function matchedResult(overload: Overload, args: readonly CelType[], at: TypeChe
   const isMatch = args.every((arg, index) => assignable(arg, instance(overload.args[index] ?? DYN), trial));
   if (!isMatch) return undefined;
   for (const [name, type] of trial) at.found.set(name, type);
-  return substituted(instance(overload.result), at.found, false);
+  return substituteVariables(instance(overload.result), at.found, false);
 }
 
-function operatorWord(name: string): string {
+function operatorSymbol(name: string): string {
   const operator = name.replaceAll(/[_@]/g, '');
   return operator === '' ? name : operator;
 }
@@ -270,14 +270,14 @@ function struct(value: Kind<'structExpr'>, at: TypeCheckContext): CelType {
 
 /** Checks a comprehension: the expansion of `all`, `exists`, `map` or `filter`. */
 function comprehension(value: Kind<'comprehensionExpr'>, at: TypeCheckContext): CelType {
-  const element = elementType(substituted(inferType(value.iterRange, at), at.found, false));
+  const element = elementType(substituteVariables(inferType(value.iterRange, at), at.found, false));
   const accumulator = inferType(value.accuInit, at);
   at.state.comparesMixedNumbers = true;
   const outer: TypeCheckContext = { ...at, scopes: [...at.scopes, new Map([[value.accuVar, accumulator]])] };
   const inner: TypeCheckContext = { ...at, scopes: [...outer.scopes, new Map([[value.iterVar, element]])] };
   requireAssignable(inferType(value.loopCondition, inner), BOOL, at);
   requireAssignable(inferType(value.loopStep, inner), accumulator, at);
-  return substituted(inferType(value.result, outer), at.found, false);
+  return substituteVariables(inferType(value.result, outer), at.found, false);
 }
 
 function elementType(range: CelType): CelType {
@@ -289,6 +289,6 @@ function elementType(range: CelType): CelType {
 function requireAssignable(type: CelType, wanted: CelType, at: TypeCheckContext): void {
   if (assignable(type, wanted, at.found)) return;
   throw new CelProblem(
-    `it is ${typeText(substituted(type, at.found, true))} where ${typeText(substituted(wanted, at.found, true))} is needed`,
+    `it is ${typeText(substituteVariables(type, at.found, true))} where ${typeText(substituteVariables(wanted, at.found, true))} is needed`,
   );
 }

@@ -23,10 +23,10 @@ export interface CelEnvironment {
 }
 
 /** Cached, because building an environment takes longer than checking an expression. */
-const known = createMemo<CelEnvironment>(64);
+const environmentCache = createMemo<CelEnvironment>(64);
 
 export function celEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnvironment {
-  return known(`${name} ${minor}`, () => makeEnvironment(name, minor));
+  return environmentCache(`${name} ${minor}`, () => makeEnvironment(name, minor));
 }
 
 function makeEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnvironment {
@@ -75,7 +75,7 @@ const VOLUME: Variables = [
 ];
 
 /** Memory pressure variables, overall and per QoS class. The `d_` variants are the change since the last sample. */
-function pressure(): Variables {
+function pressureVariables(): Variables {
   const names = ['some', 'full'].flatMap((kind) =>
     ['avg10', 'avg60', 'avg300', 'total'].map((span) => `memory_${kind}_${span}`),
   );
@@ -99,7 +99,7 @@ const VARIABLES: Readonly<Record<CelEnvironmentName, Variables>> = {
   volume: [...VOLUME, ...DISK, ...UNITS],
   'member-volume': [...VOLUME, ...DISK, ['volume_id', STRING], ['system_disk', BOOL], ...UNITS],
   link: [['link', { kind: 'message', name: 'talos.resource.definitions.network.LinkStatusSpec' }]],
-  'oom-trigger': [...pressure(), ...UNITS, ...QOS_CLASSES],
+  'oom-trigger': [...pressureVariables(), ...UNITS, ...QOS_CLASSES],
   'oom-ranking': [
     ...['memory_max', 'memory_current', 'memory_peak'].map(optionalUint),
     ['path', STRING],

@@ -79,10 +79,10 @@ export function typeText(type: CelType): string {
 
 /** True if `from` is assignable to `to`. Records type variable bindings in `found`, even on failure, so pass a copy for a trial. */
 export function assignable(from: CelType, to: CelType, found: Substitution): boolean {
-  if (!fits(from, to, found)) return false;
+  if (!unify(from, to, found)) return false;
   // Once a variable is dyn, everything that shares it is dyn (`mostGeneral`).
-  if (isDyn(resolved(from, found))) widen(to, found);
-  if (isDyn(resolved(to, found))) widen(from, found);
+  if (isDyn(resolveVariable(from, found))) widen(to, found);
+  if (isDyn(resolveVariable(to, found))) widen(from, found);
   return true;
 }
 
@@ -98,12 +98,12 @@ function widen(type: CelType, found: Substitution): void {
   }
 }
 
-function fits(from: CelType, to: CelType, found: Substitution): boolean {
-  const [one, other] = [resolved(from, found), resolved(to, found)];
+function unify(from: CelType, to: CelType, found: Substitution): boolean {
+  const [one, other] = [resolveVariable(from, found), resolveVariable(to, found)];
   if (one.kind === 'variable') return bind(one.name, other, found);
   if (other.kind === 'variable') return bind(other.name, one, found);
   if (isDyn(one) || isDyn(other)) return true;
-  if (isNull(one) || isNull(other)) return takesNull(isNull(one) ? other : one);
+  if (isNull(one) || isNull(other)) return isNullable(isNull(one) ? other : one);
   if (one.kind === 'applied' && other.kind === 'applied') {
     if (one.name !== other.name) return false;
     return one.name === 'type' || one.of.every((inner, index) => assignable(inner, other.of[index] ?? DYN, found));
@@ -112,11 +112,11 @@ function fits(from: CelType, to: CelType, found: Substitution): boolean {
 }
 
 /** Substitutes the bound type variables. With `isFinal`, unbound variables become dyn. */
-export function substituted(type: CelType, found: Substitution, isFinal: boolean): CelType {
-  const known = resolved(type, found);
+export function substituteVariables(type: CelType, found: Substitution, isFinal: boolean): CelType {
+  const known = resolveVariable(type, found);
   if (known.kind === 'variable') return isFinal ? DYN : known;
   return known.kind === 'applied'
-    ? { ...known, of: known.of.map((inner) => substituted(inner, found, isFinal)) }
+    ? { ...known, of: known.of.map((inner) => substituteVariables(inner, found, isFinal)) }
     : known;
 }
 
@@ -124,7 +124,7 @@ export function isDyn(type: CelType): boolean {
   return type.kind === 'scalar' && type.name === 'dyn';
 }
 
-function resolved(type: CelType, found: Substitution): CelType {
+function resolveVariable(type: CelType, found: Substitution): CelType {
   let current = type;
   while (current.kind === 'variable') {
     const next = found.get(current.name);
@@ -143,7 +143,7 @@ function isNull(type: CelType): boolean {
   return type.kind === 'scalar' && type.name === 'null_type';
 }
 
-function takesNull(type: CelType): boolean {
+function isNullable(type: CelType): boolean {
   if (type.kind === 'scalar')
     return ['null_type', 'google.protobuf.Duration', 'google.protobuf.Timestamp'].includes(type.name);
   return type.kind === 'message' || (type.kind === 'applied' && type.name === 'optional_type');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readCases } from '../../../test/support/txtar.ts';
 import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
-import { contextOfMinor, emittable, readDocuments } from '../values/document.ts';
+import { contextOfMinor, toEmittable, readDocuments } from '../values/document.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit, type Emittable } from '../yaml/emit.ts';
 import { decodeDocuments, decodeWritten } from './decode.ts';
@@ -13,7 +13,7 @@ const fixtures = new URL('../../../test/fixtures/talos/canonical/', import.meta.
 function treesOf(config: string, minor: TalosMinor): readonly Emittable[] {
   const context = contextOfMinor(minor);
   try {
-    return readDocuments(config, context).map((document) => emittable(document, context));
+    return readDocuments(config, context).map((document) => toEmittable(document, context));
   } catch {
     return [];
   }

@@ -95,11 +95,11 @@ function readRoots(roots: readonly YamlNode[], context: ReadContext, talos: stri
   const read = [...nodes.keys()];
   const assembled = attempt(() => assemble(read, context.minor));
   if (assembled.reason !== undefined) problems.push(problemOf(assembled.reason, undefined));
-  const documents = (assembled.value ?? read).map((document) => decoded(document, nodes.get(document)));
+  const documents = (assembled.value ?? read).map((document) => toDecodedDocument(document, nodes.get(document)));
   return { documents, problems, notices };
 }
 
-function decoded(document: ConfigDocument, node: YamlNode | undefined): DecodedDocument {
+function toDecodedDocument(document: ConfigDocument, node: YamlNode | undefined): DecodedDocument {
   if (node === undefined) throw new IchorError('internal', 'a document without its tree');
   return { apiVersion: document.apiVersion, kind: document.documentKind, name: document.name, document, node };
 }

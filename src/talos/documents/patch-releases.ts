@@ -31,14 +31,14 @@ const CHANGES: readonly Change[] = [
     type: 'network.BondConfigV1Alpha1',
     before: withType('failOverMac', { kind: 'pointer', of: { kind: 'scalar', name: 'uint8' } }),
   },
-  { minor: '1.12', since: 4, type: 'v1alpha1.KubeSpanFilters', before: without('excludeAdvertisedNetworks') },
+  { minor: '1.12', since: 4, type: 'v1alpha1.KubeSpanFilters', before: withoutField('excludeAdvertisedNetworks') },
   {
     minor: '1.12',
     since: 9,
     type: 'runtime.OOMV1Alpha1',
     after: withField(STRICT_ORDERING, 'cgroupRankingExpression'),
   },
-  { minor: '1.13', since: 4, type: 'runtime.OOMV1Alpha1', before: without('strictCgroupClassOrdering') },
+  { minor: '1.13', since: 4, type: 'runtime.OOMV1Alpha1', before: withoutField('strictCgroupClassOrdering') },
   { minor: '1.13', since: 6, type: 'v1alpha1.ArgValue', before: (shape) => ({ ...shape, refusesLists: true }) },
 ];
 
@@ -48,7 +48,7 @@ export function patchNumber(talos: string): number {
   return patch === undefined || isBeyondTables(talos) ? Number.POSITIVE_INFINITY : Number(patch);
 }
 
-const adapted = new Map<string, DocumentTable>();
+const adaptedTables = new Map<string, DocumentTable>();
 
 /** The document table, adapted to one patch release. */
 export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable {
@@ -59,7 +59,7 @@ export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable
   const table = documentTable(minor);
   if (edits.length === 0) return table;
   const key = `${minor} ${edits.map(({ type }) => type).join(' ')}`;
-  const known = adapted.get(key);
+  const known = adaptedTables.get(key);
   if (known !== undefined) return known;
   const edited = new Map<string, TypeShape>();
   const types = { get: (name: string): TypeShape | undefined => edited.get(name) ?? table.types.get(name) };
@@ -68,11 +68,11 @@ export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable
     if (shape !== undefined) edited.set(type, edit(shape));
   }
   const adaptedTable = { ...table, types };
-  adapted.set(key, adaptedTable);
+  adaptedTables.set(key, adaptedTable);
   return adaptedTable;
 }
 
-function without(key: string): (shape: TypeShape) => TypeShape {
+function withoutField(key: string): (shape: TypeShape) => TypeShape {
   return (shape) => ({ ...shape, fields: shape.fields.filter((field) => field.key !== key) });
 }
 

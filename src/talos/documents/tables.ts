@@ -116,13 +116,13 @@ interface RawTable {
 }
 
 /** Caches the parsed table of each minor. */
-const parsed = new Map<TalosMinor, DocumentTable>();
+const tableCache = new Map<TalosMinor, DocumentTable>();
 
 export function documentTable(minor: TalosMinor): DocumentTable {
-  const known = parsed.get(minor);
+  const known = tableCache.get(minor);
   if (known !== undefined) return known;
   const table = parseTable(TABLE_TEXTS[minor]);
-  parsed.set(minor, table);
+  tableCache.set(minor, table);
   return table;
 }
 

@@ -134,16 +134,16 @@ function selectorOf(selector: ConfigRecord): LinkSelector {
 /** Settings that devices and their VLANs have in common. */
 function deviceSettings(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual' | 'isConfigured'> {
   const options = mapAt(value, 'dhcpOptions');
-  const isAsked = valueAt(value, 'dhcp') === true;
+  const isDhcpEnabled = valueAt(value, 'dhcp') === true;
   const mtu = valueAt(value, 'mtu');
   const vip = textAt(value, 'vip', 'ip');
   const leases = (['ipv4', 'ipv6'] as const).filter(
-    (family) => isAsked && (options[family] ?? family === 'ipv4') === true,
+    (family) => isDhcpEnabled && (options[family] ?? family === 'ipv4') === true,
   );
   return {
     dhcp: leases.length > 0,
     leases,
-    isRouteLeased: isAsked && options['ipv4'] !== false,
+    isRouteLeased: isDhcpEnabled && options['ipv4'] !== false,
     addresses: [...addressesOf(value), ...(textAt(value, 'cidr') === undefined ? [] : [textAt(value, 'cidr') ?? ''])],
     vips: vip === undefined || vip === '' ? [] : [vip],
     ...(typeof mtu === 'number' && mtu > 0 && { mtu }),

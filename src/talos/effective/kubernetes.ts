@@ -67,15 +67,15 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
   return {
     ...(endpoint !== undefined && { endpoint }),
     apiPort: typeof port === 'number' && port > 0 ? port : KUBERNETES_API_PORT,
-    pods: first(textsAt(cluster, 'network', 'podSubnets'), textsAt(network, 'podSubnets')),
-    services: servicesOf(config, parts),
+    pods: firstNonEmpty(textsAt(cluster, 'network', 'podSubnets'), textsAt(network, 'podSubnets')),
+    services: effectiveServiceSubnets(config, parts),
     cni: cniOf(config),
     ...optional('flannelPort', flannelPortOf(one('KubeFlannelCNIConfig'))),
     coreDns: valueAt(cluster, 'coreDNS', 'disabled') !== true && one('KubeCoreDNSConfig')['enabled'] !== false,
     taintsControlPlane: config.has('KubeNodeConfig')
       ? CONTROL_PLANE in mapAt(one('KubeNodeConfig'), 'taints')
       : cluster['allowSchedulingOnControlPlanes'] !== true && cluster['allowSchedulingOnMasters'] !== true,
-    ...optional('access', accessOf(config, parts.apiServer)),
+    ...optional('access', apiAccessSettings(config, parts.apiServer)),
     kubeProxy: valueAt(cluster, 'proxy', 'disabled') !== true && one('KubeProxyConfig')['enabled'] !== false,
     kubePrism,
     ...(kubePrism && {
@@ -127,18 +127,21 @@ function effectiveComponents({ legacy, one }: ConfigDocuments): EffectiveKuberne
 
 function argsOf(value: ConfigRecord): EffectiveComponent['args'] {
   return Object.fromEntries(
-    Object.entries(mapAt(value, 'extraArgs')).map(([name, said]) => [
+    Object.entries(mapAt(value, 'extraArgs')).map(([name, argumentValue]) => [
       name,
-      (Array.isArray(said) ? said : [said]).map(String),
+      (Array.isArray(argumentValue) ? argumentValue : [argumentValue]).map(String),
     ]),
   );
 }
 
 /** The service subnets. The API server's `service-cluster-ip-range` argument overrides `serviceSubnets`. */
-function servicesOf({ legacy, one }: ConfigDocuments, parts: EffectiveKubernetes['parts']): readonly string[] {
+function effectiveServiceSubnets(
+  { legacy, one }: ConfigDocuments,
+  parts: EffectiveKubernetes['parts'],
+): readonly string[] {
   const rangeArgument = parts.apiServer.args['service-cluster-ip-range']?.at(-1);
   if (rangeArgument !== undefined) return rangeArgument.split(',').map((text) => text.trim());
-  return first(
+  return firstNonEmpty(
     textsAt(legacy, 'cluster', 'network', 'serviceSubnets'),
     textsAt(one('KubeNetworkConfig'), 'serviceSubnets'),
   );
@@ -173,7 +176,7 @@ function flannelPortOf({ backendType, backendPort }: ConfigRecord): number | und
   return own === undefined ? undefined : Number(backendPort) || own;
 }
 
-function accessOf({ has, all }: ConfigDocuments, { args }: EffectiveComponent): EffectiveKubernetes['access'] {
+function apiAccessSettings({ has, all }: ConfigDocuments, { args }: EffectiveComponent): EffectiveKubernetes['access'] {
   if (!has('KubeAPIServerConfig')) return undefined;
   const isByMode = Object.keys(args).some((name) => /^authorization-(mode$|webhook-)/.test(name));
   const authorizers = all('KubeAuthorizerConfig').flatMap((document) => textAt(document, 'type') ?? []);
@@ -189,7 +192,7 @@ function nodeMaskOf(network: ConfigRecord, { args }: EffectiveComponent): Effect
   return { ...(ipv4 !== undefined && { ipv4 }), ...(ipv6 !== undefined && { ipv6 }) };
 }
 
-function first(...lists: readonly (readonly string[])[]): readonly string[] {
+function firstNonEmpty(...lists: readonly (readonly string[])[]): readonly string[] {
   return lists.find((list) => list.length > 0) ?? [];
 }
 

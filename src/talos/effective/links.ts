@@ -13,7 +13,7 @@ export function mergeLinks(entries: readonly LinkEntry[]): readonly EffectiveLin
     const index = links.findIndex((link) => isSameLink(link, entry));
     const below = links[index];
     if (below === undefined) links.push(linkOf(entry));
-    else links[index] = joined(below, linkOf(entry));
+    else links[index] = joinLinks(below, linkOf(entry));
   }
   return links;
 }
@@ -37,7 +37,7 @@ function linkOf({ name, ...entry }: LinkEntry): EffectiveLink {
   return { ...entry, names: name === undefined ? [] : [name] };
 }
 
-function joined(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
+function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
   const mtu = other.mtu ?? one.mtu;
   const parent = one.parent ?? other.parent;
   return {

@@ -104,7 +104,7 @@ export interface Generation {
 export function completeInput(input: GenerateInput, type: MachineType): Generation {
   const options = input.options ?? {};
   const minor = releaseWithTables(input.talos).minor;
-  const contract = contractWithin(minor, input.contract ?? input.talos);
+  const contract = cappedContract(minor, input.contract ?? input.talos);
   const url = parseGoUrl(input.endpoint, minor);
   const isIpv6 = canonicalAddress(input.endpoint)?.includes(':') === true;
   const certSANs = options.certSANs ?? [];
@@ -138,9 +138,9 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
 }
 
 /** Caps the contract at the generator's own minor. */
-function contractWithin(minor: TalosMinor, text: string): VersionContract {
-  const asked = parseContract(text);
-  return isAtLeastMinor(asked, minor) ? minor : asked;
+function cappedContract(minor: TalosMinor, text: string): VersionContract {
+  const requestedContract = parseContract(text);
+  return isAtLeastMinor(requestedContract, minor) ? minor : requestedContract;
 }
 
 /** Returns `fields` if the condition holds, otherwise an empty object to spread. */

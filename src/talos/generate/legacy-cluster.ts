@@ -8,8 +8,8 @@ import {
   hasPodSecurityAdmission,
   hasSecretboxEncryption,
   hidesPodSecurityPolicy,
-  namesClusterOnWorkers,
-  takesCniNames,
+  hasClusterNameOnWorkers,
+  supportsCniNames,
 } from '../contract.ts';
 import type { PlainObject } from '../documents-text.ts';
 import { componentImage } from './images.ts';
@@ -28,7 +28,7 @@ function worker(generation: Generation): PlainObject {
     id: bundle.cluster.id,
     secret: bundle.cluster.secret,
     controlPlane: { endpoint: generation.endpoint },
-    ...when(namesClusterOnWorkers(contract), { clusterName }),
+    ...when(hasClusterNameOnWorkers(contract), { clusterName }),
     network: network(generation),
     token: bundle.secrets.bootstraptoken,
     ca: { crt: bundle.certs.k8s.crt, key: '' },
@@ -85,10 +85,10 @@ function apiServer(generation: Generation): PlainObject {
 
 function network({ dnsDomain, minor, options, podSubnets, serviceSubnets }: Generation): PlainObject {
   const { cni } = options;
-  const isWritten = cni !== undefined && (takesCniNames(minor) || (cni.urls ?? []).length > 0);
+  const isWritten = cni !== undefined && (supportsCniNames(minor) || (cni.urls ?? []).length > 0);
   return {
     ...when(isWritten, {
-      cni: { name: cni?.name, urls: takesCniNames(minor) ? (cni?.urls ?? []) : (cni?.urls ?? []).slice(0, 1) },
+      cni: { name: cni?.name, urls: supportsCniNames(minor) ? (cni?.urls ?? []) : (cni?.urls ?? []).slice(0, 1) },
     }),
     dnsDomain,
     podSubnets,

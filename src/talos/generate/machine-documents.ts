@@ -48,7 +48,7 @@ function installDocuments({ contract, options }: Generation): readonly PlainObje
   const match =
     options.findsLinks === true && disk.startsWith('/dev/disk/')
       ? diskPathExpression(disk)
-      : `disk.dev_path == ${quoted(disk)}`;
+      : `disk.dev_path == ${goQuote(disk)}`;
   return [
     document('UnattendedInstallConfig', {
       installer: { image: options.installImage ?? '' },
@@ -113,7 +113,7 @@ function compareBytes(left: string, right: string): number {
 }
 
 /** Quotes a string for the selector, like Go's `%q`. */
-function quoted(text: string): string {
+function goQuote(text: string): string {
   const escaped = text
     .replaceAll('\\', '\\\\')
     .replaceAll('"', '\\"')

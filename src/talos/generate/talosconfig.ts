@@ -35,12 +35,12 @@ export function renderTalosconfig(
     ['crt', certificate.crt],
     ['key', certificate.key],
   ];
-  const root = ordered([
+  const root = orderedMap([
     ['context', text(context)],
     [
       'contexts',
-      ordered([
-        [context, ordered(body.map(([key, value]) => [key, writeAny(readAny(nodeOf(value), minor))] as const))],
+      orderedMap([
+        [context, orderedMap(body.map(([key, value]) => [key, writeAny(readAny(nodeOf(value), minor))] as const))],
       ]),
     ],
   ]);
@@ -51,6 +51,6 @@ function text(value: string): Emittable {
   return { kind: 'str', text: value };
 }
 
-function ordered(entries: readonly (readonly [string, Emittable])[]): Emittable {
+function orderedMap(entries: readonly (readonly [string, Emittable])[]): Emittable {
   return { kind: 'map', entries: entries.map(([key, value]) => [text(key), value] as const) };
 }

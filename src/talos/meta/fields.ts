@@ -31,7 +31,7 @@ const ip: FieldType = { kind: 'ip' };
 const prefix: FieldType = { kind: 'prefix' };
 const duration: FieldType = { kind: 'duration' };
 
-function word(zero: string, words: readonly string[]): FieldType {
+function enumType(zero: string, words: readonly string[]): FieldType {
   return { kind: 'word', words, zero };
 }
 
@@ -43,7 +43,7 @@ function record(...fields: readonly Field[]): FieldType {
   return { kind: 'record', fields };
 }
 
-function always(key: string, type: FieldType): Field {
+function alwaysWrittenField(key: string, type: FieldType): Field {
   return { key, type };
 }
 
@@ -51,16 +51,19 @@ function optional(key: string, type: FieldType): Field {
   return { key, type, isOptional: true };
 }
 
-const family = word('', ['inet4', 'inet6']);
-const scope = word('global', ['global', 'site', 'link', 'host', 'nowhere']);
-const layer = always('layer', word('default', ['default', 'cmdline', 'platform', 'operator', 'configuration']));
+const family = enumType('', ['inet4', 'inet6']);
+const scope = enumType('global', ['global', 'site', 'link', 'host', 'nowhere']);
+const layer = alwaysWrittenField(
+  'layer',
+  enumType('default', ['default', 'cmdline', 'platform', 'operator', 'configuration']),
+);
 
 const address = record(
-  always('address', prefix),
-  always('linkName', text),
-  always('family', family),
-  always('scope', scope),
-  always('flags', {
+  alwaysWrittenField('address', prefix),
+  alwaysWrittenField('linkName', text),
+  alwaysWrittenField('family', family),
+  alwaysWrittenField('scope', scope),
+  alwaysWrittenField('flags', {
     kind: 'word',
     words: [
       'temporary',
@@ -84,12 +87,15 @@ const address = record(
   layer,
 );
 
-const vlan = record(always('vlanID', int), always('vlanProtocol', word('', ['802.1q', '802.1ad'])));
+const vlan = record(
+  alwaysWrittenField('vlanID', int),
+  alwaysWrittenField('vlanProtocol', enumType('', ['802.1q', '802.1ad'])),
+);
 
 const bondMaster = record(
-  always(
+  alwaysWrittenField(
     'mode',
-    word('balance-rr', [
+    enumType('balance-rr', [
       'balance-rr',
       'active-backup',
       'balance-xor',
@@ -99,14 +105,20 @@ const bondMaster = record(
       'balance-alb',
     ]),
   ),
-  always('xmitHashPolicy', word('layer2', ['layer2', 'layer3+4', 'layer2+3', 'encap2+3', 'encap3+4', 'vlan+srcmac'])),
-  always('lacpRate', word('slow', ['slow', 'fast'])),
-  always('arpValidate', word('none', ['none', 'active', 'backup', 'all', 'filter', 'filter-active', 'filter-backup'])),
-  always('arpAllTargets', word('any', ['any', 'all'])),
+  alwaysWrittenField(
+    'xmitHashPolicy',
+    enumType('layer2', ['layer2', 'layer3+4', 'layer2+3', 'encap2+3', 'encap3+4', 'vlan+srcmac']),
+  ),
+  alwaysWrittenField('lacpRate', enumType('slow', ['slow', 'fast'])),
+  alwaysWrittenField(
+    'arpValidate',
+    enumType('none', ['none', 'active', 'backup', 'all', 'filter', 'filter-active', 'filter-backup']),
+  ),
+  alwaysWrittenField('arpAllTargets', enumType('any', ['any', 'all'])),
   optional('primary', int),
-  always('primaryReselect', word('always', ['always', 'better', 'failure'])),
-  always('failOverMac', word('none', ['none', 'active', 'follow'])),
-  optional('adSelect', word('stable', ['stable', 'bandwidth', 'count'])),
+  alwaysWrittenField('primaryReselect', enumType('always', ['always', 'better', 'failure'])),
+  alwaysWrittenField('failOverMac', enumType('none', ['none', 'active', 'follow'])),
+  optional('adSelect', enumType('stable', ['stable', 'bandwidth', 'count'])),
   ...[
     'miimon',
     'updelay',
@@ -125,23 +137,23 @@ const bondMaster = record(
 );
 
 const bridgeMaster = record(
-  optional('stp', record(always('enabled', bool))),
-  optional('vlan', record(always('filteringEnabled', bool))),
+  optional('stp', record(alwaysWrittenField('enabled', bool))),
+  optional('vlan', record(alwaysWrittenField('filteringEnabled', bool))),
 );
 
 const wireguard = record(
-  always('privateKey', text),
-  always('listenPort', int),
-  always('firewallMark', int),
-  always(
+  alwaysWrittenField('privateKey', text),
+  alwaysWrittenField('listenPort', int),
+  alwaysWrittenField('firewallMark', int),
+  alwaysWrittenField(
     'peers',
     listOf(
       record(
-        always('publicKey', text),
-        always('presharedKey', text),
-        always('endpoint', text),
-        always('persistentKeepaliveInterval', duration),
-        always('allowedIPs', listOf(prefix)),
+        alwaysWrittenField('publicKey', text),
+        alwaysWrittenField('presharedKey', text),
+        alwaysWrittenField('endpoint', text),
+        alwaysWrittenField('persistentKeepaliveInterval', duration),
+        alwaysWrittenField('allowedIPs', listOf(prefix)),
       ),
     ),
   ),
@@ -156,12 +168,12 @@ ieee802.11_radiotap ieee802.15.4 ieee802.15.4_monitor phonet phonet_pipe caif ip
 nohdr`.split(/\s/);
 
 const link = record(
-  always('name', text),
-  always('logical', bool),
-  always('up', bool),
-  always('mtu', int),
-  always('kind', text),
-  always('type', word('netrom', LINK_TYPES)),
+  alwaysWrittenField('name', text),
+  alwaysWrittenField('logical', bool),
+  alwaysWrittenField('up', bool),
+  alwaysWrittenField('mtu', int),
+  alwaysWrittenField('kind', text),
+  alwaysWrittenField('type', enumType('netrom', LINK_TYPES)),
   optional('hardwareAddr', text),
   optional('parentName', text),
   optional('masterName', text),
@@ -176,17 +188,22 @@ const link = record(
 );
 
 const route = record(
-  always('family', family),
-  always('dst', prefix),
-  always('src', ip),
-  always('gateway', ip),
+  alwaysWrittenField('family', family),
+  alwaysWrittenField('dst', prefix),
+  alwaysWrittenField('src', ip),
+  alwaysWrittenField('gateway', ip),
   optional('outLinkName', text),
-  always('table', { kind: 'word', words: ['unspec', 'default', 'main', 'local'], zero: 'unspec', isOpen: true }),
+  alwaysWrittenField('table', {
+    kind: 'word',
+    words: ['unspec', 'default', 'main', 'local'],
+    zero: 'unspec',
+    isOpen: true,
+  }),
   optional('priority', int),
-  always('scope', scope),
-  always(
+  alwaysWrittenField('scope', scope),
+  alwaysWrittenField(
     'type',
-    word('unspec', [
+    enumType('unspec', [
       'unspec',
       'unicast',
       'local',
@@ -201,15 +218,15 @@ const route = record(
       'xresolve',
     ]),
   ),
-  always('flags', {
+  alwaysWrittenField('flags', {
     kind: 'word',
     words: ['', 'notify', 'cloned', 'equalize', 'prefix', 'lookup_table', 'fib_match', 'offload', 'trap'],
     zero: '',
     isFlags: true,
   }),
-  always(
+  alwaysWrittenField(
     'protocol',
-    word('unspec', [
+    enumType('unspec', [
       'unspec',
       'redirect',
       'kernel',
@@ -239,19 +256,22 @@ const route = record(
 );
 
 const operator = record(
-  always('operator', word('', ['dhcp4', 'dhcp6', 'vip'])),
-  always('linkName', text),
-  always('requireUp', bool),
-  optional('dhcp4', record(always('routeMetric', int), optional('skipHostnameRequest', bool))),
-  optional('dhcp6', record(optional('DUID', text), always('routeMetric', int), optional('skipHostnameRequest', bool))),
-  optional('vip', record(always('ip', ip), always('gratuitousARP', bool))),
+  alwaysWrittenField('operator', enumType('', ['dhcp4', 'dhcp6', 'vip'])),
+  alwaysWrittenField('linkName', text),
+  alwaysWrittenField('requireUp', bool),
+  optional('dhcp4', record(alwaysWrittenField('routeMetric', int), optional('skipHostnameRequest', bool))),
+  optional(
+    'dhcp6',
+    record(optional('DUID', text), alwaysWrittenField('routeMetric', int), optional('skipHostnameRequest', bool)),
+  ),
+  optional('vip', record(alwaysWrittenField('ip', ip), alwaysWrittenField('gratuitousARP', bool))),
   layer,
 );
 
 const probe = record(
-  always('interval', duration),
-  always('failureThreshold', int),
-  optional('tcp', record(always('endpoint', text), always('timeout', duration))),
+  alwaysWrittenField('interval', duration),
+  alwaysWrittenField('failureThreshold', int),
+  optional('tcp', record(alwaysWrittenField('endpoint', text), alwaysWrittenField('timeout', duration))),
   layer,
 );
 
@@ -266,14 +286,20 @@ const metadata = record(
 );
 
 export const PLATFORM_NETWORK: readonly Field[] = [
-  always('addresses', listOf(address)),
-  always('links', listOf(link)),
-  always('routes', listOf(route)),
-  always('hostnames', listOf(record(always('hostname', text), always('domainname', text), layer))),
-  always('resolvers', listOf(record(always('dnsServers', listOf(ip)), layer, optional('searchDomains', listOf(text))))),
-  always('timeServers', listOf(record(always('timeServers', listOf(text)), layer))),
-  always('operators', listOf(operator)),
-  always('externalIPs', listOf(ip)),
+  alwaysWrittenField('addresses', listOf(address)),
+  alwaysWrittenField('links', listOf(link)),
+  alwaysWrittenField('routes', listOf(route)),
+  alwaysWrittenField(
+    'hostnames',
+    listOf(record(alwaysWrittenField('hostname', text), alwaysWrittenField('domainname', text), layer)),
+  ),
+  alwaysWrittenField(
+    'resolvers',
+    listOf(record(alwaysWrittenField('dnsServers', listOf(ip)), layer, optional('searchDomains', listOf(text)))),
+  ),
+  alwaysWrittenField('timeServers', listOf(record(alwaysWrittenField('timeServers', listOf(text)), layer))),
+  alwaysWrittenField('operators', listOf(operator)),
+  alwaysWrittenField('externalIPs', listOf(ip)),
   optional('probes', listOf(probe)),
   optional('metadata', metadata),
 ];

@@ -25,7 +25,7 @@ export function lintPlatformNetwork(network: PlatformNetwork, context: MetaLintC
     ...lintLinkNames(network, context),
     ...lintLinks(network),
     ...lintGateways(network),
-    ...privacy(context),
+    ...lintPrivacy(context),
   ];
 }
 
@@ -127,7 +127,7 @@ function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
   });
 }
 
-function privacy({ isPublicFactory }: MetaLintContext): readonly MetaFinding[] {
+function lintPrivacy({ isPublicFactory }: MetaLintContext): readonly MetaFinding[] {
   if (!isPublicFactory) return [];
   return [
     {

@@ -109,7 +109,7 @@ export function parsePlatformNetwork(text: string): PlatformNetwork {
 /** Renders the YAML to store under META key 0xa. Throws on unknown keys, because Talos would silently ignore them. */
 export function renderPlatformNetwork(network: PlatformNetwork): string {
   const { canonical, unknown } = read(nodeOf(network));
-  if (unknown.length > 0) throw refused('', `has ${unknown.join(', ')}, which Talos does not know`);
+  if (unknown.length > 0) throw documentError('', `has ${unknown.join(', ')}, which Talos does not know`);
   return canonical;
 }
 
@@ -125,7 +125,7 @@ interface ReadPosition {
 }
 
 function record(fields: readonly Field[], node: SchematicNode | undefined, place: ReadPosition): Emittable {
-  if (!isNull(node) && node.kind !== 'map') throw refused(place.path, 'must be a map');
+  if (!isNull(node) && node.kind !== 'map') throw documentError(place.path, 'must be a map');
   const given = new Map(
     (node?.kind === 'map' ? node.entries : []).map(({ key, value }) => [key.kind === 'scalar' ? key.text : '', value]),
   );
@@ -172,7 +172,7 @@ function write(type: FieldType, node: SchematicNode | undefined, place: ReadPosi
 
 function tags(node: SchematicNode | undefined, place: ReadPosition): Emittable {
   if (isNull(node)) return { kind: 'map', entries: [] };
-  if (node.kind !== 'map') throw refused(place.path, 'must be a map');
+  if (node.kind !== 'map') throw documentError(place.path, 'must be a map');
   return {
     kind: 'map',
     entries: node.entries.map(({ key, value }) => [str(textOf(key, place)), str(textOf(value, place))] as const),
@@ -181,19 +181,19 @@ function tags(node: SchematicNode | undefined, place: ReadPosition): Emittable {
 
 function itemsOf(node: SchematicNode | undefined, place: ReadPosition): readonly SchematicNode[] {
   if (isNull(node)) return [];
-  if (node.kind !== 'seq') throw refused(place.path, 'must be a list');
+  if (node.kind !== 'seq') throw documentError(place.path, 'must be a list');
   return node.items;
 }
 
 function readBoolOrInt(node: SchematicNode, place: ReadPosition, kind: 'bool' | 'int'): string {
   const resolved = node.kind === 'scalar' ? node.resolved : undefined;
   if (resolved?.kind !== kind)
-    throw refused(place.path, kind === 'bool' ? 'must be true or false' : 'must be a whole number');
+    throw documentError(place.path, kind === 'bool' ? 'must be true or false' : 'must be a whole number');
   return String('value' in resolved ? resolved.value : '');
 }
 
 function textOf(node: SchematicNode, place: ReadPosition): string {
-  if (node.kind !== 'scalar') throw refused(place.path, 'must be a single value');
+  if (node.kind !== 'scalar') throw documentError(place.path, 'must be a single value');
   return node.text;
 }
 
@@ -203,7 +203,7 @@ function parseEnumValue(type: Extract<FieldType, { kind: 'word' }>, text: string
   const given = type.isFlags === true ? text.split(',') : [text];
   const words = given.map((word) => type.words.find((known) => known.toLowerCase() === word.toLowerCase()));
   if (words.every((word) => word !== undefined)) return words.join(',');
-  throw refused(
+  throw documentError(
     place.path,
     `is ${JSON.stringify(text)}; Talos knows ${type.words.filter((known) => known !== '').join(', ')}`,
   );
@@ -212,7 +212,7 @@ function parseEnumValue(type: Extract<FieldType, { kind: 'word' }>, text: string
 function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPosition): string {
   if (kind === 'text' || text === '') return text;
   if (kind === 'ip') {
-    if (isIP(text) === 0) throw refused(place.path, `is ${JSON.stringify(text)}, which is not an IP address`);
+    if (isIP(text) === 0) throw documentError(place.path, `is ${JSON.stringify(text)}, which is not an IP address`);
     return text;
   }
   const [host = '', bits = '', ...rest] = text.split('/');
@@ -220,7 +220,7 @@ function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPo
   const isPrefix =
     version !== 0 && /^\d{1,3}$/.test(bits) && Number(bits) <= (version === 4 ? 32 : 128) && rest.length === 0;
   if (!isPrefix)
-    throw refused(
+    throw documentError(
       place.path,
       `is ${JSON.stringify(text)}; it must be an address with prefix length, such as 10.0.4.101/24`,
     );
@@ -230,7 +230,7 @@ function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPo
 function durationOf(text: string, place: ReadPosition): string {
   const written = durationText(text);
   if (written === undefined)
-    throw refused(place.path, `is ${JSON.stringify(text)}, which is not a duration such as 1s`);
+    throw documentError(place.path, `is ${JSON.stringify(text)}, which is not a duration such as 1s`);
   return written;
 }
 
@@ -257,7 +257,7 @@ function plain(text: string): Emittable {
   return { kind: 'plain', text };
 }
 
-function refused(path: string, why: string): IchorError {
+function documentError(path: string, why: string): IchorError {
   return new IchorError('invalid-input', `META 0xa: ${path === '' ? 'the document' : path} ${why}`, {
     hint: 'Talos refuses the whole document for one wrong value.',
   });

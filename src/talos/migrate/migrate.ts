@@ -84,7 +84,7 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
   const migration = migrateUntilAccepted(text, options.to, (refused) =>
     new Migrator(text, to, rules, refused).run(options.to),
   );
-  return { ...migration, notices: [...migration.notices, ...newerThanKnown(text, options.to)] };
+  return { ...migration, notices: [...migration.notices, ...unknownSettingNotices(text, options.to)] };
 }
 
 /** Repeats the migration without the document kinds that Talos rejects in this full config. Their fields stay in v1alpha1. */
@@ -94,7 +94,7 @@ function migrateUntilAccepted(
   migrate: (refused: ReadonlyMap<string, string>) => Migration,
 ): Migration {
   const refused = new Map<string, string>();
-  const isWhole = parsed(text, new LineCounter()).some((document) => isWholeConfig(document.toJS()));
+  const isWhole = parseSource(text, new LineCounter()).some((document) => isWholeConfig(document.toJS()));
   for (;;) {
     const migration = migrate(refused);
     if (!isWhole) return migration;
@@ -110,7 +110,7 @@ function migrateUntilAccepted(
 }
 
 /** Notices for settings from a Talos newer than Ichor's tables. These settings are not migrated. */
-function newerThanKnown(text: string, talos: string): readonly MigrationNotice[] {
+function unknownSettingNotices(text: string, talos: string): readonly MigrationNotice[] {
   return noticesOf(text, talos)
     .filter(({ path }) => path.at(-1) !== '$patch')
     .map(({ document, path, message, position }) => ({
@@ -165,17 +165,17 @@ class Migrator {
   }
 
   #migratePiece(piece: Piece): string {
-    const [document] = parsed(piece.source, this.#lines);
+    const [document] = parseSource(piece.source, this.#lines);
     if (document === undefined) return piece.source;
-    const removed: Removed[] = [];
+    const removed: RemovedField[] = [];
     const plain: unknown = document.toJS();
-    this.#noteWhole(plain, piece.firstLine);
+    this.#warnAboutWholeConfig(plain, piece.firstLine);
     for (const rule of this.#rules) {
       const found = findPair(document, rule.path);
       if (found !== undefined && found.pair.value !== null) this.#applyRule(rule, found, { ...piece, plain }, removed);
     }
     if (removed.length === 0) return piece.source;
-    if (isWholeConfig(plain) && isAtLeastMinor(this.#to, '1.14')) this.#completeWhole(plain);
+    if (isWholeConfig(plain) && isAtLeastMinor(this.#to, '1.14')) this.#addImpliedDocuments(plain);
     const pairs = removed.map(({ found }) => found);
     this.#carryComments(piece.source, removed, withEmptiedParents(pairs));
     const rest = withoutPairs(piece.source, document, pairs);
@@ -183,13 +183,13 @@ class Migrator {
   }
 
   /** Warns that a full config cannot be completely migrated field by field. */
-  #noteWhole(plain: unknown, line: number): void {
+  #warnAboutWholeConfig(plain: unknown, line: number): void {
     if (!isWholeConfig(plain) || !isAtLeastMinor(this.#to, '1.14')) return;
     const message = `this is a whole config: it is safer to generate one for ${this.#to} from the same secrets and compare the two`;
     this.#notices.push({ path: 'machine.type', line, message });
   }
 
-  #completeWhole(plain: unknown): void {
+  #addImpliedDocuments(plain: unknown): void {
     this.#added = this.#added.filter((document) => !document.isDelete);
     for (const document of this.#added) document.dropDeletions();
     const kinds = new Set(this.#added.map(({ kind }) => kind));
@@ -203,7 +203,7 @@ class Migrator {
     rule: MigrationRule,
     found: FoundPair,
     piece: Piece & { readonly plain: unknown },
-    removed: Removed[],
+    removed: RemovedField[],
   ): void {
     const { value } = found.pair;
     if (value === null) return;
@@ -250,7 +250,7 @@ class Migrator {
   }
 
   /** Moves the comments above each removed key, and above its removed parent sections, to the new document. */
-  #carryComments(source: string, removed: readonly Removed[], gone: ReadonlySet<FoundPair['pair']>): void {
+  #carryComments(source: string, removed: readonly RemovedField[], gone: ReadonlySet<FoundPair['pair']>): void {
     const carried = new Set<FoundPair['pair']>();
     for (const { documents, found } of removed) {
       for (const pair of pairWithAncestors(found)) {
@@ -274,7 +274,7 @@ class Migrator {
   /** Merges each migrated document into the matching document of the file, if there is one. */
   #mergeIntoExisting(pieces: readonly string[]): readonly string[] {
     return pieces.map((piece) => {
-      const [document] = isBlank(piece) ? [] : parsed(piece, new LineCounter());
+      const [document] = isBlank(piece) ? [] : parseSource(piece, new LineCounter());
       if (document === undefined || !isMap(document.contents)) return piece;
       const same = this.#added.find((added) => !added.isPlaced && added.isOf(document));
       if (same === undefined) return piece;
@@ -320,7 +320,7 @@ function innerComments(value: Node | null): readonly string[] {
 }
 
 /** A removed field, and the documents that took it over. */
-interface Removed {
+interface RemovedField {
   readonly found: FoundPair;
   readonly documents: readonly NewDocument[];
 }
@@ -349,7 +349,7 @@ function splitDocuments(text: string): readonly Piece[] {
   return pieces.filter((piece, index) => index > 0 || piece.source.trim() !== '');
 }
 
-function parsed(source: string, lines: LineCounter): readonly Document.Parsed[] {
+function parseSource(source: string, lines: LineCounter): readonly Document.Parsed[] {
   const documents = parseAllDocuments(source, {
     version: '1.1',
     merge: false,
@@ -364,7 +364,7 @@ function parsed(source: string, lines: LineCounter): readonly Document.Parsed[] 
 }
 
 function isLegacy(source: string): boolean {
-  const [document] = isBlank(source) ? [] : parsed(source, new LineCounter());
+  const [document] = isBlank(source) ? [] : parseSource(source, new LineCounter());
   return document !== undefined && isMap(document.contents) && !document.has('kind');
 }
 

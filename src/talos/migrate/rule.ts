@@ -43,7 +43,7 @@ export interface TargetField {
 }
 
 /** A rule that moves a field's value unchanged. */
-export function moved(since: TalosMinor, from: string, kind: string, to: string): MigrationRule {
+export function moveRule(since: TalosMinor, from: string, kind: string, to: string): MigrationRule {
   return {
     since,
     path: from.split('.'),
@@ -52,7 +52,7 @@ export function moved(since: TalosMinor, from: string, kind: string, to: string)
 }
 
 /** A rule that converts a field's value to a new format. */
-export function convertedField(
+export function conversionRule(
   since: TalosMinor,
   from: string,
   convert: (found: FoundField) => readonly Target[],
@@ -60,12 +60,12 @@ export function convertedField(
   return {
     since,
     path: from.split('.'),
-    apply: (found) => (isDeletion(found.plain) ? DELETES : { targets: convert(found) }),
+    apply: (found) => (isDeletion(found.plain) ? DELETION_OUTCOME : { targets: convert(found) }),
   };
 }
 
 /** A deletion cannot be migrated: the field may have become several documents with unknown names. */
-const DELETES: RuleOutcome = {
+const DELETION_OUTCOME: RuleOutcome = {
   targets: [],
   notices: [
     'is not migrated: it deletes settings that now have documents of their own; write a `$patch: delete` for each of them',

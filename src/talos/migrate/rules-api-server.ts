@@ -22,7 +22,7 @@ function apiServerArguments({ node, plain }: FoundField): RuleOutcome {
   const notices: string[] = [];
   const gone = new Set(authorization(given, notices));
   const configuration = authentication(given, gone, notices);
-  const rest = without(node, gone);
+  const rest = withoutArguments(node, gone);
   return {
     targets: [
       ...(configuration === undefined ? [] : [target('KubeAuthenticationConfig', { configuration })]),
@@ -117,7 +117,7 @@ function isTrue(text: string | undefined): boolean {
 }
 
 /** The remaining arguments with their comments, or undefined if none remain. */
-export function without(node: Node, gone: ReadonlySet<string>): Node | undefined {
+export function withoutArguments(node: Node, gone: ReadonlySet<string>): Node | undefined {
   if (!isMap(node) || gone.size === 0) return node;
   const kept = node.items.filter(({ key }) => !gone.has(String(isScalar(key) ? key.value : key)));
   if (kept.length === 0) return undefined;

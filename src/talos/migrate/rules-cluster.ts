@@ -5,14 +5,14 @@ import {
   entryTarget,
   isDeletion,
   listOf,
-  moved,
+  moveRule,
   noticeRule,
   pemOf,
   recordOf,
   target,
   textOf,
   textsOf,
-  convertedField,
+  conversionRule,
 } from './rule.ts';
 import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 import { API_SERVER_ARGUMENTS } from './rules-api-server.ts';
@@ -22,63 +22,63 @@ import { plainOf } from './rules-machine.ts';
 const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
 export const CLUSTER_RULES: readonly MigrationRule[] = [
-  moved('1.14', 'cluster.id', 'DiscoveryIdentityConfig', 'clusterID'),
-  moved('1.14', 'cluster.secret', 'DiscoveryIdentityConfig', 'clusterSecret'),
+  moveRule('1.14', 'cluster.id', 'DiscoveryIdentityConfig', 'clusterID'),
+  moveRule('1.14', 'cluster.secret', 'DiscoveryIdentityConfig', 'clusterSecret'),
   { since: '1.14', path: ['cluster', 'discovery'], apply: discovery },
-  moved('1.14', 'cluster.clusterName', 'KubeClusterConfig', 'clusterName'),
-  convertedField('1.14', 'cluster.serviceAccount', ({ plain, root }) => [serviceAccount(plain, root)]),
-  convertedField('1.14', 'cluster.controlPlane.endpoint', ({ node }) => [
+  moveRule('1.14', 'cluster.clusterName', 'KubeClusterConfig', 'clusterName'),
+  conversionRule('1.14', 'cluster.serviceAccount', ({ plain, root }) => [serviceAccount(plain, root)]),
+  conversionRule('1.14', 'cluster.controlPlane.endpoint', ({ node }) => [
     target('KubeClusterConfig', { endpoint: node }),
   ]),
-  moved('1.14', 'cluster.controlPlane.localAPIServerPort', 'KubeAPIServerConfig', 'apiPort'),
-  convertedField('1.14', 'cluster.network.cni', ({ plain }) => cni(recordOf(plain))),
-  moved('1.14', 'cluster.network.dnsDomain', 'KubeNetworkConfig', 'dnsDomain'),
-  moved('1.14', 'cluster.network.podSubnets', 'KubeNetworkConfig', 'podSubnets'),
-  moved('1.14', 'cluster.network.serviceSubnets', 'KubeNetworkConfig', 'serviceSubnets'),
-  convertedField('1.14', 'cluster.ca', ({ plain }) => [clusterAuthority(recordOf(plain))]),
-  convertedField('1.14', 'cluster.aggregatorCA', ({ plain }) => [
+  moveRule('1.14', 'cluster.controlPlane.localAPIServerPort', 'KubeAPIServerConfig', 'apiPort'),
+  conversionRule('1.14', 'cluster.network.cni', ({ plain }) => cni(recordOf(plain))),
+  moveRule('1.14', 'cluster.network.dnsDomain', 'KubeNetworkConfig', 'dnsDomain'),
+  moveRule('1.14', 'cluster.network.podSubnets', 'KubeNetworkConfig', 'podSubnets'),
+  moveRule('1.14', 'cluster.network.serviceSubnets', 'KubeNetworkConfig', 'serviceSubnets'),
+  conversionRule('1.14', 'cluster.ca', ({ plain }) => [clusterAuthority(recordOf(plain))]),
+  conversionRule('1.14', 'cluster.aggregatorCA', ({ plain }) => [
     target('KubeAggregatorCAConfig', {
       'issuingCA.cert': pemOf(recordOf(plain)['crt']),
       'issuingCA.key': pemOf(recordOf(plain)['key']),
     }),
   ]),
-  convertedField('1.14', 'cluster.secretboxEncryptionSecret', ({ root }) => [encryption(root)]),
-  convertedField('1.14', 'cluster.aescbcEncryptionSecret', ({ root }) => [encryption(root)]),
+  conversionRule('1.14', 'cluster.secretboxEncryptionSecret', ({ root }) => [encryption(root)]),
+  conversionRule('1.14', 'cluster.aescbcEncryptionSecret', ({ root }) => [encryption(root)]),
   API_SERVER_ARGUMENTS,
   ...component('cluster.apiServer', 'KubeAPIServerConfig'),
-  moved('1.14', 'cluster.apiServer.certSANs', 'KubeAPIServerConfig', 'certExtraSANs'),
+  moveRule('1.14', 'cluster.apiServer.certSANs', 'KubeAPIServerConfig', 'certExtraSANs'),
   {
     since: '1.14',
     path: ['cluster', 'apiServer', 'disablePodSecurityPolicy'],
     apply: () => ({ targets: [], notices: ['is dropped: pod security policies are gone from Kubernetes'] }),
   },
   { since: '1.14', path: ['cluster', 'apiServer', 'admissionControl'], apply: admissionControl },
-  moved('1.14', 'cluster.apiServer.auditPolicy', 'KubeAuditPolicyConfig', 'configuration'),
-  convertedField('1.14', 'cluster.apiServer.authorizationConfig', ({ plain }) => listOf(plain).map(authorizer)),
-  moved('1.14', 'cluster.controllerManager.extraArgs', 'KubeControllerManagerConfig', 'extraArgs'),
+  moveRule('1.14', 'cluster.apiServer.auditPolicy', 'KubeAuditPolicyConfig', 'configuration'),
+  conversionRule('1.14', 'cluster.apiServer.authorizationConfig', ({ plain }) => listOf(plain).map(authorizer)),
+  moveRule('1.14', 'cluster.controllerManager.extraArgs', 'KubeControllerManagerConfig', 'extraArgs'),
   ...component('cluster.controllerManager', 'KubeControllerManagerConfig'),
-  moved('1.14', 'cluster.scheduler.extraArgs', 'KubeSchedulerConfig', 'extraArgs'),
+  moveRule('1.14', 'cluster.scheduler.extraArgs', 'KubeSchedulerConfig', 'extraArgs'),
   ...component('cluster.scheduler', 'KubeSchedulerConfig'),
-  moved('1.14', 'cluster.scheduler.config', 'KubeSchedulerConfig', 'config'),
-  convertedField('1.14', 'cluster.proxy.disabled', ({ plain }) => [
+  moveRule('1.14', 'cluster.scheduler.config', 'KubeSchedulerConfig', 'config'),
+  conversionRule('1.14', 'cluster.proxy.disabled', ({ plain }) => [
     target('KubeProxyConfig', { enabled: plain !== true }),
   ]),
-  moved('1.14', 'cluster.proxy.image', 'KubeProxyConfig', 'image'),
-  moved('1.14', 'cluster.proxy.mode', 'KubeProxyConfig', 'mode'),
+  moveRule('1.14', 'cluster.proxy.image', 'KubeProxyConfig', 'image'),
+  moveRule('1.14', 'cluster.proxy.mode', 'KubeProxyConfig', 'mode'),
   PROXY_ARGUMENTS,
-  convertedField('1.14', 'cluster.coreDNS.disabled', ({ plain }) => [
+  conversionRule('1.14', 'cluster.coreDNS.disabled', ({ plain }) => [
     target('KubeCoreDNSConfig', { enabled: plain !== true }),
   ]),
-  moved('1.14', 'cluster.coreDNS.image', 'KubeCoreDNSConfig', 'image'),
+  moveRule('1.14', 'cluster.coreDNS.image', 'KubeCoreDNSConfig', 'image'),
   { since: '1.14', path: ['cluster', 'allowSchedulingOnControlPlanes'], apply: scheduling },
   { since: '1.14', path: ['cluster', 'allowSchedulingOnMasters'], apply: scheduling },
-  convertedField('1.14', 'cluster.extraManifests', ({ plain }) => externalManifests(textsOf(plain))),
+  conversionRule('1.14', 'cluster.extraManifests', ({ plain }) => externalManifests(textsOf(plain))),
   noticeRule(
     '1.14',
     'cluster.extraManifestHeaders',
     'is not migrated: in Talos 1.14 each KubeExternalManifestConfig has its own headers; put them where they are needed',
   ),
-  convertedField('1.14', 'cluster.inlineManifests', ({ plain }) => inlineManifests(listOf(plain))),
+  conversionRule('1.14', 'cluster.inlineManifests', ({ plain }) => inlineManifests(listOf(plain))),
 ];
 
 /** Deleting the whole list becomes a deletion of PodSecurity, the only plugin that Talos generates. Many patches do only that. */
@@ -98,9 +98,9 @@ function admissionControl({ plain }: FoundField): RuleOutcome {
 
 function component(path: string, kind: string): readonly MigrationRule[] {
   return [
-    moved('1.14', `${path}.image`, kind, 'image'),
-    moved('1.14', `${path}.env`, kind, 'env'),
-    moved('1.14', `${path}.resources`, kind, 'resources'),
+    moveRule('1.14', `${path}.image`, kind, 'image'),
+    moveRule('1.14', `${path}.env`, kind, 'env'),
+    moveRule('1.14', `${path}.resources`, kind, 'resources'),
     noticeRule(
       '1.14',
       `${path}.extraVolumes`,
@@ -196,12 +196,12 @@ function scheduling({ plain }: FoundField): RuleOutcome {
 }
 
 function externalManifests(urls: readonly string[]): readonly Target[] {
-  const names = distinct(urls.map(manifestName));
+  const names = uniqueManifestNames(urls.map(manifestName));
   return urls.map((url, index) => target('KubeExternalManifestConfig', { url }, names[index]));
 }
 
 function inlineManifests(manifests: readonly unknown[]): readonly Target[] {
-  const names = distinct(manifests.map(nameOf));
+  const names = uniqueManifestNames(manifests.map(nameOf));
   return manifests.map((manifest, index) =>
     entryTarget(
       manifest,
@@ -213,7 +213,7 @@ function inlineManifests(manifests: readonly unknown[]): readonly Target[] {
 }
 
 /** Makes names valid for 1.14 and unique, because a later document would override one with the same name. */
-function distinct(written: readonly string[]): readonly string[] {
+function uniqueManifestNames(written: readonly string[]): readonly string[] {
   const taken = new Set<string>();
   return written.map((text, index) => {
     const plain = text.toLowerCase().replaceAll(/[^a-z0-9.]+/g, '-');

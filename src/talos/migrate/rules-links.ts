@@ -18,7 +18,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Migrates all interfaces or none, because any left behind would lose DHCP. */
 function interfaces({ plain }: FoundField): RuleOutcome {
   const devices = listOf(plain).map(recordOf);
-  const problem = devices.map(reasonToStay).find((reason) => reason !== undefined);
+  const problem = devices.map(migrationBlocker).find((reason) => reason !== undefined);
   if (problem !== undefined) return { targets: [], stays: true, notices: [`is not migrated: ${problem}`] };
   return {
     targets: devices.flatMap(deviceDocuments),
@@ -43,7 +43,7 @@ const KNOWN: ReadonlySet<string> = new Set([
   'vip',
 ]);
 
-function reasonToStay(device: Fields): string | undefined {
+function migrationBlocker(device: Fields): string | undefined {
   const unknown = Object.keys(device).find((key) => !KNOWN.has(key) && device[key] !== false);
   if (unknown !== undefined) return `${unknown} has to be carried over by hand`;
   if (textOf(device['interface']) === '' && selectorMatch(device) === undefined)
@@ -86,13 +86,15 @@ function linkSettings(device: Fields): Readonly<Record<string, PlainValue>> {
   return {
     up: true,
     ...(typeof device['mtu'] === 'number' ? { mtu: device['mtu'] } : {}),
-    ...(addresses.length === 0 ? {} : { addresses: addresses.map((address) => ({ address: withLength(address) })) }),
+    ...(addresses.length === 0
+      ? {}
+      : { addresses: addresses.map((address) => ({ address: withPrefixLength(address) })) }),
     ...(routes.length === 0 ? {} : { routes }),
   };
 }
 
 /** A bare address means this one address (/32 or /128). */
-function withLength(address: string): string {
+function withPrefixLength(address: string): string {
   if (address.includes('/')) return address;
   return `${address}/${address.includes(':') ? 128 : 32}`;
 }

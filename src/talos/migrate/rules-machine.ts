@@ -7,13 +7,13 @@ import {
   deletion,
   entryTarget,
   listOf,
-  moved,
+  moveRule,
   noticeRule,
   recordOf,
   target,
   textOf,
   textsOf,
-  convertedField,
+  conversionRule,
 } from './rule.ts';
 import type { FoundField, MigrationRule, RuleOutcome, Target } from './rule.ts';
 
@@ -24,28 +24,28 @@ const MANIFESTS_FOLDER: MigrationRule = {
 };
 
 export const MACHINE_RULES: readonly MigrationRule[] = [
-  moved('1.14', 'machine.sysctls', 'SysctlConfig', 'params'),
-  moved('1.14', 'machine.sysfs', 'SysfsConfig', 'params'),
-  convertedField('1.14', 'machine.kernel.modules', ({ plain }) => kernelModules(plain)),
-  moved('1.14', 'machine.udev.rules', 'UdevRulesConfig', 'rules'),
-  moved('1.14', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig', 'overrides'),
+  moveRule('1.14', 'machine.sysctls', 'SysctlConfig', 'params'),
+  moveRule('1.14', 'machine.sysfs', 'SysfsConfig', 'params'),
+  conversionRule('1.14', 'machine.kernel.modules', ({ plain }) => kernelModules(plain)),
+  moveRule('1.14', 'machine.udev.rules', 'UdevRulesConfig', 'rules'),
+  moveRule('1.14', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig', 'overrides'),
   { since: '1.13', until: '1.13', path: ['machine', 'features', 'hostDNS'], apply: hostDnsOff },
   { since: '1.14', path: ['machine', 'features', 'hostDNS'], apply: hostDns },
-  moved('1.14', 'machine.features.imageCache.localEnabled', 'ImageCacheConfig', 'local.enabled'),
+  moveRule('1.14', 'machine.features.imageCache.localEnabled', 'ImageCacheConfig', 'local.enabled'),
   { since: '1.14', path: ['machine', 'features', 'kubePrism'], apply: kubePrism },
   { since: '1.14', path: ['machine', 'features', 'kubernetesTalosAPIAccess'], apply: talosApiAccess },
-  moved('1.14', 'machine.nodeLabels', 'KubeNodeConfig', 'labels'),
-  moved('1.14', 'machine.nodeAnnotations', 'KubeNodeConfig', 'annotations'),
-  moved('1.14', 'machine.nodeTaints', 'KubeNodeConfig', 'taints'),
-  moved('1.14', 'machine.kubelet.nodeIP', 'KubeNodeConfig', 'nodeIP'),
-  moved('1.14', 'machine.kubelet.registerWithFQDN', 'KubeNodeConfig', 'registerWithFQDN'),
-  moved('1.14', 'machine.kubelet.skipNodeRegistration', 'KubeNodeConfig', 'skipNodeRegistration'),
+  moveRule('1.14', 'machine.nodeLabels', 'KubeNodeConfig', 'labels'),
+  moveRule('1.14', 'machine.nodeAnnotations', 'KubeNodeConfig', 'annotations'),
+  moveRule('1.14', 'machine.nodeTaints', 'KubeNodeConfig', 'taints'),
+  moveRule('1.14', 'machine.kubelet.nodeIP', 'KubeNodeConfig', 'nodeIP'),
+  moveRule('1.14', 'machine.kubelet.registerWithFQDN', 'KubeNodeConfig', 'registerWithFQDN'),
+  moveRule('1.14', 'machine.kubelet.skipNodeRegistration', 'KubeNodeConfig', 'skipNodeRegistration'),
   ...[
-    moved('1.14', 'machine.kubelet.image', 'KubeletConfig', 'image'),
-    moved('1.14', 'machine.kubelet.extraConfig', 'KubeletConfig', 'config'),
-    moved('1.14', 'machine.kubelet.extraArgs', 'KubeletConfig', 'extraArgs'),
-    moved('1.14', 'machine.kubelet.clusterDNS', 'KubeletConfig', 'clusterDNS'),
-    moved(
+    moveRule('1.14', 'machine.kubelet.image', 'KubeletConfig', 'image'),
+    moveRule('1.14', 'machine.kubelet.extraConfig', 'KubeletConfig', 'config'),
+    moveRule('1.14', 'machine.kubelet.extraArgs', 'KubeletConfig', 'extraArgs'),
+    moveRule('1.14', 'machine.kubelet.clusterDNS', 'KubeletConfig', 'clusterDNS'),
+    moveRule(
       '1.14',
       'machine.kubelet.defaultRuntimeSeccompProfileEnabled',
       'KubeletConfig',
@@ -53,19 +53,19 @@ export const MACHINE_RULES: readonly MigrationRule[] = [
     ),
     MANIFESTS_FOLDER,
   ].map(skipIfExtraMounts),
-  moved('1.14', 'machine.kubelet.credentialProviderConfig', 'KubeCredentialProviderConfig', 'configuration'),
+  moveRule('1.14', 'machine.kubelet.credentialProviderConfig', 'KubeCredentialProviderConfig', 'configuration'),
   noticeRule(
     '1.14',
     'machine.kubelet.extraMounts',
     'is not migrated: Talos 1.14 has no document for it, and refuses machine.kubelet beside a KubeletConfig. To keep it, delete the KubeletConfig ($patch: delete) and put all kubelet settings in machine.kubelet, including defaultRuntimeSeccompProfileEnabled: true. In a cluster file, `kubernetes` determines the kubelet image; elsewhere, set the image too',
   ),
-  convertedField('1.14', 'machine.pods', ({ plain }) =>
+  conversionRule('1.14', 'machine.pods', ({ plain }) =>
     listOf(plain).map((pod) => target('KubeStaticPodConfig', { pod: plainOf(pod) }, podName(pod))),
   ),
-  convertedField('1.14', 'machine.controlPlane.controllerManager.disabled', ({ plain }) => [
+  conversionRule('1.14', 'machine.controlPlane.controllerManager.disabled', ({ plain }) => [
     target('KubeControllerManagerConfig', { enabled: plain !== true }),
   ]),
-  convertedField('1.14', 'machine.controlPlane.scheduler.disabled', ({ plain }) => [
+  conversionRule('1.14', 'machine.controlPlane.scheduler.disabled', ({ plain }) => [
     target('KubeSchedulerConfig', { enabled: plain !== true }),
   ]),
   { since: '1.12', path: ['machine', 'install', 'extraKernelArgs'], apply: kernelArguments },

@@ -10,56 +10,56 @@ import {
   entryTarget,
   isDeletion,
   listOf,
-  moved,
+  moveRule,
   noticeRule,
   pemOf,
   recordOf,
   target,
   textOf,
   textsOf,
-  convertedField,
+  conversionRule,
 } from './rule.ts';
 import type { MigrationRule, Target } from './rule.ts';
 
 export const NETWORK_RULES: readonly MigrationRule[] = [
   // This rule comes first, so that an explicit hostname overrides `auto`.
-  convertedField('1.12', 'machine.features.stableHostname', ({ plain, root }) => [
+  conversionRule('1.12', 'machine.features.stableHostname', ({ plain, root }) => [
     stableHostname(plain !== false, root),
   ]),
   // Set `auto: off`, because the generated `auto: stable` conflicts with an explicit hostname.
-  convertedField('1.12', 'machine.network.hostname', ({ node }) => [
+  conversionRule('1.12', 'machine.network.hostname', ({ node }) => [
     target('HostnameConfig', { auto: 'off', hostname: node }),
   ]),
-  convertedField('1.12', 'machine.network.nameservers', ({ node }) => [
+  conversionRule('1.12', 'machine.network.nameservers', ({ node }) => [
     target('ResolverConfig', { nameservers: nameservers(node) }),
   ]),
-  moved('1.12', 'machine.network.searchDomains', 'ResolverConfig', 'searchDomains.domains'),
-  moved('1.12', 'machine.network.disableSearchDomain', 'ResolverConfig', 'searchDomains.disableDefault'),
-  convertedField('1.12', 'machine.network.extraHostEntries', ({ plain }) => staticHosts(plain)),
-  convertedField('1.12', 'machine.time.disabled', ({ plain }) => [
+  moveRule('1.12', 'machine.network.searchDomains', 'ResolverConfig', 'searchDomains.domains'),
+  moveRule('1.12', 'machine.network.disableSearchDomain', 'ResolverConfig', 'searchDomains.disableDefault'),
+  conversionRule('1.12', 'machine.network.extraHostEntries', ({ plain }) => staticHosts(plain)),
+  conversionRule('1.12', 'machine.time.disabled', ({ plain }) => [
     target('TimeSyncConfig', { enabled: plain !== true }),
   ]),
-  moved('1.12', 'machine.time.servers', 'TimeSyncConfig', 'ntp.servers'),
-  moved('1.12', 'machine.time.bootTimeout', 'TimeSyncConfig', 'bootTimeout'),
-  convertedField('1.12', 'machine.registries.mirrors', ({ node }) => mirrors(node)),
-  convertedField('1.12', 'machine.registries.config', ({ node }) => registries(node)),
+  moveRule('1.12', 'machine.time.servers', 'TimeSyncConfig', 'ntp.servers'),
+  moveRule('1.12', 'machine.time.bootTimeout', 'TimeSyncConfig', 'bootTimeout'),
+  conversionRule('1.12', 'machine.registries.mirrors', ({ node }) => mirrors(node)),
+  conversionRule('1.12', 'machine.registries.config', ({ node }) => registries(node)),
   noticeRule(
     '1.12',
     'machine.network.interfaces',
     'is not migrated: it is still accepted, and any link document (such as LinkConfig) would disable default DHCP on every link of the machine',
   ),
-  moved('1.13', 'machine.network.kubespan.enabled', 'KubeSpanConfig', 'enabled'),
-  moved(
+  moveRule('1.13', 'machine.network.kubespan.enabled', 'KubeSpanConfig', 'enabled'),
+  moveRule(
     '1.13',
     'machine.network.kubespan.advertiseKubernetesNetworks',
     'KubeSpanConfig',
     'advertiseKubernetesNetworks',
   ),
-  moved('1.13', 'machine.network.kubespan.allowDownPeerBypass', 'KubeSpanConfig', 'allowDownPeerBypass'),
-  moved('1.13', 'machine.network.kubespan.harvestExtraEndpoints', 'KubeSpanConfig', 'harvestExtraEndpoints'),
-  moved('1.13', 'machine.network.kubespan.mtu', 'KubeSpanConfig', 'mtu'),
-  moved('1.13', 'machine.network.kubespan.filters', 'KubeSpanConfig', 'filters'),
-  moved('1.13', 'machine.env', 'EnvironmentConfig', 'variables'),
+  moveRule('1.13', 'machine.network.kubespan.allowDownPeerBypass', 'KubeSpanConfig', 'allowDownPeerBypass'),
+  moveRule('1.13', 'machine.network.kubespan.harvestExtraEndpoints', 'KubeSpanConfig', 'harvestExtraEndpoints'),
+  moveRule('1.13', 'machine.network.kubespan.mtu', 'KubeSpanConfig', 'mtu'),
+  moveRule('1.13', 'machine.network.kubespan.filters', 'KubeSpanConfig', 'filters'),
+  moveRule('1.13', 'machine.env', 'EnvironmentConfig', 'variables'),
 ];
 
 /** Most releases before 1.13.3 reject `auto: off` without a hostname, so the document is deleted in that case. */

@@ -5,7 +5,7 @@
 import type { PlainValue } from '../documents-text.ts';
 import { recordOf, target } from './rule.ts';
 import type { FoundField, MigrationRule, RuleOutcome } from './rule.ts';
-import { without } from './rules-api-server.ts';
+import { withoutArguments } from './rules-api-server.ts';
 
 export const PROXY_ARGUMENTS: MigrationRule = {
   since: '1.14',
@@ -37,7 +37,7 @@ function proxyArguments({ node, plain }: FoundField): RuleOutcome {
     if (convert === undefined || typeof value === 'object') return [];
     return [{ name, path: `config.${path}`, value: convert(String(value)) }];
   });
-  const rest = without(node, new Set(carried.map(({ name }) => name)));
+  const rest = withoutArguments(node, new Set(carried.map(({ name }) => name)));
   const fields = Object.fromEntries(carried.map(({ path, value }) => [path, value]));
   return { targets: [target('KubeProxyConfig', { ...fields, ...(rest === undefined ? {} : { extraArgs: rest }) })] };
 }

@@ -113,8 +113,8 @@ function deleteFromAny(value: GoValue, target: DeleteTarget, context: DeleteCont
 
 function deleteElement(element: TypeRef, value: GoValue, target: DeleteTarget, context: DeleteContext): GoValue {
   const [step = '', ...rest] = target.path;
-  if (rest.length > 0) throw failed(target, 'Talos does not look inside the elements of a list');
-  if (!step.startsWith('[')) throw failed(target, 'it leads into a list, which has no keys');
+  if (rest.length > 0) throw deleteError(target, 'Talos does not look inside the elements of a list');
+  if (!step.startsWith('[')) throw deleteError(target, 'it leads into a list, which has no keys');
   const items = typeof value === 'object' && value?.kind === 'list' ? value.items : [];
   const shape = elementShape(element, context);
   const field = shape?.fields.find((candidate) => candidate.key === target.key);
@@ -139,13 +139,14 @@ function elementShape(element: TypeRef, context: DeleteContext): TypeShape | und
 function textOf(type: TypeRef, value: GoValue, context: DeleteContext): string | undefined {
   if (type.kind === 'scalar' && type.name === 'string') return typeof value === 'string' ? value : '';
   if (!isAtLeastMinor(context.minor, '1.12')) return undefined;
-  if (type.kind === 'pointer') return value === null ? printedNil(type.of, context) : printed(type.of, value, context);
-  return printed(type, value, context);
+  if (type.kind === 'pointer')
+    return value === null ? goStringOfNil(type.of, context) : goString(type.of, value, context);
+  return goString(type, value, context);
 }
 
 /** Talos crashes by calling `String()` on a nil pointer, if the type has that method. */
-function printedNil(type: TypeRef, context: DeleteContext): undefined {
-  if (type.kind === 'named' && hasStringMethod(type.name, context)) throw crashed();
+function goStringOfNil(type: TypeRef, context: DeleteContext): undefined {
+  if (type.kind === 'named' && hasStringMethod(type.name, context)) throw panicError();
   return undefined;
 }
 
@@ -155,25 +156,25 @@ function hasStringMethod(typeName: string, context: DeleteContext): boolean {
   return (
     shape.element === undefined &&
     (shape.ownFormat || shape.ownWrite) &&
-    !WITHOUT_TEXT.has(name) &&
+    !TYPES_WITHOUT_STRING_METHOD.has(name) &&
     !name.startsWith('PEMEncoded')
   );
 }
 
-function crashed(): PatchRefused {
+function panicError(): PatchRefused {
   return new PatchRefused(
     'panic',
     "$patch: delete: Talos' patcher crashes when an element of the list does not have the value that it looks for",
   );
 }
 
-function printed(type: TypeRef, value: GoValue, context: DeleteContext): string | undefined {
+function goString(type: TypeRef, value: GoValue, context: DeleteContext): string | undefined {
   if (type.kind === 'scalar' && type.name === 'duration') return formatDuration(typeof value === 'bigint' ? value : 0n);
   if (type.kind !== 'named') return undefined;
   const shape = shapeNamed(type.name, context.table);
   const name = type.name.slice(type.name.indexOf('.') + 1);
   if (!hasStringMethod(type.name, context)) return undefined;
-  if (name === 'URL' && value === null) throw crashed();
+  if (name === 'URL' && value === null) throw panicError();
   if (name === 'PortRange') return typeof value === 'string' && value !== '' ? value : '0-0';
   const written = writeCustomType({ name: type.name, shape, minor: context.minor }, value);
   if (written.kind === 'seq' || written.kind === 'map') return undefined;
@@ -182,7 +183,7 @@ function printed(type: TypeRef, value: GoValue, context: DeleteContext): string 
 }
 
 /** Types with a custom YAML format but no `String` method. */
-const WITHOUT_TEXT: ReadonlySet<string> = new Set([
+const TYPES_WITHOUT_STRING_METHOD: ReadonlySet<string> = new Set([
   'ByteSize',
   'Size',
   'Base64Bytes',
@@ -205,9 +206,9 @@ function isHidden(field: FieldShape, context: DeleteContext): boolean {
 
 function lookupFailed(target: DeleteTarget): PatchRefused {
   const what = target.key === '' ? '' : ` with ${target.key}: ${target.value}`;
-  return failed(target, `there is nothing${what} to delete`);
+  return deleteError(target, `there is nothing${what} to delete`);
 }
 
-function failed(target: DeleteTarget, why: string): PatchRefused {
+function deleteError(target: DeleteTarget, why: string): PatchRefused {
   return new PatchRefused('apply', `$patch: delete of ${target.whole}: ${why}`);
 }

@@ -41,29 +41,30 @@ function compareValues(before: GoValue | undefined, after: GoValue, path: readon
   }
   if (after.kind !== 'list') return;
   const oldItems = old?.kind === 'list' ? old.items : [];
-  if (mostRepeats(after.items) > Math.max(1, mostRepeats(oldItems))) paths.push(path.join('.'));
+  if (maxRepeatCount(after.items) > Math.max(1, maxRepeatCount(oldItems))) paths.push(path.join('.'));
   for (const [index, item] of after.items.entries())
     if (oldItems[index] !== item) compareValues(oldItems[index], item, [...path, `[${index}]`], paths);
 }
 
-function mostRepeats(items: readonly GoValue[]): number {
+function maxRepeatCount(items: readonly GoValue[]): number {
   if (items.length < 2) return items.length;
   const counts = new Map<string, number>();
   for (const item of items) {
-    const key = JSON.stringify(comparable(item));
+    const key = JSON.stringify(comparableForm(item));
     counts.set(key, (counts.get(key) ?? 0) + 1);
   }
   return Math.max(0, ...counts.values());
 }
 
-function comparable(value: GoValue): unknown {
+function comparableForm(value: GoValue): unknown {
   if (typeof value === 'bigint') return `${value}n`;
   if (typeof value !== 'object' || value === null) return value;
-  if (value.kind === 'list') return value.items.map(comparable);
-  if (value.kind === 'general-map') return value.entries.map(([key, inner]) => [comparable(key), comparable(inner)]);
+  if (value.kind === 'list') return value.items.map(comparableForm);
+  if (value.kind === 'general-map')
+    return value.entries.map(([key, inner]) => [comparableForm(key), comparableForm(inner)]);
   if (value.kind !== 'struct' && value.kind !== 'map') return value;
   const entries = value.kind === 'struct' ? value.fields : value.entries;
   return [...entries]
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
-    .map(([key, inner]) => [key, comparable(inner)]);
+    .map(([key, inner]) => [key, comparableForm(inner)]);
 }

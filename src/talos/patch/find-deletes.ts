@@ -25,10 +25,10 @@ export interface FoundDeletes {
 }
 
 export function findDeletes(document: YamlNode): FoundDeletes {
-  if (!holdsDelete(document)) return { selectors: [], rest: isBare(document) ? undefined : document };
+  if (!holdsDelete(document)) return { selectors: [], rest: hasNothingToMerge(document) ? undefined : document };
   const search = new Search(document);
   const rest = search.run();
-  return { selectors: search.found, rest: rest === undefined || isBare(rest) ? undefined : rest };
+  return { selectors: search.found, rest: rest === undefined || hasNothingToMerge(rest) ? undefined : rest };
 }
 
 class Search {
@@ -113,29 +113,29 @@ class Search {
     if (isInList) {
       const first = map.entries.find((entry) => !isDelete(keyText(entry), entry.value));
       if (first === undefined)
-        throw refused(`the patch does not identify which element of ${path.join('.')} to delete`);
+        throw deleteError(`the patch does not identify which element of ${path.join('.')} to delete`);
       this.found.push(this.#selector(path, keyText(first), scalarText(first.value)));
       return;
     }
     // Talos crashes on an empty key, and then treats the patch as invalid.
-    if (path.includes('')) throw refused('a parent key is empty or not a string');
+    if (path.includes('')) throw deleteError('a parent key is empty or not a string');
     if (path.some((step) => step.startsWith('[')))
-      throw refused(`a key inside a list element cannot be deleted (${path.join('.')})`);
+      throw deleteError(`a key inside a list element cannot be deleted (${path.join('.')})`);
     this.found.push(this.#selector(path, '', ''));
   }
 
   #selector(path: readonly string[], key: string, value: string): DeleteSelector {
     const root = this.#root;
-    if (root.kind !== 'map') throw refused('a document must be a map');
+    if (root.kind !== 'map') throw deleteError('a document must be a map');
     const [apiVersion, kind] = [directText(root, 'apiVersion'), directText(root, 'kind')];
     if (path.length === 0 && (apiVersion === undefined || kind === undefined)) {
-      throw refused(
+      throw deleteError(
         'the document to delete has no apiVersion or no kind; the document without kind cannot be deleted whole',
       );
     }
     const hasBoth = (apiVersion ?? '') !== '' && (kind ?? '') !== '';
     const hasNone = (apiVersion ?? '') === '' && (kind ?? '') === '';
-    if (!hasBoth && !hasNone) throw refused('apiVersion and kind must both be set');
+    if (!hasBoth && !hasNone) throw deleteError('apiVersion and kind must both be set');
     return {
       kind: 'selector',
       path,
@@ -175,7 +175,7 @@ function directText(root: MapNode, key: string): string | undefined {
 }
 
 /** True if the document has no content to merge besides `version`, `kind` and `name`. */
-function isBare(node: YamlNode): boolean {
+function hasNothingToMerge(node: YamlNode): boolean {
   const root = resolveAlias(node);
   if (root.kind !== 'map') return false;
   return root.entries.every(
@@ -183,6 +183,6 @@ function isBare(node: YamlNode): boolean {
   );
 }
 
-function refused(why: string): IchorError {
+function deleteError(why: string): IchorError {
   return new IchorError('invalid-input', `$patch: delete: ${why}`);
 }

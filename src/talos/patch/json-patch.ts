@@ -18,9 +18,9 @@ export interface JsonOperation {
 /** The document after all operations, or an error: a patch is never applied in part. */
 export function applyJsonPatch(document: JsonValue, operations: readonly JsonOperation[]): JsonValue {
   let current = document;
-  if (!isContainer(current)) throw failed('the document is neither a map nor a list');
+  if (!isContainer(current)) throw patchError('the document is neither a map nor a list');
   for (const operation of operations) {
-    if (!isContainer(current)) throw failed('the document is neither a map nor a list');
+    if (!isContainer(current)) throw patchError('the document is neither a map nor a list');
     current = applyOne(current, operation);
   }
   return current;
@@ -31,30 +31,30 @@ type Container = JsonObject | JsonArray;
 function applyOne(document: Container, operation: JsonOperation): JsonValue {
   switch (operation.op) {
     case 'add':
-      return change(document, pathOf(operation), (parent, key) => added(parent, key, operation.value));
+      return change(document, pathOf(operation), (parent, key) => addChild(parent, key, operation.value));
     case 'remove':
-      return change(document, pathOf(operation), removed);
+      return change(document, pathOf(operation), removeChild);
     case 'replace':
-      return replaced(document, operation);
+      return applyReplace(document, operation);
     case 'move':
-      return moved(document, operation);
+      return applyMove(document, operation);
     case 'copy':
       return change(document, pathOf(operation), (parent, key) =>
-        added(parent, key, valueAt(document, fromOf(operation)) ?? null),
+        addChild(parent, key, valueAt(document, fromOf(operation)) ?? null),
       );
     case 'test':
-      return tested(document, operation);
+      return applyTest(document, operation);
     default:
-      throw failed(`there is no operation ${JSON.stringify(operation.op)}`);
+      throw patchError(`there is no operation ${JSON.stringify(operation.op)}`);
   }
 }
 
-function replaced(document: Container, operation: JsonOperation): JsonValue {
+function applyReplace(document: Container, operation: JsonOperation): JsonValue {
   const path = pathOf(operation);
   if (path === '') {
-    if (operation.given === 'absent') throw crash('a replacement of the whole document without a value');
+    if (operation.given === 'absent') throw panicError('a replacement of the whole document without a value');
     const isDocument = isContainer(operation.value) || (operation.value === null && operation.given === 'value');
-    if (!isDocument) throw failed('only a map or a list can replace the whole document');
+    if (!isDocument) throw patchError('only a map or a list can replace the whole document');
     return operation.value;
   }
   return change(document, path, (parent, key) => {
@@ -63,33 +63,33 @@ function replaced(document: Container, operation: JsonOperation): JsonValue {
   });
 }
 
-function moved(document: Container, operation: JsonOperation): JsonValue {
+function applyMove(document: Container, operation: JsonOperation): JsonValue {
   const from = fromOf(operation);
   const value = valueAt(document, from) ?? null;
-  const without = change(document, from, removed);
-  return change(without, pathOf(operation), (parent, key) => added(parent, key, value));
+  const without = change(document, from, removeChild);
+  return change(without, pathOf(operation), (parent, key) => addChild(parent, key, value));
 }
 
-function tested(document: Container, operation: JsonOperation): JsonValue {
+function applyTest(document: Container, operation: JsonOperation): JsonValue {
   const path = pathOf(operation);
   const { given, isJson, value: wanted } = operation;
   if (path === '') {
-    if (given === 'absent') throw crash('a test of the whole document without a value');
+    if (given === 'absent') throw panicError('a test of the whole document without a value');
     if (given === 'value' && isEqual(document, wanted, isJson)) return document;
-    throw failed('the test of the whole document failed');
+    throw patchError('the test of the whole document failed');
   }
   const value = valueAt(document, path);
   const isNullish = value === undefined || value === null;
   if (isNullish ? given !== 'value' : given === 'value' && isEqual(value, wanted, isJson)) return document;
-  throw failed(`the test of ${path} failed`);
+  throw patchError(`the test of ${path} failed`);
 }
 
 /** Edits the map or list that holds the path's last segment. */
 function change(document: JsonValue, path: string, edit: (parent: Container, key: string) => Container): Container {
-  const steps = stepsOf(path);
+  const steps = pointerSegments(path);
   const last = steps.pop();
   if (last === undefined || !isContainer(document))
-    throw failed(`there is no ${path === '' ? 'place to change' : path}`);
+    throw patchError(`there is no ${path === '' ? 'place to change' : path}`);
   return changeAt(document, steps, { path, edit: (parent) => edit(parent, last) });
 }
 
@@ -102,24 +102,24 @@ function changeAt(parent: Container, steps: readonly string[], edit: Edit): Cont
   const [step, ...rest] = steps;
   if (step === undefined) return edit.edit(parent);
   const inner = child(parent, step);
-  if (!isContainer(inner)) throw failed(`the document has no ${edit.path}`);
+  if (!isContainer(inner)) throw patchError(`the document has no ${edit.path}`);
   return put(parent, step, changeAt(inner, rest, edit));
 }
 
 function valueAt(document: Container, path: string): JsonValue | undefined {
-  const steps = stepsOf(path);
+  const steps = pointerSegments(path);
   const last = steps.pop();
-  if (last === undefined) throw failed(`there is no place ${JSON.stringify(path)}`);
+  if (last === undefined) throw patchError(`there is no place ${JSON.stringify(path)}`);
   let parent = document;
   for (const step of steps) {
     const inner = child(parent, step);
-    if (!isContainer(inner)) throw failed(`the document has no ${path}`);
+    if (!isContainer(inner)) throw patchError(`the document has no ${path}`);
     parent = inner;
   }
   return parent.kind === 'array' ? elementAt(parent, last) : parent.entries.get(last);
 }
 
-function stepsOf(path: string): string[] {
+function pointerSegments(path: string): string[] {
   return path
     .split('/')
     .slice(1)
@@ -139,26 +139,26 @@ function elementAt(parent: JsonArray, key: string): JsonValue {
     index === undefined || index >= parent.items.length || index < -parent.items.length
       ? undefined
       : parent.items.at(index);
-  if (item === undefined) throw failed(`the list has no index ${key}`);
+  if (item === undefined) throw patchError(`the list has no index ${key}`);
   return item;
 }
 
-function added(parent: Container, key: string, value: JsonValue): Container {
+function addChild(parent: Container, key: string, value: JsonValue): Container {
   if (parent.kind === 'object') return put(parent, key, value);
   if (key === '-') return { kind: 'array', items: [...parent.items, value] };
   const size = parent.items.length + 1;
   const index = indexOf(key);
-  if (index === undefined || index >= size || index < -size) throw failed(`the list has no index ${key}`);
+  if (index === undefined || index >= size || index < -size) throw patchError(`the list has no index ${key}`);
   return { kind: 'array', items: parent.items.toSpliced(index < 0 ? index + size : index, 0, value) };
 }
 
-function removed(parent: Container, key: string): Container {
+function removeChild(parent: Container, key: string): Container {
   if (parent.kind === 'array') {
     elementAt(parent, key);
     const index = indexOf(key) ?? 0;
     return { kind: 'array', items: parent.items.toSpliced(index, 1) };
   }
-  if (!parent.entries.has(key)) throw failed(`there is no key ${JSON.stringify(key)} to remove`);
+  if (!parent.entries.has(key)) throw patchError(`there is no key ${JSON.stringify(key)} to remove`);
   const entries = new Map(parent.entries);
   entries.delete(key);
   return { kind: 'object', entries };
@@ -190,7 +190,7 @@ function isEqual(left: JsonValue, right: JsonValue, isJson: boolean): boolean {
       right.kind === 'array' &&
       left.items.length === right.items.length &&
       left.items.every((item, index) => {
-        if (item === null) throw crash('a test of a list that holds null');
+        if (item === null) throw panicError('a test of a list that holds null');
         return isEqual(item, right.items[index] ?? null, isJson);
       })
     );
@@ -202,19 +202,19 @@ function isEqual(left: JsonValue, right: JsonValue, isJson: boolean): boolean {
 }
 
 function pathOf({ op, path }: JsonOperation): string {
-  if (path === undefined) throw failed(`the operation ${op} has no path`);
+  if (path === undefined) throw patchError(`the operation ${op} has no path`);
   return path;
 }
 
 function fromOf({ op, from }: JsonOperation): string {
-  if (from === undefined) throw failed(`the operation ${op} has no from`);
+  if (from === undefined) throw patchError(`the operation ${op} has no from`);
   return from;
 }
 
-function crash(what: string): PatchRefused {
+function panicError(what: string): PatchRefused {
   return new PatchRefused('panic', `JSON patch: ${what} crashes Talos' own patcher`);
 }
 
-function failed(why: string): IchorError {
+function patchError(why: string): IchorError {
   return new IchorError('invalid-input', `JSON patch: ${why}`);
 }

@@ -61,19 +61,19 @@ export function membersOf(operation: MapNode): ReadonlyMap<string, JsonValue> {
   return new Map(
     mergedEntries(operation).map(({ key, value }) => {
       const name = resolveAlias(key);
-      if (name.kind !== 'scalar') throw noKey(name);
+      if (name.kind !== 'scalar') throw nonStringKeyError(name);
       return [name.resolved.kind === 'null' ? '' : name.text, fromNode(value, YAML_12)];
     }),
   );
 }
 
-interface Reading {
+interface ConversionRules {
   readonly scalar: (node: ScalarNode) => JsonValue;
   readonly key: (node: ScalarNode, value: JsonValue) => string | undefined;
 }
 
 /** Matches yaml.v2's conversion to JSON. */
-const YAML_11: Reading = {
+const YAML_11: ConversionRules = {
   scalar: yaml11Scalar,
   key(_node, value) {
     if (typeof value === 'string') return value;
@@ -83,25 +83,25 @@ const YAML_11: Reading = {
 };
 
 /** Matches yaml v3 and v4. Go's JSON encoder then requires string keys. */
-const YAML_12: Reading = {
+const YAML_12: ConversionRules = {
   scalar: yaml12Scalar,
   key: ({ resolved, text }) => (resolved.kind === 'str' || resolved.kind === 'merge' ? text : undefined),
 };
 
-function fromNode(node: YamlNode, reading: Reading): JsonValue {
+function fromNode(node: YamlNode, reading: ConversionRules): JsonValue {
   const target = resolveAlias(node);
   if (target.kind === 'scalar') return reading.scalar(target);
   if (target.kind === 'seq') return { kind: 'array', items: target.items.map((item) => fromNode(item, reading)) };
   const entries = mergedEntries(target).map(({ key, value }) => {
     const name = resolveAlias(key);
     const text = name.kind === 'scalar' ? reading.key(name, reading.scalar(name)) : undefined;
-    if (text === undefined) throw noKey(name);
+    if (text === undefined) throw nonStringKeyError(name);
     return [text, fromNode(value, reading)] as const;
   });
   return { kind: 'object', entries: new Map(entries) };
 }
 
-function noKey({ at }: YamlNode): IchorError {
+function nonStringKeyError({ at }: YamlNode): IchorError {
   return new IchorError('invalid-input', `line ${at.line}: JSON keys must be strings, so put this key in quotes`);
 }
 

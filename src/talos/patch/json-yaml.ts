@@ -50,7 +50,8 @@ function writeEntries(writer: Writer, entries: readonly (readonly [string, JsonV
 
 function writeKey(writer: Writer, key: string): void {
   const style = styleOf(key, true);
-  const text = style === 'plain' ? key : style === 'single' ? `'${key.replaceAll("'", "''")}'` : quotedWhole(key);
+  const text =
+    style === 'plain' ? key : style === 'single' ? `'${key.replaceAll("'", "''")}'` : quoteWithoutFolding(key);
   append(writer, `${text}:`);
 }
 
@@ -160,7 +161,7 @@ function numberText(text: string): string {
   return resolved.value.toExponential().replace(/e([-+])(\d)$/, 'e$10$2');
 }
 
-function quotedWhole(text: string): string {
+function quoteWithoutFolding(text: string): string {
   return `"${[...text].map((character) => escapeOf(character) ?? character).join('')}"`;
 }
 

@@ -65,11 +65,11 @@ function partsOf(documents: readonly YamlNode[], context: ReadContext): readonly
     if (document !== undefined) parts.push(document);
   }
   if (parts.length === 0) throw new IchorError('invalid-input', 'the patch holds no document');
-  return inOrder(parts, context);
+  return orderPatchParts(parts, context);
 }
 
 /** Puts v1alpha1 deletions first. Before 1.14 the v1alpha1 document comes next, and the set of documents is validated. */
-function inOrder(parts: readonly PatchPart[], context: ReadContext): readonly PatchPart[] {
+function orderPatchParts(parts: readonly PatchPart[], context: ReadContext): readonly PatchPart[] {
   if (parts.length === 1) return parts;
   const isEarly = (part: PatchPart): boolean => part.kind === 'selector' && part.documentKind === 'v1alpha1';
   const isLegacy = (part: PatchPart): boolean => part.kind === 'typed' && part.documentKind === 'v1alpha1';

@@ -21,7 +21,7 @@ const RULES: ReadonlyMap<string, IsSame> = new Map([
 ]);
 
 export function isKeyedList(typeName: string): boolean {
-  return RULES.has(bare(typeName));
+  return RULES.has(unqualifiedName(typeName));
 }
 
 type MergeElement = (element: TypeRef, left: GoValue, right: GoValue, place: MergePosition) => GoValue;
@@ -38,10 +38,10 @@ export function mergeKeyedList(
   mergeElement: MergeElement,
 ): GoValue {
   if (!isList(right)) return left;
-  const isSame = RULES.get(bare(name));
+  const isSame = RULES.get(unqualifiedName(name));
   const { element } = shapeNamed(name, place.context.table);
   if (isSame === undefined || element === undefined) return right;
-  const isReplacing = bare(name) === 'ImageVerificationRules';
+  const isReplacing = unqualifiedName(name) === 'ImageVerificationRules';
   const before = isList(left) ? left.items : [];
   const merged = [...before];
   for (const item of right.items) {
@@ -70,9 +70,9 @@ function isSamePair(left: GoValue, right: GoValue, isSame: IsSame): boolean {
 }
 
 function findSame(items: readonly GoValue[], wanted: GoValue, isSame: IsSame, place: MergePosition): number {
-  if (!isStruct(wanted)) throw nullElement(place);
+  if (!isStruct(wanted)) throw nullElementError(place);
   return items.findIndex((item) => {
-    if (!isStruct(item)) throw nullElement(place);
+    if (!isStruct(item)) throw nullElementError(place);
     return isSame(item, wanted);
   });
 }
@@ -98,10 +98,10 @@ function isSameSelector(left: GoStruct, right: GoStruct): boolean {
   return [...keys].every((key) => (left.fields.get(key) ?? '') === (right.fields.get(key) ?? ''));
 }
 
-function bare(typeName: string): string {
+function unqualifiedName(typeName: string): string {
   return typeName.slice(typeName.indexOf('.') + 1);
 }
 
-function nullElement(place: MergePosition): PatchRefused {
+function nullElementError(place: MergePosition): PatchRefused {
   return new PatchRefused('panic', `${place.path.join('.')}: Talos' patcher crashes on an element that is null`);
 }

@@ -17,7 +17,7 @@ export class MergeMemo {
   /** Returns the cached result, or calls `merge`, which must depend only on the field and the two values. */
   merged(field: FieldShape, left: GoValue, right: GoValue, merge: () => GoValue): GoValue {
     if (!isComposite(right) || !this.#shared.has(right) || !this.#shared.has(left)) return merge();
-    const results = inner(inner(this.#known, field), right);
+    const results = ensureInnerMap(ensureInnerMap(this.#known, field), right);
     const known = results.get(left);
     if (known !== undefined) return known;
     const result = merge();
@@ -31,7 +31,7 @@ function isComposite(value: GoValue): boolean {
   return typeof value === 'object' && value !== null;
 }
 
-function inner<Key, InnerKey, Value>(outer: Map<Key, Map<InnerKey, Value>>, key: Key): Map<InnerKey, Value> {
+function ensureInnerMap<Key, InnerKey, Value>(outer: Map<Key, Map<InnerKey, Value>>, key: Key): Map<InnerKey, Value> {
   let found = outer.get(key);
   if (found === undefined) {
     found = new Map();

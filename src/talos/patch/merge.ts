@@ -72,7 +72,7 @@ function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: M
   const leftValue = left.fields.get(field.key);
   const isUnset = rightValue === undefined && leftValue === undefined;
   if (rightValue === undefined && isKeptWhenOmitted(field.type)) return undefined;
-  if (isUnset && place.context.quiet.isQuiet(field.type)) return undefined;
+  if (isUnset && place.context.quiet.isSkippable(field.type)) return undefined;
   const { context } = place;
   const before = leftValue ?? zeroValue(field.type, context);
   const over = rightValue ?? zeroValue(field.type, context);

@@ -8,7 +8,7 @@ import { noticesOf } from '../documents/decode.ts';
 import type { ConfigFinding } from '../documents/finding.ts';
 import { plainDocuments, typedDocuments } from '../documents-text.ts';
 import type { Document } from '../documents-text.ts';
-import { contextFor, emittable, LEGACY_KIND, readDocuments } from '../values/document.ts';
+import { contextFor, toEmittable, LEGACY_KIND, readDocuments } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
 import type { ReadContext } from '../values/read.ts';
 import type { SharedValues } from '../values/shared-values.ts';
@@ -26,7 +26,7 @@ import { MergeMemo } from './merge-memo.ts';
 import type { MergeContext } from './merge-place.ts';
 import { SkippableTypes } from './quiet-types.ts';
 import { atStage, PatchRefused } from './refusal.ts';
-import { assembled, mergeParts } from './strategic.ts';
+import { assembleDocuments, mergeParts } from './strategic.ts';
 import type { PatchedDocument, StrategicContext } from './strategic.ts';
 
 export interface PatchWarning {
@@ -89,7 +89,7 @@ export interface Patcher {
 /** `talos` is a version or minor. The patcher's methods throw `PatchRefused`. */
 export function createPatcher(talos: string, options: PatcherOptions = {}): Patcher {
   const context = contextFor(talos);
-  const run = new PatchRun(context, mergingFor(context, options));
+  const run = new PatchRun(context, createMergeSettings(context, options));
   return {
     context,
     load: (text) => loadNamed('the patch', text, context),
@@ -112,7 +112,7 @@ export function patchConfig(
   options: PatchOptions = {},
 ): PatchedText {
   const context = contextFor(talos);
-  const run = new PatchRun(context, mergingFor(context, options));
+  const run = new PatchRun(context, createMergeSettings(context, options));
   const loaded = loadAll(patches, context);
   let state: State = { kind: 'text', text };
   for (const { patch, name } of loaded) state = run.apply(state, patch, name);
@@ -130,7 +130,7 @@ export function applyPatches(
   options: PatchOptions = {},
 ): PatchedDocuments {
   const context = contextFor(talos);
-  const run = new PatchRun(context, mergingFor(context, options));
+  const run = new PatchRun(context, createMergeSettings(context, options));
   let state: State = { kind: 'documents', documents: typedDocuments(documents, context) };
   for (const { patch, name } of loadAll(patches, context)) state = run.apply(state, patch, name);
   return { documents: plainDocuments(run.finish(state), context), warnings: run.warnings };
@@ -159,9 +159,9 @@ function loadNamed(name: string, text: string, context: ReadContext): LoadedPatc
   return atStage('load-patch', name, () => loadPatch(text, context));
 }
 
-type Merging = Omit<MergeContext, 'lost'>;
+type MergeSettings = Omit<MergeContext, 'lost'>;
 
-function mergingFor({ minor, table }: ReadContext, options: PatcherOptions): Merging {
+function createMergeSettings({ minor, table }: ReadContext, options: PatcherOptions): MergeSettings {
   const keepsSelectors = options.keepSelectors === true;
   return {
     minor,
@@ -185,7 +185,7 @@ class PatchRun {
   /** Document lists that are already validated and ordered. */
   readonly #validated = new WeakSet<readonly PatchedDocument[]>();
 
-  constructor(context: ReadContext, merging: Merging) {
+  constructor(context: ReadContext, merging: MergeSettings) {
     this.#context = { ...context, merging: { ...merging, lost: (path) => this.#warnLost(path.join('.')) } };
   }
 
@@ -196,7 +196,7 @@ class PatchRun {
     }
     const before = state.kind === 'text' ? this.read(state.text) : state.documents;
     const documents = withPatchName(name, () =>
-      this.#assembled(before, mergeParts(before, patch.parts, this.#context)),
+      this.#assembleIfChanged(before, mergeParts(before, patch.parts, this.#context)),
     );
     for (const document of documents) {
       if (before.includes(document)) continue;
@@ -214,16 +214,19 @@ class PatchRun {
         throw new IchorError('internal', 'JSON patch operations cannot be merged into documents');
       merged = mergeParts(merged, patch.parts, this.#context);
     }
-    return this.#assembled(documents, merged);
+    return this.#assembleIfChanged(documents, merged);
   }
 
   /** Skips revalidation if only the v1alpha1 document changed, as with most patches. */
-  #assembled(before: readonly PatchedDocument[], merged: readonly PatchedDocument[]): readonly PatchedDocument[] {
+  #assembleIfChanged(
+    before: readonly PatchedDocument[],
+    merged: readonly PatchedDocument[],
+  ): readonly PatchedDocument[] {
     const isStillValid =
       this.#validated.has(before) &&
       merged.length === before.length &&
       merged.every((document, index) => document === before[index] || isLegacy(document, before[index]));
-    const documents = isStillValid ? merged : assembled(merged, this.#context);
+    const documents = isStillValid ? merged : assembleDocuments(merged, this.#context);
     this.#validated.add(documents);
     return documents;
   }
@@ -235,7 +238,7 @@ class PatchRun {
   encode(documents: readonly PatchedDocument[]): string {
     const dialect = dialectOf(this.#context.minor);
     const texts = documents.map((document) => {
-      if (document.kind !== 'selector') return emit(emittable(document, this.#context), dialect);
+      if (document.kind !== 'selector') return emit(toEmittable(document, this.#context), dialect);
       if (document.name !== '') throw this.#missingDeleteTargetError(document.documentKind);
       this.warnings.push({
         kind: 'unloadable',

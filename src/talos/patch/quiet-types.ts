@@ -19,26 +19,26 @@ export class SkippableTypes {
     this.#table = table;
   }
 
-  isQuiet(type: TypeRef): boolean {
+  isSkippable(type: TypeRef): boolean {
     if (type.kind !== 'named') return true;
     const known = this.#known.get(type.name);
     if (known !== undefined) return known;
     // Assume true first, to handle recursive types.
     this.#known.set(type.name, true);
-    const answer = this.#isQuietShape(type.name, shapeNamed(type.name, this.#table));
+    const answer = this.#isSkippableShape(type.name, shapeNamed(type.name, this.#table));
     this.#known.set(type.name, answer);
     return answer;
   }
 
-  #isQuietShape(name: string, shape: TypeShape): boolean {
+  #isSkippableShape(name: string, shape: TypeShape): boolean {
     if (isKeyedList(name) || shape.element !== undefined) return true;
-    if (shape.ownFormat || shape.ownWrite) return !isRefused(name, shape, this.#minor);
-    return shape.fields.every(({ type }) => this.isQuiet(type));
+    if (shape.ownFormat || shape.ownWrite) return !isNeverMergeable(name, shape, this.#minor);
+    return shape.fields.every(({ type }) => this.isSkippable(type));
   }
 }
 
 /** True for types that `mergeCustomType` rejects regardless of their values. */
-function isRefused(name: string, shape: TypeShape, minor: TalosMinor): boolean {
+function isNeverMergeable(name: string, shape: TypeShape, minor: TalosMinor): boolean {
   switch (name.slice(name.indexOf('.') + 1)) {
     case 'InstallDiskSizeMatcher':
       return true;

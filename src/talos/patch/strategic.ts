@@ -77,7 +77,7 @@ function append(
 
 function applyTo(slot: MergeSlot, existing: PatchedDocument, part: PatchPart, context: StrategicContext): void {
   if (part.kind === 'selector') {
-    const kept = existing.kind === 'selector' ? undefined : deleted(existing, part, context);
+    const kept = existing.kind === 'selector' ? undefined : applyDelete(existing, part, context);
     if (existing.kind === 'selector' && part.path.length > 0) throw nothingToDelete(part);
     replaceAt(slot, existing, kept);
     return;
@@ -135,7 +135,7 @@ function mergedNodes(left: MapNode, right: MapNode): MapNode {
 }
 
 /** Applies a `$patch: delete`. Returns undefined if the whole document is deleted. */
-function deleted(
+function applyDelete(
   document: ConfigDocument,
   selector: DeleteSelector,
   context: StrategicContext,
@@ -144,10 +144,10 @@ function deleted(
   const target = { path: selector.path, whole: selector.path.join('.'), key: selector.key, value: selector.value };
   if (document.kind === 'typed')
     return withValue(document, deleteFromStruct(document.shape, document.value, target, context));
-  return deletedFromUnknown(document, selector);
+  return deleteFromUnknownDocument(document, selector);
 }
 
-function deletedFromUnknown(document: UnknownDocument, selector: DeleteSelector): UnknownDocument {
+function deleteFromUnknownDocument(document: UnknownDocument, selector: DeleteSelector): UnknownDocument {
   return { ...document, node: withoutPath(document.node, selector.path, selector) };
 }
 
@@ -165,7 +165,7 @@ function withoutPath(node: MapNode, path: readonly string[], selector: DeleteSel
 }
 
 /** Orders the documents, and rejects invalid combinations. */
-export function assembled(
+export function assembleDocuments(
   documents: readonly PatchedDocument[],
   context: StrategicContext,
 ): readonly PatchedDocument[] {

@@ -24,7 +24,7 @@ export interface SchematicEntry {
 export function parseNode(text: string): SchematicNode | undefined {
   // go-yaml (YAML 1.1) treats NEL as a normal line break. Its handling of LS and PS is too odd to imitate.
   if (/[\u2028\u2029]/.test(text))
-    throw malformed('holds a Unicode line separator; write it as an escape in double quotes');
+    throw yamlError('holds a Unicode line separator; write it as an escape in double quotes');
   const lines = new LineCounter();
   const documents = readYamlDocuments(text.replace(/^\uFEFF/, '').replaceAll('\u0085', '\n'), {
     schema: 'failsafe',
@@ -38,7 +38,7 @@ export function parseNode(text: string): SchematicNode | undefined {
   if (document === undefined || (document.contents === null && document.directives?.docStart !== true))
     return undefined;
   const problem = document.errors[0];
-  if (problem !== undefined) throw malformed(problem.message, lines.linePos(problem.pos[0]).line);
+  if (problem !== undefined) throw yamlError(problem.message, lines.linePos(problem.pos[0]).line);
   if (document.contents === null) return { kind: 'scalar', line: 1, text: '', resolved: { kind: 'null' } };
   return fromYaml(document.contents, { document, lines, depth: 0 });
 }
@@ -54,7 +54,7 @@ export function nodeOf(value: unknown): SchematicNode {
   if (typeof value === 'boolean' || typeof value === 'bigint') {
     return { kind: 'scalar', line: 0, text: String(value), resolved: resolvePlain(String(value)) };
   }
-  if (typeof value !== 'object') throw malformed(`holds a ${typeof value}, which YAML cannot represent`);
+  if (typeof value !== 'object') throw yamlError(`holds a ${typeof value}, which YAML cannot represent`);
   const entries = Object.entries(value)
     .filter(([, inner]) => inner !== undefined)
     .map(([key, inner]) => ({ key: nodeOf(key), value: nodeOf(inner) }));
@@ -67,21 +67,21 @@ function numberOf(value: number): Resolved {
     : { kind: 'float', value };
 }
 
-function malformed(why: string, line = 0): IchorError {
+function yamlError(why: string, line = 0): IchorError {
   return new IchorError('invalid-input', `the YAML text${line > 0 ? ` (line ${line})` : ''} ${why}`, {
     hint: 'Use simple YAML, which Talos, the Image Factory and other parsers all read alike.',
   });
 }
 
-interface Reading {
+interface ParseContext {
   readonly document: Document.Parsed;
   readonly lines: LineCounter;
   readonly depth: number;
 }
 
-function fromYaml(node: ParsedNode | null, reading: Reading): SchematicNode {
+function fromYaml(node: ParsedNode | null, reading: ParseContext): SchematicNode {
   if (node === null) return { kind: 'scalar', line: 0, text: '', resolved: { kind: 'null' } };
-  if (reading.depth > 100) throw malformed('is nested too deeply');
+  if (reading.depth > 100) throw yamlError('is nested too deeply');
   const line = reading.lines.linePos(node.range[0]).line;
   const inner = { ...reading, depth: reading.depth + 1 };
   if (isMap(node)) return mapOf(node.items, line, inner);
@@ -93,16 +93,16 @@ function fromYaml(node: ParsedNode | null, reading: Reading): SchematicNode {
 function mapOf(
   items: readonly { readonly key: ParsedNode; readonly value: ParsedNode | null }[],
   line: number,
-  reading: Reading,
+  reading: ParseContext,
 ): SchematicNode {
   const entries: SchematicEntry[] = [];
   const merged: SchematicEntry[] = [];
   const seen = new Set<string>();
   for (const item of items) {
     const key = fromYaml(item.key, reading);
-    if (key.kind !== 'scalar') throw malformed('has a key that is a list or a map', line);
+    if (key.kind !== 'scalar') throw yamlError('has a key that is a list or a map', line);
     // go-yaml compares the text of keys, so that 1 and "1" are the same key.
-    if (seen.has(key.text)) throw malformed(`says ${JSON.stringify(key.text)} twice`, key.line);
+    if (seen.has(key.text)) throw yamlError(`says ${JSON.stringify(key.text)} twice`, key.line);
     seen.add(key.text);
     const value = fromYaml(item.value, reading);
     if (key.resolved.kind === 'merge') merged.push(...mergedEntries(value, key.line));
@@ -116,7 +116,7 @@ function mapOf(
 function mergedEntries(value: SchematicNode, line: number): readonly SchematicEntry[] {
   const maps = value.kind === 'seq' ? value.items : [value];
   return maps.flatMap((map) => {
-    if (map.kind !== 'map') throw malformed('merges (<<) a value that is neither a map nor a list of maps', line);
+    if (map.kind !== 'map') throw yamlError('merges (<<) a value that is neither a map nor a list of maps', line);
     return map.entries;
   });
 }
@@ -136,37 +136,37 @@ function scalarOf(node: ParsedScalar, line: number): SchematicNode {
   const text = String(node.value);
   const raw = rawText(node);
   if (node.type === 'QUOTE_DOUBLE' && /(?<!\\)(?:\\\\)*\\(?:u[dD][89a-fA-F]|U0000[dD][89a-fA-F])/.test(raw)) {
-    throw malformed('escapes a character as a surrogate pair, which the factory does not read', line);
+    throw yamlError('escapes a character as a surrogate pair, which the factory does not read', line);
   }
   const isPlain = node.type === 'PLAIN' || node.type === undefined;
   if (node.tag !== undefined && !/^(?:!|tag:yaml\.org,2002:str)$/.test(node.tag)) {
-    return { kind: 'scalar', line, text, resolved: tagged(text, node.tag, line) };
+    return { kind: 'scalar', line, text, resolved: resolveTagged(text, node.tag, line) };
   }
   const resolved: Resolved = isPlain && node.tag === undefined ? resolvePlain(text) : { kind: 'str' };
   return { kind: 'scalar', line, text, resolved };
 }
 
 /** A value under an explicit core tag must be of the tag's type. */
-function tagged(text: string, tag: string, line: number): Resolved {
+function resolveTagged(text: string, tag: string, line: number): Resolved {
   const resolved = resolvePlain(text);
   if (tag === `tag:yaml.org,2002:${resolved.kind}`) return resolved;
   if (tag === 'tag:yaml.org,2002:float' && resolved.kind === 'int')
     return { kind: 'float', value: Number(resolved.value) };
-  throw malformed(`has the tag ${tag} on ${JSON.stringify(text)}`, line);
+  throw yamlError(`has the tag ${tag} on ${JSON.stringify(text)}`, line);
 }
 
-function aliasOf(node: ParsedNode, reading: Reading): SchematicNode {
+function aliasOf(node: ParsedNode, reading: ParseContext): SchematicNode {
   try {
     const target = node instanceof Alias ? node.resolve(reading.document) : undefined;
-    if (isMap(target) || isSeq(target) || isScalar(target)) return fromYaml(parsed(target), reading);
+    if (isMap(target) || isSeq(target) || isScalar(target)) return fromYaml(asParsedNode(target), reading);
   } catch (error) {
-    throw malformed(messageOf(error));
+    throw yamlError(messageOf(error));
   }
-  throw malformed('refers to an undefined anchor');
+  throw yamlError('refers to an undefined anchor');
 }
 
 /** Narrows a node to `ParsedNode`. An alias in a parsed document always resolves to one, but the yaml package's types do not say so. */
-function parsed(node: unknown): ParsedNode | null {
+function asParsedNode(node: unknown): ParsedNode | null {
   return isParsed(node) ? node : null;
 }
 

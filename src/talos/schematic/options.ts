@@ -4,26 +4,28 @@
  */
 import type { Emittable } from '../yaml/emit.ts';
 import type { SchematicEntry, SchematicNode } from './node.ts';
-import { refused } from './refusal.ts';
+import { schematicError } from './refusal.ts';
 import { compareNatural } from '../yaml/natural-order.ts';
 import type { Resolved } from '../yaml/scalar.ts';
 
 /** The canonical form of `overlay.options`. Undefined if the options are absent or empty, so that the key is omitted. */
 export function optionsOf(node: SchematicNode | undefined): Emittable | undefined {
   if (node === undefined || (node.kind === 'scalar' && node.resolved.kind === 'null')) return undefined;
-  if (node.kind !== 'map') throw refused('has an overlay.options value that is not a map', node.line);
-  return node.entries.length === 0 ? undefined : rewritten(node, true);
+  if (node.kind !== 'map') throw schematicError('has an overlay.options value that is not a map', node.line);
+  return node.entries.length === 0 ? undefined : canonicalize(node, true);
 }
 
 /** `hasTextKeys` is true for the outermost map. Go gives that map string keys, so its numeric keys become strings. */
-function rewritten(node: SchematicNode, hasTextKeys: boolean): Emittable {
-  if (node.kind === 'seq') return { kind: 'seq', items: node.items.map((item) => rewritten(item, false)) };
+function canonicalize(node: SchematicNode, hasTextKeys: boolean): Emittable {
+  if (node.kind === 'seq') return { kind: 'seq', items: node.items.map((item) => canonicalize(item, false)) };
   if (node.kind === 'scalar') return scalar(node.text, node.resolved);
   const keys = node.entries.map((entry) => ({ entry, key: hasTextKeys ? textKey(entry) : keyOf(entry) }));
   const sorted = keys.toSorted((left, right) => compareKeys(left.key, right.key));
   return {
     kind: 'map',
-    entries: sorted.map(({ entry, key }) => [scalar(key.text, key.resolved), rewritten(entry.value, false)] as const),
+    entries: sorted.map(
+      ({ entry, key }) => [scalar(key.text, key.resolved), canonicalize(entry.value, false)] as const,
+    ),
   };
 }
 
@@ -34,14 +36,14 @@ interface Key {
 
 function keyOf({ key }: SchematicEntry): Key {
   if (key.kind !== 'scalar' || key.resolved.kind === 'null')
-    throw refused('has a key in overlay.options that is not a word or a number', key.line);
+    throw schematicError('has a key in overlay.options that is not a word or a number', key.line);
   return { text: key.text, resolved: key.resolved };
 }
 
 function textKey(entry: SchematicEntry): Key {
   const key = keyOf(entry);
   if (key.resolved.kind === 'timestamp')
-    throw refused('has a date as a key in overlay.options; quote it', entry.key.line);
+    throw schematicError('has a date as a key in overlay.options; quote it', entry.key.line);
   return { text: key.text, resolved: { kind: 'str' } };
 }
 

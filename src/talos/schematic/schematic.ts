@@ -10,7 +10,7 @@ import type { Emittable } from '../yaml/emit.ts';
 import { nodeOf, parseNode } from './node.ts';
 import type { SchematicEntry, SchematicNode } from './node.ts';
 import { optionsOf } from './options.ts';
-import { refused } from './refusal.ts';
+import { schematicError } from './refusal.ts';
 
 export interface Schematic {
   readonly overlay?: SchematicOverlay | undefined;
@@ -85,7 +85,7 @@ export function isSchematicId(text: string): boolean {
 /** An empty or comment-only text is an error, as it is for the factory. */
 function parseNonEmpty(text: string): SchematicNode {
   const root = parseNode(text);
-  if (root === undefined) throw refused('is empty');
+  if (root === undefined) throw schematicError('is empty');
   return root;
 }
 
@@ -99,7 +99,7 @@ function canonicalTree(root: SchematicNode): Emittable {
   checkKeys(root, ['owner', 'overlay', 'customization'], 'the schematic');
   const owner = textOf(field(root, 'owner'), 'owner');
   if (owner !== '')
-    throw refused(
+    throw schematicError(
       'names an owner, which only the enterprise edition of the factory accepts',
       field(root, 'owner')?.line,
     );
@@ -200,7 +200,10 @@ function bootloaderOf(node: SchematicNode | undefined): (typeof BOOTLOADERS)[num
   const text = textOf(node, 'bootloader');
   const known = BOOTLOADERS.find((bootloader) => bootloader === text.toLowerCase());
   if (known === undefined)
-    throw refused(`has the bootloader ${JSON.stringify(text)}; valid values are ${BOOTLOADERS.join(', ')}`, node?.line);
+    throw schematicError(
+      `has the bootloader ${JSON.stringify(text)}; valid values are ${BOOTLOADERS.join(', ')}`,
+      node?.line,
+    );
   return known;
 }
 
@@ -256,7 +259,7 @@ function dateOf(text: string, line: number): Date {
   const date = new Date(text);
   // A Date would lose the zone and nanoseconds, which would change the schematic id.
   if (!text.endsWith('Z') || /\.\d{4}/.test(text)) {
-    throw refused(`has the date ${text} in overlay.options; quote it`, line);
+    throw schematicError(`has the date ${text} in overlay.options; quote it`, line);
   }
   return date;
 }
@@ -271,7 +274,7 @@ function isNull(node: SchematicNode | undefined): node is undefined | (Schematic
 
 function entriesOf(node: SchematicNode | undefined, place: string): readonly SchematicEntry[] {
   if (isNull(node)) return [];
-  if (node.kind !== 'map') throw refused(`has ${describe(node)} where ${place} must be a map`, node.line);
+  if (node.kind !== 'map') throw schematicError(`has ${describe(node)} where ${place} must be a map`, node.line);
   return node.entries;
 }
 
@@ -279,7 +282,7 @@ function checkKeys(node: SchematicNode | undefined, known: readonly string[], pl
   for (const { key } of entriesOf(node, place)) {
     const name = keyText(key);
     if (known.includes(name)) continue;
-    throw refused(
+    throw schematicError(
       `has the unknown key ${JSON.stringify(name)} in ${place}; valid keys are ${known.join(', ')}`,
       key.line,
     );
@@ -293,7 +296,7 @@ function field(node: SchematicNode | undefined, name: string): SchematicNode | u
 
 function itemsOf(node: SchematicNode | undefined, place: string): readonly SchematicNode[] {
   if (isNull(node)) return [];
-  if (node.kind !== 'seq') throw refused(`has ${describe(node)} where ${place} must be a list`, node.line);
+  if (node.kind !== 'seq') throw schematicError(`has ${describe(node)} where ${place} must be a list`, node.line);
   return node.items;
 }
 
@@ -301,7 +304,7 @@ function itemsOf(node: SchematicNode | undefined, place: string): readonly Schem
 function textOf(node: SchematicNode | undefined, place: string): string {
   if (isNull(node)) return '';
   if (node.kind !== 'scalar' || node.resolved.kind === 'timestamp')
-    throw refused(`has ${describe(node)} where ${place} must be a string`, node.line);
+    throw schematicError(`has ${describe(node)} where ${place} must be a string`, node.line);
   return node.text;
 }
 
@@ -316,7 +319,7 @@ function numberOf(node: SchematicNode | undefined, place: string, max: bigint): 
   if (isNull(node)) return 0n;
   const value = node.kind === 'scalar' ? wholeNumber(node.resolved) : -1n;
   if (value < 0n || value > max)
-    throw refused(`has ${describe(node)} where ${place} must be a number from 0 to ${max}`, node.line);
+    throw schematicError(`has ${describe(node)} where ${place} must be a number from 0 to ${max}`, node.line);
   return value;
 }
 
@@ -337,7 +340,7 @@ function flagOf(node: SchematicNode | undefined): boolean {
     if (FALSE_WORDS.test(node.text)) return false;
   }
   if (node.kind !== 'scalar' || node.resolved.kind !== 'bool')
-    throw refused(`has ${describe(node)} where true or false is expected`, node.line);
+    throw schematicError(`has ${describe(node)} where true or false is expected`, node.line);
   return node.resolved.value;
 }
 

@@ -73,7 +73,7 @@ export function errorsByKnownRules(text: string, options: ValidateOptions): read
 
 function validateDocuments(config: DecodedConfig, options: ValidateOptions): Omit<Validation, 'load'> {
   const report: Report = { errors: [], warnings: [] };
-  const context = contextInto(report, options);
+  const context = createRuleContext(report, options);
   const roots = config.documents.flatMap((owner) =>
     owner.document.kind === 'typed'
       ? [{ kind: owner.kind, root: { value: owner.document.value, path: [], owner } }]
@@ -91,12 +91,12 @@ function validateDocuments(config: DecodedConfig, options: ValidateOptions): Omi
   return { ...report, notices: config.notices };
 }
 
-interface Rooted {
+interface DocumentRoot {
   readonly kind: string;
   readonly root: Field;
 }
 
-function byKind(roots: readonly Rooted[]): ReadonlyMap<string, readonly Field[]> {
+function byKind(roots: readonly DocumentRoot[]): ReadonlyMap<string, readonly Field[]> {
   const kinds = new Map<string, Field[]>();
   for (const { kind, root } of roots) kinds.set(kind, [...(kinds.get(kind) ?? []), root]);
   return kinds;
@@ -107,7 +107,7 @@ interface Report {
   readonly warnings: ConfigFinding[];
 }
 
-function contextInto(report: Report, options: ValidateOptions): RuleContext {
+function createRuleContext(report: Report, options: ValidateOptions): RuleContext {
   const note = (severity: 'error' | 'warning', field: Field, message: string, clash?: Field): void => {
     const { owner } = field;
     const isError = severity === 'error' || (options.strict === true && owner?.kind === LEGACY_KIND);

@@ -29,7 +29,7 @@ export function wholeConfig(config: WholeConfig, context: RuleContext): void {
   if (!onControlPlane) controlPlaneOnly(config, context);
 }
 
-function first(config: WholeConfig, kind: string): Field | undefined {
+function firstDocument(config: WholeConfig, kind: string): Field | undefined {
   return config.documents.get(kind)?.[0];
 }
 
@@ -38,7 +38,7 @@ function legacyField(config: WholeConfig, ...path: readonly string[]): Field {
 }
 
 function hostDns(config: WholeConfig, context: RuleContext): void {
-  const resolver = first(config, 'ResolverConfig');
+  const resolver = firstDocument(config, 'ResolverConfig');
   const own = resolver === undefined ? undefined : at(resolver, 'hostDNS');
   const settings =
     own !== undefined && isTrue(at(own, 'enabled')) ? own : legacyField(config, 'machine', 'features', 'hostDNS');
@@ -57,7 +57,7 @@ function hostDns(config: WholeConfig, context: RuleContext): void {
 
 function discovery(config: WholeConfig, context: RuleContext): boolean {
   const hasLegacy = hasLegacyDiscovery(legacyField(config, 'cluster', 'discovery'));
-  const service = first(config, 'DiscoveryServiceConfig');
+  const service = firstDocument(config, 'DiscoveryServiceConfig');
   if (!hasLegacy && service === undefined) return false;
   const [id, secret] = identity(config);
   const place = hasLegacy ? legacyField(config, 'cluster', 'discovery') : (service ?? NOWHERE);
@@ -80,22 +80,22 @@ function hasLegacyDiscovery(field: Field): boolean {
 
 function identity(config: WholeConfig): readonly [string, string] {
   const legacy = [text(legacyField(config, 'cluster', 'id')), text(legacyField(config, 'cluster', 'secret'))] as const;
-  const own = first(config, 'DiscoveryIdentityConfig');
+  const own = firstDocument(config, 'DiscoveryIdentityConfig');
   if (legacy[0] !== '' || legacy[1] !== '' || own === undefined) return legacy;
   return [text(at(own, 'clusterID')), text(at(own, 'clusterSecret'))];
 }
 
 function kubeSpan(config: WholeConfig, hasDiscovery: boolean, context: RuleContext): void {
-  const settings = first(config, 'KubeSpanConfig') ?? legacyField(config, 'machine', 'network', 'kubespan');
+  const settings = firstDocument(config, 'KubeSpanConfig') ?? legacyField(config, 'machine', 'network', 'kubespan');
   if (isTrue(at(settings, 'enabled')) && !hasDiscovery) context.error(settings, 'KubeSpan needs cluster discovery');
 }
 
 function kubernetes(config: WholeConfig, onControlPlane: boolean, context: RuleContext): void {
-  const ca = first(config, 'KubeAPIServerCAConfig') ?? legacyField(config, 'cluster', 'ca');
+  const ca = firstDocument(config, 'KubeAPIServerCAConfig') ?? legacyField(config, 'cluster', 'ca');
   const hasCa = isSet(ca) || isSet(legacyField(config, 'cluster', 'acceptedCAs'));
   if (onControlPlane && hasCa && !hasEtcdEncryption(config))
     context.error(ca, 'a control plane needs a KubeEtcdEncryptionConfig, or .cluster.secretboxEncryptionSecret');
-  const node = first(config, 'KubeNodeConfig');
+  const node = firstDocument(config, 'KubeNodeConfig');
   if (
     onControlPlane &&
     node !== undefined &&
@@ -108,14 +108,14 @@ function kubernetes(config: WholeConfig, onControlPlane: boolean, context: RuleC
     );
   }
   const hasCluster =
-    first(config, 'KubeClusterConfig') !== undefined ||
+    firstDocument(config, 'KubeClusterConfig') !== undefined ||
     isSet(legacyField(config, 'cluster', 'controlPlane', 'endpoint'));
   if (hasCa && !hasCluster)
     context.error(ca, 'cluster name and endpoint are missing: a KubeClusterConfig, or .cluster.controlPlane.endpoint');
 }
 
 function hasEtcdEncryption(config: WholeConfig): boolean {
-  if (first(config, 'KubeEtcdEncryptionConfig') !== undefined) return true;
+  if (firstDocument(config, 'KubeEtcdEncryptionConfig') !== undefined) return true;
   return ['secretboxEncryptionSecret', 'aescbcEncryptionSecret'].some(
     (key) => text(legacyField(config, 'cluster', key)) !== '',
   );

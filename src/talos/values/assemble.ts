@@ -21,7 +21,7 @@ export function assemble(documents: readonly ConfigDocument[], minor: TalosMinor
     seen.add(id);
     for (const kind of EXCLUDED_KINDS.get(document.documentKind) ?? []) {
       const other = `${kind}/${document.name}`;
-      if (seen.has(other)) throw conflicting(other, id);
+      if (seen.has(other)) throw conflictError(other, id);
     }
     if (isAtLeastMinor(minor, '1.14')) claimLinks(document, id, links);
   }
@@ -72,6 +72,6 @@ function claimLinks(document: ConfigDocument, id: string, links: Map<string, str
   }
 }
 
-function conflicting(one: string, other: string): IchorError {
+function conflictError(one: string, other: string): IchorError {
   return new IchorError('invalid-input', `the documents ${one} and ${other} are mutually exclusive`);
 }

@@ -97,7 +97,7 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
   if (kind === '') {
     if (apiVersion !== LEGACY_KIND)
       throw new IchorError('invalid-input', `line ${root.at.line}: the document has no kind`, hintForOperation(root));
-    return typed(root, LEGACY_KIND, context);
+    return readTypedDocument(root, LEGACY_KIND, context);
   }
   if (apiVersion === '' && isAtLeastMinor(context.minor, '1.12')) {
     throw new IchorError('invalid-input', `line ${root.at.line}: the document ${kind} has no apiVersion`, {
@@ -105,7 +105,8 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
     });
   }
   const known = context.table.kinds.get(kind);
-  if (known !== undefined && kind !== LEGACY_KIND && known.apiVersion === apiVersion) return typed(root, kind, context);
+  if (known !== undefined && kind !== LEGACY_KIND && known.apiVersion === apiVersion)
+    return readTypedDocument(root, kind, context);
   if (context.keepsUnknown)
     return { kind: 'unknown', apiVersion, documentKind: kind, name: textAt(root, 'name'), node: root };
   throw new IchorError(
@@ -132,11 +133,13 @@ function hintForOperation(root: MapNode): { readonly hint?: string } {
 /** All documents in Talos' canonical form, with `---` between them. */
 export function encodeTyped(documents: readonly ConfigDocument[], context: ReadContext & WriteContext): string {
   const dialect = dialectOf(context.minor);
-  return documents.map((document) => emit(emittable(document, context), dialect)).join('---\n');
+  return documents.map((document) => emit(toEmittable(document, context), dialect)).join('---\n');
 }
 
-export function emittable(document: ConfigDocument, context: WriteContext): Emittable {
-  return document.kind === 'typed' ? writeStruct(document.shape, document.value, context) : verbatim(document.node);
+export function toEmittable(document: ConfigDocument, context: WriteContext): Emittable {
+  return document.kind === 'typed'
+    ? writeStruct(document.shape, document.value, context)
+    : writeVerbatim(document.node);
 }
 
 /** Replaces the document's value, and updates its name to match. */
@@ -154,7 +157,7 @@ export function textAt(root: YamlNode, key: string): string {
 
 const LEGACY_KEYS = ['machine', 'cluster', 'debug', 'persist'] as const;
 
-function typed(root: MapNode, kind: string, context: ReadContext): TypedDocument {
+function readTypedDocument(root: MapNode, kind: string, context: ReadContext): TypedDocument {
   const { typeName, isNamed } = typeOfKind(kind, context.table);
   const shape = shapeNamed(typeName, context.table);
   const value = readStruct(shape, root, context);
@@ -177,11 +180,14 @@ function typeOfKind(kind: string, table: DocumentTable): { readonly typeName: st
 }
 
 /** Keeps the source order, because the document's type is unknown. */
-function verbatim(node: YamlNode): Emittable {
+function writeVerbatim(node: YamlNode): Emittable {
   const target = resolveAlias(node);
-  if (target.kind === 'seq') return { kind: 'seq', items: target.items.map(verbatim) };
+  if (target.kind === 'seq') return { kind: 'seq', items: target.items.map(writeVerbatim) };
   if (target.kind === 'map')
-    return { kind: 'map', entries: target.entries.map(({ key, value }) => [verbatim(key), verbatim(value)] as const) };
+    return {
+      kind: 'map',
+      entries: target.entries.map(({ key, value }) => [writeVerbatim(key), writeVerbatim(value)] as const),
+    };
   if (target.resolved.kind === 'str') return { kind: 'str', text: target.text };
   return { kind: 'plain', text: target.resolved.kind === 'null' ? 'null' : target.text };
 }

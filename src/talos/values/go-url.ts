@@ -40,7 +40,7 @@ export function formatGoUrl(url: GoUrl): string {
   else out += url.opaque;
   if (url.forceQuery || url.rawQuery !== '') out += `?${url.rawQuery}`;
   if (url.fragment === '') return out;
-  return `${out}#${keptOrEscaped(url.fragment, url.rawFragment, 'fragment')}`;
+  return `${out}#${encodeComponent(url.fragment, url.rawFragment, 'fragment')}`;
 }
 
 /** `URL.Hostname`: without port and brackets. */
@@ -59,7 +59,7 @@ function authorityAndPath(url: GoUrl, before: string): string {
     if (url.user !== null) out += `${url.user}@`;
     if (url.host !== '') out += escape(url.host, 'host');
   }
-  const path = keptOrEscaped(url.path, url.rawPath, 'path');
+  const path = encodeComponent(url.path, url.rawPath, 'path');
   if (path !== '' && !path.startsWith('/') && url.host !== '') out += '/';
   // A first segment with a colon would read as a scheme.
   if (before === '' && out === '' && /^[^/]*:/.test(path)) out += './';
@@ -68,7 +68,7 @@ function authorityAndPath(url: GoUrl, before: string): string {
 
 function parseWithoutFragment(text: string, minor: TalosMinor): GoUrl {
   if ([...text].some((character) => character < ' ' || character === '\u007f'))
-    throw bad(text, 'it holds a control character');
+    throw urlError(text, 'it holds a control character');
   if (text === '*') return { ...EMPTY_URL, path: '*' };
   const { scheme, rest: afterScheme } = splitScheme(text);
   const forceQuery = afterScheme.endsWith('?') && afterScheme.indexOf('?') === afterScheme.length - 1;
@@ -78,7 +78,7 @@ function parseWithoutFragment(text: string, minor: TalosMinor): GoUrl {
   const base = { ...EMPTY_URL, scheme, forceQuery, rawQuery };
   if (!rest.startsWith('/')) {
     if (scheme !== '') return { ...base, opaque: rest };
-    if (/^[^/]*:/.test(rest)) throw bad(text, 'its first path segment holds a colon');
+    if (/^[^/]*:/.test(rest)) throw urlError(text, 'its first path segment holds a colon');
   }
   return withAuthority(base, rest, minor);
 }
@@ -103,7 +103,7 @@ function withPath(base: GoUrl, raw: string): GoUrl {
 function splitScheme(text: string): { readonly scheme: string; readonly rest: string } {
   const match = /^([A-Za-z][A-Za-z0-9+.-]*):/.exec(text);
   if (match !== null) return { scheme: (match[1] ?? '').toLowerCase(), rest: text.slice(match[0].length) };
-  if (text.startsWith(':')) throw bad(text, 'its scheme is missing');
+  if (text.startsWith(':')) throw urlError(text, 'its scheme is missing');
   return { scheme: '', rest: text };
 }
 
@@ -114,7 +114,7 @@ function hasStrictColons(scheme: string, minor: TalosMinor): boolean {
 
 function parseHost(host: string, isStrict: boolean): string {
   const open = host.lastIndexOf('[');
-  if (open > 0) throw bad(host, "its host holds '[' in the middle");
+  if (open > 0) throw urlError(host, "its host holds '[' in the middle");
   if (open === 0) return parseBracketed(host);
   const colon = isStrict ? host.indexOf(':') : host.lastIndexOf(':');
   if (colon >= 0) checkPort(host, host.slice(colon));
@@ -124,37 +124,37 @@ function parseHost(host: string, isStrict: boolean): string {
 /** `[fe80::1%25eth0]:80`: only an IPv6 address is in brackets, and `%25` begins its zone (RFC 6874). */
 function parseBracketed(host: string): string {
   const close = host.lastIndexOf(']');
-  if (close < 0) throw bad(host, "']' is missing in its host");
+  if (close < 0) throw urlError(host, "']' is missing in its host");
   checkPort(host, host.slice(close + 1));
   const name = host.slice(1, close);
   const zone = name.indexOf('%25');
   const address =
     zone < 0 ? unescape(name, 'host') : unescape(name.slice(0, zone), 'host') + unescape(name.slice(zone), 'zone');
   if (canonicalAddress(address) === undefined || !address.includes(':'))
-    throw bad(host, 'its brackets hold no IPv6 address');
+    throw urlError(host, 'its brackets hold no IPv6 address');
   return `[${address}]${unescape(host.slice(close + 1), 'host')}`;
 }
 
 function checkPort(host: string, port: string): void {
-  if (port !== '' && !/^:[0-9]*$/.test(port)) throw bad(host, `its port ${JSON.stringify(port)} is not a number`);
+  if (port !== '' && !/^:[0-9]*$/.test(port)) throw urlError(host, `its port ${JSON.stringify(port)} is not a number`);
 }
 
 const USER_INFO = /^[A-Za-z0-9\-_.:~!$&'()*+,;=%@]*$/;
 
 /** Normalises the user info like Go's `Userinfo.String`. */
 function canonicalUser(text: string): string {
-  if (!USER_INFO.test(text)) throw bad(text, 'the part before its @ holds an invalid character');
+  if (!USER_INFO.test(text)) throw urlError(text, 'the part before its @ holds an invalid character');
   const colon = text.indexOf(':');
   const name = escape(unescape(colon < 0 ? text : text.slice(0, colon), 'user'), 'user');
   if (colon < 0) return name;
   return `${name}:${escape(unescape(text.slice(colon + 1), 'user'), 'user')}`;
 }
 
-type Part = 'path' | 'user' | 'host' | 'zone' | 'fragment';
+type UrlComponent = 'path' | 'user' | 'host' | 'zone' | 'fragment';
 
 const UNRESERVED = 'A-Za-z0-9\\-_.~';
 const HOST = `[${UNRESERVED}!$&'()*+,;=:\\[\\]<>"]`;
-const ALLOWED: Readonly<Record<Part, RegExp>> = {
+const ALLOWED: Readonly<Record<UrlComponent, RegExp>> = {
   path: new RegExp(`[${UNRESERVED}$&+,/:;=@]`),
   user: new RegExp(`[${UNRESERVED}$&+,;=]`),
   host: new RegExp(HOST),
@@ -164,7 +164,7 @@ const ALLOWED: Readonly<Record<Part, RegExp>> = {
 /** Characters that are allowed unescaped in a path that is kept as written (`validEncoded`). */
 const VALID_ENCODED = /^(?:[A-Za-z0-9\-_.~!$&'()*+,;=:@/%[\]])*$/;
 
-function escape(text: string, part: Part): string {
+function escape(text: string, part: UrlComponent): string {
   let out = '';
   for (const byte of Buffer.from(text)) {
     const character = String.fromCharCode(byte);
@@ -174,11 +174,11 @@ function escape(text: string, part: Part): string {
   return out;
 }
 
-function unescape(text: string, part: Part): string {
-  if (/%(?![0-9a-fA-F]{2})/.test(text)) throw bad(text, 'it holds an invalid URL escape');
+function unescape(text: string, part: UrlComponent): string {
+  if (/%(?![0-9a-fA-F]{2})/.test(text)) throw urlError(text, 'it holds an invalid URL escape');
   const isHost = part === 'host' || part === 'zone';
   if (isHost && [...text].some((one) => one < '\u0080' && one !== '%' && !ALLOWED[part].test(one)))
-    throw bad(text, 'its host holds an invalid character');
+    throw urlError(text, 'its host holds an invalid character');
   const bytes: number[] = [];
   const source = Buffer.from(text);
   for (let at = 0; at < source.length; at += 1) {
@@ -188,7 +188,7 @@ function unescape(text: string, part: Part): string {
       continue;
     }
     const code = Number.parseInt(source.toString('latin1', at + 1, at + 3), 16);
-    if (isHost && !mayBeEscaped(code, part)) throw bad(text, 'its host contains a forbidden escape');
+    if (isHost && !mayBeEscaped(code, part)) throw urlError(text, 'its host contains a forbidden escape');
     bytes.push(code);
     at += 2;
   }
@@ -196,17 +196,17 @@ function unescape(text: string, part: Part): string {
 }
 
 /** A host may escape only non-ASCII bytes and `%`. A zone may escape `%`, spaces, and ASCII characters that need no escaping. */
-function mayBeEscaped(code: number, part: Part): boolean {
+function mayBeEscaped(code: number, part: UrlComponent): boolean {
   if (code === 0x25) return true;
   if (part === 'host') return code >= 0x80;
   return code === 0x20 || (code < 0x80 && ALLOWED[part].test(String.fromCharCode(code)));
 }
 
-function keptOrEscaped(text: string, raw: string, part: 'path' | 'fragment'): string {
+function encodeComponent(text: string, raw: string, part: 'path' | 'fragment'): string {
   if (raw !== '' && VALID_ENCODED.test(raw) && unescape(raw, part) === text) return raw;
   return text === '*' && part === 'path' ? '*' : escape(text, part);
 }
 
-function bad(text: string, why: string): IchorError {
+function urlError(text: string, why: string): IchorError {
   return new IchorError('invalid-input', `${JSON.stringify(text)} is not a URL: ${why}`);
 }

@@ -31,7 +31,7 @@ export function readCustomType(type: CustomType, node: YamlNode): GoValue {
   if (target.kind !== 'scalar') return readUnderlying(type, target);
   if (type.shape.ownWrite) return readInteger(type.shape.go, target, type.minor);
   if (type.shape.values.length > 0) return readEnumeration(type, target);
-  return readOwnText(name, target, type.minor);
+  return readCustomScalar(name, target, type.minor);
 }
 
 /** Go structs that have no fields visible to the YAML decoder. */
@@ -97,18 +97,18 @@ function bareName(type: CustomType): string {
   return type.name.slice(type.name.indexOf('.') + 1);
 }
 
-function readOwnText(name: string, node: ScalarNode, minor: TalosMinor): GoValue {
+function readCustomScalar(name: string, node: ScalarNode, minor: TalosMinor): GoValue {
   switch (name) {
     case 'Addr':
-      return checked(node, node.text === '' ? '' : canonicalAddress(node.text), 'an IP address');
+      return requireParsed(node, node.text === '' ? '' : canonicalAddress(node.text), 'an IP address');
     case 'Prefix':
-      return checked(
+      return requireParsed(
         node,
         node.text === '' ? '' : canonicalPrefix(node.text),
         'an address with prefix length, such as 10.0.0.0/8',
       );
     case 'AddrPort':
-      return checked(node, node.text === '' ? '' : canonicalAddressPort(node.text), 'an address with port');
+      return requireParsed(node, node.text === '' ? '' : canonicalAddressPort(node.text), 'an address with port');
     case 'Expression':
       return node.text === '' ? null : node.text;
     case 'ByteSize':
@@ -120,7 +120,7 @@ function readOwnText(name: string, node: ScalarNode, minor: TalosMinor): GoValue
     case 'Base64Bytes':
       return canonicalBase64(node, readText(node, minor));
     case 'DiskSize':
-      return checked(node, parseByteSize(readText(node, minor)), 'a size');
+      return requireParsed(node, parseByteSize(readText(node, minor)), 'a size');
     case 'Endpoint':
       return parseGoUrl(readText(node, minor), minor);
     case 'URL':
@@ -134,7 +134,7 @@ function readOwnText(name: string, node: ScalarNode, minor: TalosMinor): GoValue
   }
 }
 
-function checked<Value extends GoValue>(node: YamlNode, value: Value | undefined, wanted: string): Value {
+function requireParsed<Value extends GoValue>(node: YamlNode, value: Value | undefined, wanted: string): Value {
   if (value === undefined) throw mismatch(node, wanted);
   return value;
 }
@@ -227,7 +227,9 @@ function readArgument(node: YamlNode, { minor, shape }: CustomType): GoValue {
     .filter((item) => !(item.kind === 'scalar' && item.resolved.kind === 'null'));
   return {
     kind: 'list',
-    items: items.map((item) => (item.kind === 'scalar' ? readText(item, minor) : checked(item, undefined, 'a string'))),
+    items: items.map((item) =>
+      item.kind === 'scalar' ? readText(item, minor) : requireParsed(item, undefined, 'a string'),
+    ),
   };
 }
 

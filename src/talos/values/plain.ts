@@ -4,12 +4,12 @@ import { IchorError } from '../../base/errors.ts';
 import type { PlainObject, PlainValue } from '../documents-text.ts';
 import { resolvePlain } from '../yaml/scalar.ts';
 import type { Emittable, EmittableBlock } from '../yaml/emit.ts';
-import { emittable } from './document.ts';
+import { toEmittable } from './document.ts';
 import type { ConfigDocument } from './document.ts';
 import type { WriteContext } from './write.ts';
 
 export function plainObjectOf(document: ConfigDocument, context: WriteContext): PlainObject {
-  const root = emittable(document, context);
+  const root = toEmittable(document, context);
   const plain = plainOf(root);
   if (!isRecord(plain)) throw new IchorError('internal', `the document ${document.documentKind} is not a map`);
   return plain;

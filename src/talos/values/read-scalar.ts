@@ -47,8 +47,8 @@ export function readScalar(name: ScalarName, node: ScalarNode, minor: TalosMinor
 
 export function readInteger(name: string, node: ScalarNode, minor: TalosMinor): bigint {
   const value = wholeNumber(name, node, minor);
-  const { least, most } = boundsOf(name);
-  if (value === undefined || value < least || value > most) throw mismatch(node, `a number of type ${name}`);
+  const { min, max } = integerBounds(name);
+  if (value === undefined || value < min || value > max) throw mismatch(node, `a number of type ${name}`);
   return value;
 }
 
@@ -93,11 +93,11 @@ function truncateFloat(value: number, isUnsigned: boolean): bigint | undefined {
   return isUnsigned ? BigInt.asUintN(64, whole) : whole;
 }
 
-function boundsOf(name: string): { readonly least: bigint; readonly most: bigint } {
+function integerBounds(name: string): { readonly min: bigint; readonly max: bigint } {
   const bits = BigInt(/[0-9]+$/.exec(name)?.[0] ?? '64');
   return name.startsWith('u')
-    ? { least: 0n, most: 2n ** bits - 1n }
-    : { least: -(2n ** (bits - 1n)), most: 2n ** (bits - 1n) - 1n };
+    ? { min: 0n, max: 2n ** bits - 1n }
+    : { min: -(2n ** (bits - 1n)), max: 2n ** (bits - 1n) - 1n };
 }
 
 function describe(node: ScalarNode): string {

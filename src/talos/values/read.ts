@@ -37,7 +37,7 @@ function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue
     case 'scalar': {
       if (type.name === 'bytes') return readBytes(node, context);
       const target = resolveAlias(node);
-      if (target.kind !== 'scalar') throw mismatch(node, wantedWord(type.name));
+      if (target.kind !== 'scalar') throw mismatch(node, expectedTypeText(type.name));
       return readScalar(type.name, target, context.minor);
     }
     case 'named':
@@ -57,7 +57,7 @@ export function readStruct(shape: TypeShape, node: YamlNode, context: ReadContex
     const word = keyAsFieldName(key);
     const field = known.get(word);
     if (field === undefined) {
-      if (!context.keepsUnknown) throw unknownKey(key, word);
+      if (!context.keepsUnknown) throw unknownKeyError(key, word);
       unknown.set(word, readAny(value, context.minor));
       continue;
     }
@@ -111,7 +111,8 @@ function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoVal
   if (target.kind !== 'seq') throw mismatch(node, 'a list');
   const items: GoValue[] = [];
   for (const item of target.items) {
-    if (element.kind === 'pointer' && isNull(item) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(item);
+    if (element.kind === 'pointer' && isNull(item) && isAtLeastMinor(context.minor, '1.14'))
+      throw nullElementError(item);
     if (isDroppedMergeValue(item, context.minor) && !takesText(element, context)) continue;
     // Null elements are dropped, except in lists of pointers or lists, where they become nil.
     const read = readValue(element, item, context);
@@ -128,7 +129,8 @@ function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValu
     if (isNull(key) || (isDroppedMergeValue(value, context.minor) && !takesText(element, context))) continue;
     const keyTarget = resolveAlias(key);
     if (keyTarget.kind !== 'scalar') throw mismatch(key, 'a string key');
-    if (element.kind === 'pointer' && isNull(value) && isAtLeastMinor(context.minor, '1.14')) throw nullElement(value);
+    if (element.kind === 'pointer' && isNull(value) && isAtLeastMinor(context.minor, '1.14'))
+      throw nullElementError(value);
     const word = readScalar('string', keyTarget, context.minor);
     if (typeof word === 'string')
       entries.set(word, readValue(element, value, context) ?? zeroElement(element, context));
@@ -210,15 +212,15 @@ function trimmedManifests(list: GoValue): GoValue {
   return { kind: 'list', items };
 }
 
-function nullElement(node: YamlNode): IchorError {
+function nullElementError(node: YamlNode): IchorError {
   return new IchorError('invalid-input', `line ${node.at.line}: a null element is not allowed here`);
 }
 
-function unknownKey(key: YamlNode, word: string): IchorError {
+function unknownKeyError(key: YamlNode, word: string): IchorError {
   return new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(word)} is unknown here`);
 }
 
-function wantedWord(name: string): string {
+function expectedTypeText(name: string): string {
   if (name === 'string') return 'a string';
   return name === 'bool' ? 'true or false' : `a value of type ${name}`;
 }

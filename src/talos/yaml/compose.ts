@@ -60,16 +60,16 @@ class Composer {
     const begins = this.#peek().kind === 'directive' || this.#is('document-start');
     if (isFirst && !begins) {
       this.#directives();
-      return this.#ended(this.#node(true, false));
+      return this.#finishDocument(this.#node(true, false));
     }
     this.#directives();
     if (!this.#is('document-start')) this.#fail('a document must begin with ---');
     const { at } = this.#take();
     const isEmpty = this.#peek().kind === 'directive' || this.#is('document-start', 'document-end', 'end');
-    return this.#ended(isEmpty ? nullNode(at) : this.#node(true, false));
+    return this.#finishDocument(isEmpty ? nullNode(at) : this.#node(true, false));
   }
 
-  #ended(root: YamlNode): YamlNode {
+  #finishDocument(root: YamlNode): YamlNode {
     if (this.#is('document-end')) this.#at += 1;
     return root;
   }
@@ -294,16 +294,16 @@ function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, min
   }
   // As in go-yaml, a value that does not match its tag causes an error only when it is read.
   if (tag === `${CORE}binary`) {
-    const bytes = decoded(text);
+    const bytes = decodeBase64(text);
     if (bytes !== undefined) return { kind: 'scalar', at, text: bytes, resolved: { kind: 'str' } };
-    return unfitNode(text, at, 'the !!binary value is not base64');
+    return invalidScalarNode(text, at, 'the !!binary value is not base64');
   }
-  const resolved = tagged(text, tag);
+  const resolved = resolveTagged(text, tag);
   if (resolved !== undefined) return { kind: 'scalar', at, text, resolved };
-  return unfitNode(text, at, `the tag ${tag} does not fit ${JSON.stringify(text)}`);
+  return invalidScalarNode(text, at, `the tag ${tag} does not fit ${JSON.stringify(text)}`);
 }
 
-function unfitNode(text: string, at: NodePosition, why: string): ScalarNode {
+function invalidScalarNode(text: string, at: NodePosition, why: string): ScalarNode {
   return {
     kind: 'scalar',
     at,
@@ -320,12 +320,14 @@ function resolvedPlain(text: string, minor: TalosMinor): Resolved {
 }
 
 /** The core tags whose values are checked. A scalar with any other tag is a string. */
-const CHECKED: ReadonlySet<string> = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map((word) => CORE + word));
+const CHECKED_TAGS: ReadonlySet<string> = new Set(
+  ['bool', 'int', 'float', 'null', 'timestamp'].map((word) => CORE + word),
+);
 
 /** Resolves a scalar with an explicit tag. Undefined when the text does not fit the tag. */
-function tagged(text: string, tag: string): Resolved | undefined {
+function resolveTagged(text: string, tag: string): Resolved | undefined {
   if (tag === `${CORE}merge` && text === '<<') return { kind: 'merge' };
-  if (!CHECKED.has(tag)) return { kind: 'str' };
+  if (!CHECKED_TAGS.has(tag)) return { kind: 'str' };
   const resolved = resolvePlain(text);
   if (tag === CORE + resolved.kind) return resolved;
   if (tag === `${CORE}float` && resolved.kind === 'int') return { kind: 'float', value: Number(resolved.value) };
@@ -333,7 +335,7 @@ function tagged(text: string, tag: string): Resolved | undefined {
 }
 
 /** Go's standard base64 skips line breaks and insists on padding. */
-function decoded(text: string): string | undefined {
+function decodeBase64(text: string): string | undefined {
   const packed = text.replaceAll(/[\r\n]/g, '');
   if (packed.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(packed)) return undefined;
   return Buffer.from(packed, 'base64').toString();

@@ -14,23 +14,23 @@ export type Emittable =
 
 export type EmittableBlock = EmittableMap | EmittableSequence;
 
-export interface EmittableMap extends Repeated {
+export interface EmittableMap extends OutputCache {
   readonly kind: 'map';
   readonly entries: readonly (readonly [Emittable, Emittable])[];
 }
 
-export interface EmittableSequence extends Repeated {
+export interface EmittableSequence extends OutputCache {
   readonly kind: 'seq';
   readonly items: readonly Emittable[];
 }
 
-interface Repeated {
+interface OutputCache {
   /** Caches the output of a shared value, keyed by indent. Filled in while writing. */
   readonly texts?: Map<number, string>;
 }
 
 const INDENT = 4;
-const LONGEST_SIMPLE_KEY = 128;
+const MAX_SIMPLE_KEY_LENGTH = 128;
 
 /** One document, ended by a line break. */
 export function emit(root: Emittable, dialect: YamlDialect): string {
@@ -72,26 +72,26 @@ function writeEntries(emitter: Emitter, entries: EmittableMap['entries'], indent
     isFirst = false;
     if (isSimpleKey(key)) {
       emitter.parts.push(`${scalar(key, true, indent, emitter.dialect)}:`);
-      writeValue(emitter, value, indent, `\n${' '.repeat(nextStop(indent))}`);
+      writeValue(emitter, value, indent, `\n${' '.repeat(nextIndent(indent))}`);
     } else {
       writeComplexKey(emitter, key, indent);
-      writeValue(emitter, value, indent, ' '.repeat(nextStop(indent) - indent - ':'.length));
+      writeValue(emitter, value, indent, ' '.repeat(nextIndent(indent) - indent - ':'.length));
     }
   }
 }
 
 function writeComplexKey(emitter: Emitter, key: Emittable, indent: number): void {
-  emitter.parts.push(`? ${scalar(key, false, nextStop(indent), emitter.dialect)}\n${' '.repeat(indent)}:`);
+  emitter.parts.push(`? ${scalar(key, false, nextIndent(indent), emitter.dialect)}\n${' '.repeat(indent)}:`);
 }
 
 /** A nested block starts on the next line or, after a complex key, at its indent on the same line. */
 function writeValue(emitter: Emitter, value: Emittable, indent: number, lead: string): void {
-  const inner = nextStop(indent);
+  const inner = nextIndent(indent);
   if (isNested(value)) {
     emitter.parts.push(lead);
     writeNested(emitter, value, inner);
   } else {
-    emitter.parts.push(spaced(inline(emitter, value, inner)));
+    emitter.parts.push(withLeadingSpace(inline(emitter, value, inner)));
   }
 }
 
@@ -105,7 +105,7 @@ function writeItems(emitter: Emitter, items: readonly Emittable[], indent: numbe
       emitter.parts.push(' ');
       writeNested(emitter, item, indent + 2);
     } else {
-      emitter.parts.push(spaced(inline(emitter, item, indent + 2)));
+      emitter.parts.push(withLeadingSpace(inline(emitter, item, indent + 2)));
     }
   }
 }
@@ -119,12 +119,12 @@ function inline(emitter: Emitter, value: Emittable, indent: number): string {
   return value.kind === 'seq' ? '[]' : scalar(value, false, indent, emitter.dialect);
 }
 
-function spaced(text: string): string {
+function withLeadingSpace(text: string): string {
   return text === '' ? '' : ` ${text}`;
 }
 
 /** A nested block starts at the next multiple of four columns, whatever its parent's column. */
-function nextStop(indent: number): number {
+function nextIndent(indent: number): number {
   return INDENT * Math.floor((indent + INDENT) / INDENT);
 }
 
@@ -132,7 +132,7 @@ function isSimpleKey(key: Emittable): boolean {
   if (key.kind === 'seq' || key.kind === 'map') return false;
   return (
     !/[\r\n\u0085\u2028\u2029]/.test(key.text) &&
-    (key.text.length < 40 || Buffer.byteLength(key.text) <= LONGEST_SIMPLE_KEY)
+    (key.text.length < 40 || Buffer.byteLength(key.text) <= MAX_SIMPLE_KEY_LENGTH)
   );
 }
 
@@ -144,16 +144,16 @@ function scalar(value: Emittable, isKey: boolean, indent: number, dialect: YamlD
     case 'plain':
       return text;
     case 'single':
-      return single(text, indent);
+      return singleQuotedScalar(text, indent);
     case 'double':
-      return double(text);
+      return doubleQuotedScalar(text);
     case 'literal':
       return literal(text, indent, dialect);
   }
 }
 
 /** Writes a single-quoted scalar. Strings with line feeds never use this style. */
-function single(text: string, indent: number): string {
+function singleQuotedScalar(text: string, indent: number): string {
   let out = "'";
   let isAfterBreak = false;
   for (const character of text) {
@@ -169,7 +169,7 @@ function single(text: string, indent: number): string {
   return `${out}'`;
 }
 
-function double(text: string): string {
+function doubleQuotedScalar(text: string): string {
   let out = '"';
   for (const character of text) out += escapeOf(character) ?? character;
   return `${out}"`;

@@ -10,16 +10,16 @@ import type { TokenSource } from './scanner.ts';
 
 /** Every document of the text, empty ones as a null scalar. A text without any document gives an empty list. */
 export function parseDocuments(text: string, minor: TalosMinor): readonly YamlNode[] {
-  return explained(text, () => composeDocuments(tokensOf(text, minor), minor));
+  return withExplainedErrors(text, () => composeDocuments(tokensOf(text, minor), minor));
 }
 
 /** The first document alone, as Go's `yaml.Unmarshal` reads it: the rest of the text is not checked. */
 export function parseFirstDocument(text: string, minor: TalosMinor): YamlNode | undefined {
-  return explained(text, () => composeFirst(tokensOf(text, minor), minor));
+  return withExplainedErrors(text, () => composeFirst(tokensOf(text, minor), minor));
 }
 
 /** Replaces a scanner error with an explanation of the user's likely mistake, if one is known. */
-function explained<Result>(text: string, read: () => Result): Result {
+function withExplainedErrors<Result>(text: string, read: () => Result): Result {
   try {
     return read();
   } catch (reason) {
@@ -32,14 +32,14 @@ function explained<Result>(text: string, read: () => Result): Result {
 function tokensOf(text: string, minor: TalosMinor): TokenSource {
   const source = text.startsWith('\uFEFF') ? text.slice(1) : text;
   const rules = scanRulesOf(minor);
-  refuseControls(source, rules.takesControls);
+  rejectControlCharacters(source, rules.allowsControlCharacters);
   return createScanner(source, rules);
 }
 
 const CONTROL = /[^\t\n\r\x20-\x7E\u0085\u00A0-\uFFFD]/;
 const CONTROL_BELOW_DELETE = /[^\t\n\r\x20-\uFFFD]/;
 
-function refuseControls(text: string, takesControls: boolean): void {
+function rejectControlCharacters(text: string, takesControls: boolean): void {
   const found = (takesControls ? CONTROL_BELOW_DELETE : CONTROL).exec(text);
   if (found === null) return;
   throw malformed('it holds a control character', text.slice(0, found.index).split('\n').length);

@@ -7,11 +7,11 @@ export type ScalarStyle = 'plain' | 'single' | 'double' | 'literal';
 const SIMPLE_WORD = /^[A-Za-z/][A-Za-z0-9/._-]*$/;
 /** Words that YAML 1.1 or 1.2 may read as booleans or null, matched case-insensitively. */
 const SPECIAL_WORD = /^(?:y|n|yes|no|on|off|true|false|null)$/i;
-const LONGEST_SPECIAL = 'false'.length;
+const MAX_SPECIAL_WORD_LENGTH = 'false'.length;
 
 export function styleOf(text: string, isKey: boolean, dialect: YamlDialect, isTagged = false): ScalarStyle {
   // Fast path for simple words, which most config strings are.
-  if (SIMPLE_WORD.test(text) && (text.length > LONGEST_SPECIAL || !SPECIAL_WORD.test(text))) return 'plain';
+  if (SIMPLE_WORD.test(text) && (text.length > MAX_SPECIAL_WORD_LENGTH || !SPECIAL_WORD.test(text))) return 'plain';
   const allowed = analyze(text);
   const wanted = wantedStyle(text, dialect, isTagged);
   if (isKey && allowed.isMultiline) return 'double';
@@ -45,7 +45,7 @@ function hasVisibleText(text: string): boolean {
 }
 
 /** The styles that a text can be written in at all. */
-export interface Allowed {
+export interface AllowedStyles {
   readonly isMultiline: boolean;
   readonly plain: boolean;
   readonly single: boolean;
@@ -53,7 +53,7 @@ export interface Allowed {
 }
 
 /** Determines the styles that can represent the text in block context, like go-yaml's `analyzeScalar`. */
-export function analyze(text: string): Allowed {
+export function analyze(text: string): AllowedStyles {
   if (text === '') return { isMultiline: false, plain: true, single: true, block: false };
   const first = text.charAt(0);
   const last = text.charAt(text.length - 1);

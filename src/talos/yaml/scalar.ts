@@ -31,18 +31,18 @@ const DOTTED_FLOAT = /^\.[0-9]+(?:[eE][-+]?[0-9]+)?$/;
 export function resolvePlain(text: string): Resolved {
   const word = WORDS.get(text);
   if (word !== undefined) return word;
-  if (DOTTED_FLOAT.test(text)) return floatOr(text);
+  if (DOTTED_FLOAT.test(text)) return floatOrString(text);
   if (!/^[-+0-9]/.test(text)) return { kind: 'str' };
   const moment = timestamp(text);
   if (moment !== undefined) return { kind: 'timestamp', text: moment };
   const digits = text.replaceAll('_', '');
   const whole = integer(digits);
   if (whole !== undefined) return { kind: 'int', value: whole };
-  return FLOAT.test(digits) ? floatOr(digits) : { kind: 'str' };
+  return FLOAT.test(digits) ? floatOrString(digits) : { kind: 'str' };
 }
 
 /** A number that is too large for Go's `float64` stays text. */
-function floatOr(digits: string): Resolved {
+function floatOrString(digits: string): Resolved {
   const value = Number(digits);
   return Number.isFinite(value) ? { kind: 'float', value } : { kind: 'str' };
 }
@@ -66,13 +66,15 @@ function integer(text: string): bigint | undefined {
   const match = /^([-+]?)(?:0[xX]([0-9a-fA-F]+)|0[bB]([01]+)|0[oO]?([0-7]+)|(0|[1-9][0-9]*))$/.exec(text);
   if (match === null) return undefined;
   const [, sign, hex, binary, octal, decimal] = match;
-  const magnitude = BigInt(prefixed(hex, '0x') ?? prefixed(binary, '0b') ?? prefixed(octal, '0o') ?? decimal ?? '0');
+  const magnitude = BigInt(
+    withPrefix(hex, '0x') ?? withPrefix(binary, '0b') ?? withPrefix(octal, '0o') ?? decimal ?? '0',
+  );
   const value = sign === '-' ? -magnitude : magnitude;
   const limit = sign === '' ? 2n ** 64n : 2n ** 63n;
   return value >= -(2n ** 63n) && value < limit ? value : undefined;
 }
 
-function prefixed(digits: string | undefined, prefix: string): string | undefined {
+function withPrefix(digits: string | undefined, prefix: string): string | undefined {
   return digits === undefined ? undefined : prefix + digits;
 }
 

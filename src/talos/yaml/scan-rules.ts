@@ -11,16 +11,16 @@ export interface ScanRules {
   /** True if the character ends a plain scalar inside `[]` or `{}`. White space and `: ` are handled separately. */
   endsPlainInFlow(cursor: Cursor): boolean;
   /** True if `?` starts a key in flow context even without following white space. */
-  readonly hasTightKeys: boolean;
+  readonly allowsKeyMarkWithoutSpace: boolean;
   /** True if `[:a]` is a list with the string `:a`. Before yaml v4 rc.4, the colon is always a separate token. */
   readonly hasColonWords: boolean;
   /** The greatest length of a key before its colon. */
-  readonly longestKey: number;
+  readonly maxKeyLength: number;
   isAnchorCharacter(code: number): boolean;
   /** Tags may not contain `,` or brackets, and the error names the character. */
   readonly hasStrictTags: boolean;
   /** DEL and the control characters above it are allowed in a text. */
-  readonly takesControls: boolean;
+  readonly allowsControlCharacters: boolean;
 }
 
 export function scanRulesOf(minor: TalosMinor): ScanRules {
@@ -28,12 +28,12 @@ export function scanRulesOf(minor: TalosMinor): ScanRules {
   const isRc4 = isAtLeastMinor(minor, '1.13');
   return {
     endsPlainInFlow: isV3 ? endsInV3 : isAtLeastMinor(minor, '1.14') ? endsInRc6 : endsInRc3,
-    hasTightKeys: isV3,
+    allowsKeyMarkWithoutSpace: isV3,
     hasColonWords: isRc4,
-    longestKey: isRc4 ? Number.POSITIVE_INFINITY : 1024,
+    maxKeyLength: isRc4 ? Number.POSITIVE_INFINITY : 1024,
     isAnchorCharacter: isV3 ? isWordCharacter : isAnchorCharacter,
     hasStrictTags: isRc4,
-    takesControls: isRc4,
+    allowsControlCharacters: isRc4,
   };
 }
 

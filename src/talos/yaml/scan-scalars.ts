@@ -8,7 +8,7 @@ import type { ScanRules } from './scan-rules.ts';
 export interface ScannedScalar {
   readonly text: string;
   /** The scalar went over a line break, after which a key may begin. */
-  readonly isOverBreak: boolean;
+  readonly crossedLineBreak: boolean;
 }
 
 export interface PlainScalarContext {
@@ -33,7 +33,7 @@ export function scanPlain(cursor: Cursor, place: PlainScalarContext): ScannedSca
     }
     if (!place.isInFlow && cursor.column < place.indent) break;
   }
-  return { text, isOverBreak: gap.hasBreak };
+  return { text, crossedLineBreak: gap.hasBreak };
 }
 
 /** Scans up to the next white space or the end of the plain scalar. */
@@ -136,7 +136,7 @@ function doublePiece(cursor: Cursor, gap: Gap): string {
       gap.joinLines();
       break;
     } else {
-      text += escaped(cursor);
+      text += scanEscape(cursor);
     }
   }
   return text;
@@ -164,7 +164,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 const HEX_DIGITS: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
-function escaped(cursor: Cursor): string {
+function scanEscape(cursor: Cursor): string {
   const letter = cursor.character(1);
   // Unlike JSON, go-yaml does not accept the escape `\/`.
   const plain = Object.hasOwn(ESCAPES, letter) ? ESCAPES[letter] : undefined;
@@ -238,9 +238,9 @@ class BlockBreaks {
     let breaks = '';
     let deepest = 0;
     for (;;) {
-      while (this.#isShort() && cursor.code() === SPACE) cursor.skip();
+      while (this.#isInIndentation() && cursor.code() === SPACE) cursor.skip();
       deepest = Math.max(deepest, cursor.column);
-      if (this.#isShort() && cursor.code() === TAB) cursor.fail('a block is indented with a tab');
+      if (this.#isInIndentation() && cursor.code() === TAB) cursor.fail('a block is indented with a tab');
       if (!isBreak(cursor.code())) break;
       breaks += cursor.takeBreak();
     }
@@ -248,7 +248,7 @@ class BlockBreaks {
     return breaks;
   }
 
-  #isShort(): boolean {
+  #isInIndentation(): boolean {
     return this.indent === 0 || this.#cursor.column < this.indent;
   }
 }

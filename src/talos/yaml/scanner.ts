@@ -73,12 +73,12 @@ class Scanner implements TokenSource {
   }
 
   token(index: number): Token | undefined {
-    while (!this.#isDone && (this.#tokens.length <= index || this.#mayGrowBefore(index))) this.#next();
+    while (!this.#isDone && (this.#tokens.length <= index || this.#mayInsertBefore(index))) this.#next();
     return this.#tokens[index];
   }
 
   /** A token that looked like a value may turn out to be a key, and then tokens are put in front of it. */
-  #mayGrowBefore(index: number): boolean {
+  #mayInsertBefore(index: number): boolean {
     return this.#keys.some((key) => key !== undefined && key.index <= index);
   }
 
@@ -98,7 +98,7 @@ class Scanner implements TokenSource {
     const place = { indent: this.#indent + 1, isInFlow: this.#isInFlow(), rules: this.#rules };
     const scalar = scanPlain(cursor, place);
     this.#tokens.push({ kind: 'scalar', at, text: scalar.text, isPlain: true });
-    if (scalar.isOverBreak) this.#isKeyAllowed = true;
+    if (scalar.crossedLineBreak) this.#isKeyAllowed = true;
   }
 
   #skipToToken(): void {
@@ -117,7 +117,7 @@ class Scanner implements TokenSource {
     const after = this.#cursor.code(1);
     if (/^[[\]{},*&!'"]$/.test(character)) return true;
     if (character === '-') return isBlankOrEnd(after);
-    if (character === '?') return isBlankOrEnd(after) || (this.#isInFlow() && this.#rules.hasTightKeys);
+    if (character === '?') return isBlankOrEnd(after) || (this.#isInFlow() && this.#rules.allowsKeyMarkWithoutSpace);
     if (character === ':') return isBlankOrEnd(after) || (this.#isInFlow() && !this.#isColonWord());
     return (character === '|' || character === '>') && !this.#isInFlow();
   }
@@ -236,7 +236,7 @@ class Scanner implements TokenSource {
   #keyOnThisLine(): PossibleKey | undefined {
     const key = this.#keys.at(-1);
     if (key === undefined) return undefined;
-    if (key.at.line === this.#cursor.line && key.offset + this.#rules.longestKey >= this.#cursor.index) return key;
+    if (key.at.line === this.#cursor.line && key.offset + this.#rules.maxKeyLength >= this.#cursor.index) return key;
     if (key.isRequired) this.#cursor.fail("a ':' is missing after a key");
     return undefined;
   }

@@ -3,9 +3,9 @@ import { notReinstalled } from '../../../addons/reinstalled.ts';
 import { merge } from '../../../base/merge.ts';
 import { isRecord, type Fields } from '../../../base/record.ts';
 import type { Installation } from '../../../kubernetes/installations.ts';
-import { asConfigured, configOf } from '../../../render/configured.ts';
+import { withEffectiveNetwork, configOf } from '../../../render/configured.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
-import type { ReferringDraft } from '../../../spec/import/secret-variables.ts';
+import type { DraftWithReferences } from '../../../spec/import/secret-variables.ts';
 import { controlPlanes, type Cluster } from '../../../spec/model.ts';
 import { ImportedSecret } from './reading.ts';
 
@@ -19,10 +19,10 @@ export interface RunningAddons {
 
 /** `file` is the encrypted file that stores the secrets. If it is undefined, the secrets come from the environment. */
 export function withAddons(
-  { draft, variables }: ReferringDraft,
+  { draft, variables }: DraftWithReferences,
   addons: RunningAddons | undefined,
   file: string | undefined,
-): ReferringDraft {
+): DraftWithReferences {
   const all = [...variables];
   const refer = (secret: ImportedSecret): Fields => {
     const taken = new Set(all.map(({ name }) => name));
@@ -48,7 +48,7 @@ export function withAddons(
 export function addonNotes(addons: RunningAddons | undefined, cluster: Cluster | undefined): readonly ImportNote[] {
   if (addons === undefined || cluster === undefined) return addons?.notes ?? [];
   const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
-  const lost = notReinstalled(asConfigured(cluster), manifests, addons.installations);
+  const lost = notReinstalled(withEffectiveNetwork(cluster), manifests, addons.installations);
   if (lost.length === 0) return addons.notes;
   const reason = 'these keep running, but a rebuild from this file would not bring them back';
   return [...addons.notes, { kind: 'lost', place: 'Kubernetes', what: lost.join(', '), reason }];

@@ -11,7 +11,7 @@ import { imageVersion, readData, secretData, type AddonReading } from './reading
 import { mirrorKeys, noteRenamedRelease, readRunningChart } from './running-chart.ts';
 
 const SECRET_TYPE = 'argocd.argoproj.io/secret-type';
-const CARRIED = new Set(['repoURL', 'path', 'targetRevision', 'directory.recurse']);
+const IMPORTABLE_FIELDS = new Set(['repoURL', 'path', 'targetRevision', 'directory.recurse']);
 const LOGIN_KEYS = new Set(['type', 'name', 'project', 'url', 'username', 'password', 'sshPrivateKey']);
 
 export async function readArgoCd(reading: AddonReading, controller: LiveObject): Promise<Fields> {
@@ -29,7 +29,7 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
   ]);
   const local = clusters.find((secret) => secretData(secret)['server'] === 'https://kubernetes.default.svc');
   const root = rootApplication(reading);
-  const login = root && loginFor(textAt(sourceOf(root), 'repoURL') ?? '', repositories, templates);
+  const login = root && loginFor(textAt(applicationSource(root), 'repoURL') ?? '', repositories, templates);
   const others = [...repositories, ...templates, ...clusters].filter(
     (secret) => secret !== local && (secret !== login || templates.includes(secret)),
   );
@@ -104,7 +104,7 @@ function isLocal(application: LiveObject): boolean {
   return server === 'https://kubernetes.default.svc' || name === 'in-cluster';
 }
 
-function sourceOf(application: LiveObject): Fields {
+function applicationSource(application: LiveObject): Fields {
   return mapAt(listAt(application, 'spec', 'sources')[0] ?? valueAt(application, 'spec', 'source'));
 }
 
@@ -139,14 +139,14 @@ interface Sync {
 
 async function readSync(reading: AddonReading, { root, login, controller }: Sync): Promise<Fields> {
   const { note } = reading;
-  const source = sourceOf(root);
+  const source = applicationSource(root);
   const repo = textAt(source, 'repoURL') ?? '';
   const data = secretData(login ?? {});
   const unread = Object.keys(data).filter((key) => !LOGIN_KEYS.has(key));
   if (login !== undefined && unread.length > 0)
     note('lost', `${unread.join(', ')} of ${objectName(login)}`, '`credentials` takes only a password or an SSH key');
   const lost = new Set(
-    leavesOf(source).flatMap(([name]) => (CARRIED.has(name) ? [] : name.split('.').slice(0, 2).join('.'))),
+    leavesOf(source).flatMap(([name]) => (IMPORTABLE_FIELDS.has(name) ? [] : name.split('.').slice(0, 2).join('.'))),
   );
   if (lost.size > 0)
     note(

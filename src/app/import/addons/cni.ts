@@ -30,7 +30,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     publicValues(reading, chart?.values ?? {}, chart?.secrets) ?? {},
   );
   // Keep these values if Ichor owns the release, or the next `apply` would remove them.
-  const blocking = chart?.isIchors === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
+  const blocking = chart?.isInstalledByIchor === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
   const [values] = withoutValues(read, (name) => blocking.includes(name));
   if (blocking.length > 0)
     note(

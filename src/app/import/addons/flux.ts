@@ -1,6 +1,6 @@
 /** Reads a running Flux as the value of `gitops.flux`. */
 import type { Fields } from '../../../base/record.ts';
-import { objectName, referredTo } from '../../../kubernetes/installations.ts';
+import { objectName, resolveFluxReference } from '../../../kubernetes/installations.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import { mapAt, textAt } from '../../../talos/effective/accessors.ts';
 import { repositoryKeys } from './git-login.ts';
@@ -8,7 +8,7 @@ import { importedSecret, readData, type AddonReading } from './reading.ts';
 
 const NAME = 'flux-system';
 /** Kustomization and GitRepository fields that are safe to import: the cluster file supports them, or they do not affect syncing. */
-const CARRIED = new Set([
+const IMPORTABLE_FIELDS = new Set([
   'path',
   'sourceRef',
   'decryption',
@@ -48,7 +48,7 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
 
 async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields> {
   const { note, list } = reading;
-  const source = referredTo(
+  const source = resolveFluxReference(
     mapAt(root, 'spec', 'sourceRef'),
     root,
     await list('source.toolkit.fluxcd.io', 'gitrepositories'),
@@ -74,7 +74,7 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
   noteOtherSecret(reading, secret, NAME);
   for (const object of [source, root]) {
     const lost = Object.entries(mapAt(object, 'spec')).flatMap(([key, value]) =>
-      CARRIED.has(key) || value === false ? [] : key,
+      IMPORTABLE_FIELDS.has(key) || value === false ? [] : key,
     );
     if (lost.length > 0)
       note(

@@ -12,7 +12,7 @@ import { readCni } from './cni.ts';
 import { readFlux } from './flux.ts';
 import type { AddonReading } from './reading.ts';
 
-interface Found extends RunningProduct {
+interface ProductWithWorkload extends RunningProduct {
   readonly workload: LiveObject;
 }
 
@@ -25,7 +25,7 @@ export async function readAddons(
   const installations = await listInstallations(list);
   const workloads = await listWorkloads(server, { signal });
   const { networkAgents, gitOpsTools } = runningProducts(workloads);
-  const withWorkload = (running: RunningProduct): readonly Found[] =>
+  const withWorkload = (running: RunningProduct): readonly ProductWithWorkload[] =>
     workloads.filter((one) => objectName(one) === running.object).map((workload) => ({ ...running, workload }));
   const notes: ImportNote[] = [];
   const readingOf = (place: string): AddonReading => ({
@@ -47,7 +47,7 @@ export async function readAddons(
   };
 }
 
-function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | undefined {
+function chooseAgent(reading: AddonReading, agents: readonly ProductWithWorkload[]): ProductWithWorkload | undefined {
   const { kind } = reading.kubernetes.cni;
   if (kind === 'custom') return undefined;
   const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
@@ -67,7 +67,7 @@ function chooseAgent(reading: AddonReading, agents: readonly Found[]): Found | u
 }
 
 /** If one GitOps tool installed the other, chooses the installing tool. */
-function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | undefined {
+function chooseTool(reading: AddonReading, tools: readonly ProductWithWorkload[]): ProductWithWorkload | undefined {
   const tool =
     tools.find(({ product, workload }) => ownerOf(workload).kind !== (product === 'flux' ? 'argocd' : 'flux')) ??
     tools[0];
@@ -77,7 +77,10 @@ function chooseTool(reading: AddonReading, tools: readonly Found[]): Found | und
   return tool && unlessInstalledByTalos(reading, tool);
 }
 
-function unlessInstalledByTalos({ kubernetes, note }: AddonReading, found: Found): Found | undefined {
+function unlessInstalledByTalos(
+  { kubernetes, note }: AddonReading,
+  found: ProductWithWorkload,
+): ProductWithWorkload | undefined {
   if (!manifestsInstall(kubernetes.manifests, found.product)) return found;
   note(
     'check',

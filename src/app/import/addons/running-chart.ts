@@ -1,11 +1,11 @@
 /** Finds the chart behind a workload, from its Helm release or Argo CD Application. */
 import { argoCharts } from '../../../addons/git/argo-charts.ts';
-import { chartAt, valuesIn } from '../../../addons/git/held-chart.ts';
+import { chartReference, valuesIn } from '../../../addons/git/held-chart.ts';
 import { isIchorsRevision } from '../../../addons/helm/records.ts';
 import { merge } from '../../../base/merge.ts';
 import type { Fields } from '../../../base/record.ts';
 import { readHelmHistory, runningRevision } from '../../../kubernetes/helm-releases.ts';
-import { deployerOf, objectName, referredTo } from '../../../kubernetes/installations.ts';
+import { deployerOf, objectName, resolveFluxReference } from '../../../kubernetes/installations.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import type { ChartLocation } from '../../../spec/chart-mirror.ts';
 import { leavesOf } from '../../../spec/lint/values-problem.ts';
@@ -22,7 +22,7 @@ export interface RunningChart {
   readonly location?: ChartLocation | undefined;
   /** Chart inputs that cannot be read from the cluster, or that the cluster file cannot express. */
   readonly unknown: readonly string[];
-  readonly isIchors?: boolean;
+  readonly isInstalledByIchor?: boolean;
   readonly secrets?: KnownSecrets;
 }
 
@@ -50,11 +50,11 @@ export async function readRunningChart(
 }
 
 function fromApplication(application: LiveObject, name: string): RunningChart | undefined {
-  const held = argoCharts([{ file: '', fields: application }], new Map()).find(
+  const argoChart = argoCharts([{ file: '', fields: application }], new Map()).find(
     ({ source }) => source.chart.split('/').at(-1) === name,
   );
-  if (held === undefined) return undefined;
-  const { source, unknown, version = '' } = held;
+  if (argoChart === undefined) return undefined;
+  const { source, unknown, version = '' } = argoChart;
   // Argo CD's `targetRevision` may be a version range, so use it only if it is an exact version.
   return {
     release: source.release,
@@ -103,7 +103,7 @@ async function fromRelease(
     // Strip the `+digest` suffix that Flux appends to the version of an OCI chart.
     version: found.version.replace(/\+.*/, ''),
     values: found.values,
-    isIchors: isIchorsRevision(found),
+    isInstalledByIchor: isIchorsRevision(found),
     location: ofFlux && (await fluxLocation(reading, ofFlux)),
     unknown:
       ofFlux === undefined
@@ -120,14 +120,14 @@ async function fluxLocation({ list, note }: AddonReading, release: LiveObject): 
   const sources = await Promise.all(
     ['helmrepositories', 'ocirepositories'].map((plural) => list('source.toolkit.fluxcd.io', plural)),
   );
-  const source = referredTo(
+  const source = resolveFluxReference(
     { ...mapAt(chart, 'sourceRef'), ...mapAt(release, 'spec', 'chartRef') },
     release,
     sources.flat(),
   );
   const url = textAt(source, 'spec', 'url');
   if (url !== undefined && textAt(source, 'spec', 'secretRef', 'name') === undefined)
-    return source?.kind === 'OCIRepository' ? { chart: url } : chartAt(textAt(chart, 'chart') ?? '', url);
+    return source?.kind === 'OCIRepository' ? { chart: url } : chartReference(textAt(chart, 'chart') ?? '', url);
   note(
     'lost',
     `the source of ${objectName(release)}`,

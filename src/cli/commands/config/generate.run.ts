@@ -52,18 +52,18 @@ export async function runGenerate(
     talos,
     contract: machines,
     ...(flags.kubernetesVersion === undefined ? {} : { kubernetes: flags.kubernetesVersion }),
-    options: optionsOf(flags, talos),
+    options: generateOptionsFromFlags(flags, talos),
   });
   const client = await createTalosContext(bundle, { now: wallClock.date(), random: this.random });
   const common = flags.configPatch ?? [];
   const texts: Readonly<Record<OutputType, string>> = {
-    controlplane: await patched(
+    controlplane: await applyPatchArguments(
       this,
       generated.controlplane,
       [...common, ...(flags.configPatchControlPlane ?? [])],
       talos,
     ),
-    worker: await patched(this, generated.worker, [...common, ...(flags.configPatchWorker ?? [])], talos),
+    worker: await applyPatchArguments(this, generated.worker, [...common, ...(flags.configPatchWorker ?? [])], talos),
     talosconfig: generated.talosconfig(client),
   };
   // Check all paths before writing any, since the files must share the same secrets.
@@ -97,7 +97,7 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
     );
     return generateBundle({ talos, now: wallClock.date(), random: context.random });
   }
-  const bundle = parseBundle(await openedText(context, flags.withSecrets), flags.withSecrets);
+  const bundle = parseBundle(await readDecryptedText(context, flags.withSecrets), flags.withSecrets);
   assertTalosAcceptsBundle(bundle, flags.withSecrets);
   assertValidServiceAccountKey(bundle, flags.withSecrets);
   for (const { message } of checkBundle(bundle, { now: wallClock.date() }))
@@ -105,7 +105,7 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
   return bundle;
 }
 
-async function openedText(context: IchorContext, file: string): Promise<string> {
+async function readDecryptedText(context: IchorContext, file: string): Promise<string> {
   const text = await readInput(context, file);
   if (!isSopsText(text)) return text;
   const { identities } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
@@ -120,7 +120,7 @@ function defaultInstaller(talos: string): string {
   return `factory.talos.dev/metal-installer/${VANILLA_SCHEMATIC_ID}:${version}`;
 }
 
-function optionsOf(flags: GenerateFlags, talos: string) {
+function generateOptionsFromFlags(flags: GenerateFlags, talos: string) {
   const mirrors = nonEmptyEntries(flags.registryMirror).map((mirror) => {
     const [host, url] = [mirror.slice(0, mirror.indexOf('=')), mirror.slice(mirror.indexOf('=') + 1)];
     if (!mirror.includes('=')) throw new IchorError('invalid-input', `expected HOST=URL, got "${mirror}"`);
@@ -146,7 +146,7 @@ function nonEmptyEntries(list: readonly string[] = []): readonly string[] {
   return list.filter((text) => text !== '');
 }
 
-async function patched(
+async function applyPatchArguments(
   context: IchorContext,
   config: string,
   patches: readonly string[],

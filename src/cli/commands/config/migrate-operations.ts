@@ -5,7 +5,7 @@
 import { stringify } from 'yaml';
 import { IchorError } from '../../../base/errors.ts';
 import { plainDocuments } from '../../../spec/import/plain-yaml.ts';
-import { mergeOfOperations } from '../../../spec/import/talhelper/operations.ts';
+import { jsonPatchToMerge } from '../../../spec/import/talhelper/operations.ts';
 import { migrateConfig, type MigrateOptions, type Migration } from '../../../talos/migrate/migrate.ts';
 
 /** Returns undefined if the text is not a JSON patch. */
@@ -19,9 +19,9 @@ export function migrateOperations(
   options: MigrateOptions,
 ): Migration {
   const refusal = `a JSON patch, which Talos ${options.to} refuses for the configs that it generates`;
-  const merge = mergeOfOperations(text);
+  const merge = jsonPatchToMerge(text);
   if (merge === undefined) {
-    const stuck = operations.filter((operation) => mergeOfOperations(stringify([operation])) === undefined);
+    const stuck = operations.filter((operation) => jsonPatchToMerge(stringify([operation])) === undefined);
     const which = stuck.length === 0 ? 'its operations depend on each other' : stuck.map(describeOperation).join(', ');
     throw new IchorError(
       'invalid-input',

@@ -40,7 +40,8 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
     say(this, `${file}: ${migration.changes.length} changes written.`);
     return;
   }
-  if (flags.output === 'text') print(this, isChanged ? differenceOf(texts, flags) : `${file}: nothing to change.`);
+  if (flags.output === 'text')
+    print(this, isChanged ? renderMigrationDiff(texts, flags) : `${file}: nothing to change.`);
   if (isChanged) throw new Exit(2);
 }
 
@@ -51,7 +52,7 @@ function migrate(text: string, { from, to, links }: MigrateFlags, file: string):
     : migrateOperations({ file, text, operations }, { from, to, links });
 }
 
-function differenceOf({ own, controlPlanes }: MigratedTexts, { from, to }: MigrateFlags): string {
+function renderMigrationDiff({ own, controlPlanes }: MigratedTexts, { from, to }: MigrateFlags): string {
   const difference = ({ file, before, text }: MigratedText): string =>
     createTwoFilesPatch(file, file, before, text, from, to);
   return [own, ...(controlPlanes === undefined ? [] : [controlPlanes])].map(difference).join('');

@@ -5,7 +5,7 @@ import { podImages } from '../../../addons/pod-images.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
 import { realEnvironment, webFetch } from '../../../app/environment/environment.ts';
 import { selectNodes } from '../../../app/project/cluster-file.ts';
-import { provide } from '../../../app/runs/image-factory.ts';
+import { prepareFactoryImages } from '../../../app/runs/image-factory.ts';
 import { decimalSize } from '../../../base/byte-size.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { hostAndPort, startListening } from '../../../base/listen.ts';
@@ -34,7 +34,7 @@ import type { BundleCreateFlags, BundleServeFlags } from './bundle.ts';
 export async function runBundleCreate(this: IchorContext, flags: BundleCreateFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const nodes = selectNodes(cluster, flags.node);
-  const base = factoryOf(nodes);
+  const base = requireSingleFactory(nodes);
   const clock = wallClock;
   const fetch = webFetch(this);
   const planOf = createImagePlanner(cluster);
@@ -46,7 +46,7 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
       installs: false,
     })),
   );
-  await provide(
+  await prepareFactoryImages(
     this,
     cluster,
     { access: { fetch, confirmed: flags.confirm, ask: createYesNoPrompt(this) }, wanted },
@@ -111,7 +111,7 @@ export async function runBundleServe(this: IchorContext, flags: BundleServeFlags
   server.close();
 }
 
-function factoryOf(nodes: readonly NodeSpec[]): string {
+function requireSingleFactory(nodes: readonly NodeSpec[]): string {
   const factories = [...new Set(nodes.map(({ image }) => image.factory ?? PUBLIC_FACTORY))];
   const [only = PUBLIC_FACTORY, ...others] = factories;
   if (others.length === 0) return only;

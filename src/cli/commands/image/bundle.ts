@@ -1,6 +1,6 @@
 /** `ichor image bundle …`: packs a cluster's images into a folder, and serves it in an air-gapped network. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
-import { fileArgument, takingFile } from '../../file-argument.ts';
+import { fileArgument, withFileArgument } from '../../file-argument.ts';
 import type { IchorContext } from '../../context.ts';
 import { docsOf } from '../../docs.ts';
 import {
@@ -24,7 +24,7 @@ export interface BundleCreateFlags extends FileFlags, NodeFlags, OutputFlags, Pu
 }
 
 const create = buildCommand<BundleCreateFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./bundle.run.ts')).runBundleCreate),
+  loader: withFileArgument(async () => (await import('./bundle.run.ts')).runBundleCreate),
   parameters: {
     flags: {
       ...fileFlag,

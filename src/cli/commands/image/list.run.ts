@@ -4,7 +4,7 @@ import type { NodeSpec } from '../../../spec/model.ts';
 import { schematicId } from '../../../talos/schematic/schematic.ts';
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { partText } from '../../cluster/explain-term.ts';
+import { describeImageComponent } from '../../cluster/explain-term.ts';
 import { firstBootImageOf, imageOf, mediaImageOf } from '../../../images/node-image.ts';
 import { stdoutColours, print, printJson } from '../../output.ts';
 import { renderTable } from '../../terminal/table.ts';
@@ -17,7 +17,7 @@ interface NodeImagePlan {
 }
 
 export async function runList(this: IchorContext, flags: ImageFlags): Promise<void> {
-  const images = await planned(this, flags);
+  const images = await planNodeImages(this, flags);
   if (flags.output === 'json') {
     printJson(this, {
       nodes: images.map(({ node, image }) => ({
@@ -49,7 +49,7 @@ export async function runList(this: IchorContext, flags: ImageFlags): Promise<vo
 }
 
 export async function runExplainImage(this: IchorContext, flags: ImageFlags): Promise<void> {
-  const images = await planned(this, flags);
+  const images = await planNodeImages(this, flags);
   if (flags.output === 'json') {
     printJson(this, {
       nodes: images.map(({ node, image: { schematicId: id, explain, checks, commandLine, findings } }) => ({
@@ -71,7 +71,9 @@ export async function runExplainImage(this: IchorContext, flags: ImageFlags): Pr
       .map(({ node, image }) =>
         [
           `${colours.bold(node.name)} ${image.schematicId}`,
-          ...(image.explain.length === 0 ? ['  plain Talos'] : image.explain.map((part) => `  ${partText(part)}`)),
+          ...(image.explain.length === 0
+            ? ['  plain Talos']
+            : image.explain.map((part) => `  ${describeImageComponent(part)}`)),
           ...adviceFor(node).map((line) => `  boot: ${line}`),
           ...image.checks.map((check) => `  after boot: ${check}`),
           ...image.findings.map(({ severity, message }) => `  ${severity}: ${message}`),
@@ -82,7 +84,7 @@ export async function runExplainImage(this: IchorContext, flags: ImageFlags): Pr
 }
 
 export async function runUrls(this: IchorContext, flags: ImageFlags): Promise<void> {
-  const images = await planned(this, flags);
+  const images = await planNodeImages(this, flags);
   if (flags.output === 'json') {
     printJson(this, {
       nodes: images.map(({ node, image: { schematicId: id, talos, platform, arch, secureboot, urls } }) => ({
@@ -136,7 +138,7 @@ function adviceFor({ name, talos, boot, image }: NodeSpec): readonly string[] {
   return bootAdvice(boot, { name, talos, secureboot: image.secureboot, kernelArgs: image.kernelArgs });
 }
 
-async function planned(context: IchorContext, flags: ImageFlags): Promise<readonly NodeImagePlan[]> {
+async function planNodeImages(context: IchorContext, flags: ImageFlags): Promise<readonly NodeImagePlan[]> {
   const cluster = await requireCluster(context, flags.file);
   return selectNodes(cluster, flags.node).map((node) => {
     const image = imageOf(cluster, node);

@@ -1,7 +1,7 @@
 /** `ichor image …`: the parts of each node's image, where to get it, and whether the node runs it. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../../commands.ts';
-import { fileArgument, takingFile } from '../../file-argument.ts';
+import { fileArgument, withFileArgument } from '../../file-argument.ts';
 import type { IchorContext } from '../../context.ts';
 import { bundleRoutes } from './bundle.ts';
 import { docsOf } from '../../docs.ts';
@@ -26,13 +26,13 @@ const shared = {
 } as const;
 
 const list = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./list.run.ts')).runList),
+  loader: withFileArgument(async () => (await import('./list.run.ts')).runList),
   parameters: { ...shared, positional: fileArgument },
   docs: { brief: 'List each node’s schematic, extensions, kernel arguments and installer' },
 });
 
 const explain = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./list.run.ts')).runExplainImage),
+  loader: withFileArgument(async () => (await import('./list.run.ts')).runExplainImage),
   parameters: { ...shared, positional: fileArgument },
   docs: {
     brief: 'Show why each extension and kernel argument is in a node’s image',
@@ -40,7 +40,7 @@ const explain = buildCommand<ImageFlags, [string?], IchorContext>({
 });
 
 const urls = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./list.run.ts')).runUrls),
+  loader: withFileArgument(async () => (await import('./list.run.ts')).runUrls),
   parameters: { ...shared, positional: fileArgument },
   docs: {
     brief: 'Print the URLs of each node’s installer, ISO, PXE files and disk image',
@@ -48,7 +48,7 @@ const urls = buildCommand<ImageFlags, [string?], IchorContext>({
 });
 
 const schematic = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./list.run.ts')).runSchematic),
+  loader: withFileArgument(async () => (await import('./list.run.ts')).runSchematic),
   parameters: { ...shared, positional: fileArgument },
   docs: { brief: 'Print each node’s schematic as YAML' },
 });
@@ -88,7 +88,7 @@ const id = buildCommand<OutputFlags, [string], IchorContext>({
 export interface DiffFlags extends ImageFlags, WorldFlags {}
 
 const diff = buildCommand<DiffFlags, [string?], IchorContext>({
-  loader: takingFile(async () => (await import('./diff.run.ts')).runDiff),
+  loader: withFileArgument(async () => (await import('./diff.run.ts')).runDiff),
   parameters: {
     flags: { ...fileFlag, ...nodeFlag, ...worldFlag, ...outputFlag },
     aliases: { f: 'file', n: 'node', o: 'output' },

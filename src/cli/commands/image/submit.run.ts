@@ -1,6 +1,6 @@
 import type { IchorContext } from '../../context.ts';
 import { requireCluster } from '../../cluster-file.ts';
-import { provide } from '../../../app/runs/image-factory.ts';
+import { prepareFactoryImages } from '../../../app/runs/image-factory.ts';
 import { requiredInstaller, requiredMedia } from '../../../images/required-images.ts';
 import { say } from '../../output.ts';
 import { openEnvironment } from '../../world.ts';
@@ -19,6 +19,6 @@ export async function runSubmit(this: IchorContext, flags: SubmitFlags): Promise
     isSimulated: simulated !== undefined,
   };
   const wanted = nodes.flatMap((node) => [requiredInstaller(cluster, node), requiredMedia(cluster, node)]);
-  await provide(this, cluster, { access, wanted }, this.signal);
+  await prepareFactoryImages(this, cluster, { access, wanted }, this.signal);
   say(this, `The images of ${nodes.map(({ name }) => name).join(', ')} can be pulled.`);
 }

@@ -52,7 +52,7 @@ export async function runUsb(this: IchorContext, flags: UsbFlags, name: string):
     });
   say(this, `${describeBlockDevice(device)}\nAll data on this device will be lost.`);
   const given = flags.confirm?.filter((word) => word.replace(/^publish:/, '') !== factoryHost(node)) ?? [];
-  const confirmation = given[0]?.replace(/^erase:/, '') ?? (await ask(this, device));
+  const confirmation = given[0]?.replace(/^erase:/, '') ?? (await promptForDeviceName(this, device));
   const written = await writeMedia(
     { run, clock: wallClock },
     { imagePath, device, confirmation, onProgress: progress(this), signal: this.signal },
@@ -77,7 +77,7 @@ function listDevices(context: IchorContext, flags: UsbFlags, devices: readonly B
   say(context, 'Choose one with --device.');
 }
 
-async function ask(context: IchorContext, device: BlockDevice): Promise<string> {
+async function promptForDeviceName(context: IchorContext, device: BlockDevice): Promise<string> {
   if (context.process.stderr.isTTY !== true || !process.stdin.isTTY)
     throw new IchorError('refused', 'there is no terminal to ask for the name of the device', {
       hint: `Add --confirm ${shellWord(`erase:${device.name}`)}.`,

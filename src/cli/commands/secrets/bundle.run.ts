@@ -34,7 +34,7 @@ export async function runImportSecrets(this: IchorContext, flags: ImportSecretsF
   await write(this, flags, { kind: 'given', bundle: await importedBundle(this, flags) });
 }
 
-async function protectionOf(
+async function bundleProtectionFromFlags(
   context: IchorContext,
   { plaintext, age, ownKey }: WriteFlags,
 ): Promise<BundleProtection | undefined> {
@@ -46,13 +46,13 @@ async function protectionOf(
 }
 
 async function write(context: IchorContext, flags: WriteFlags, content: CreateBundleOptions['content']): Promise<void> {
-  const named = await secretsNamedHere(context);
+  const named = await configuredBundlePath(context);
   const to = flags.to ?? named ?? 'secrets.sops.yaml';
   if (to === '-')
     throw new IchorError('invalid-input', 'a secrets bundle is written to a file, not to standard output', {
       hint: 'Specify the file with --to.',
     });
-  const protection = await protectionOf(context, flags);
+  const protection = await bundleProtectionFromFlags(context, flags);
   const created = await createBundle({
     path: resolve(context.cwd, to),
     now: wallClock.date(),
@@ -67,7 +67,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
 }
 
 /** The bundle path from the local cluster file, if it is readable. With any other path, `apply` would create a second bundle. */
-async function secretsNamedHere(context: IchorContext): Promise<string | undefined> {
+async function configuredBundlePath(context: IchorContext): Promise<string | undefined> {
   return existsSync(resolve(context.cwd, defaultFile(context.cwd)))
     ? (await loadFile(context)).cluster?.secrets
     : undefined;
@@ -100,13 +100,13 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
     const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
     return (await loadRequiredBundle({ path: resolve(context.cwd, fromBundle), identities, exec })).bundle;
   }
-  if (fromNode !== undefined) return wholeBundle(await readNodeConfig(context, fromNode, flags), fromNode);
+  if (fromNode !== undefined) return extractCompleteBundle(await readNodeConfig(context, fromNode, flags), fromNode);
   const file = fromControlplaneConfig ?? '';
-  return wholeBundle(await readInput(context, file), file);
+  return extractCompleteBundle(await readInput(context, file), file);
 }
 
 /** Extracts a complete bundle, or throws an error that lists the missing secrets. */
-function wholeBundle(config: string, source: string): SecretsBundle {
+function extractCompleteBundle(config: string, source: string): SecretsBundle {
   const extraction = bundleFromMachineConfig(config, source);
   if (extraction.kind === 'bundle') return extraction.bundle;
   const { found, missing, explanation } = extraction;

@@ -33,7 +33,9 @@ export async function runCheckSecrets(
   const findings: Finding[] = [];
   if (file !== undefined) findings.push(...(await bundleFindings(this, file)));
   if (isGit)
-    findings.push(...checkPlaintextSecrets(await readTrackedFiles(gitIn(this), flags.staged ? 'staged' : 'all')));
+    findings.push(
+      ...checkPlaintextSecrets(await readTrackedFiles(createGitRunner(this), flags.staged ? 'staged' : 'all')),
+    );
   const isBad = findings.some((finding) => finding.severity === 'error');
   if (flags.output === 'json') {
     printJson(this, { ok: !isBad, findings });
@@ -59,7 +61,7 @@ async function bundleFindings(context: IchorContext, file: string): Promise<read
   return [...checkBundle(bundle, { now: wallClock.date() }), ...plain];
 }
 
-function gitIn(context: IchorContext): (args: readonly string[]) => Promise<string> {
+function createGitRunner(context: IchorContext): (args: readonly string[]) => Promise<string> {
   return async (args) => {
     try {
       return (await run('git', [...args], { cwd: context.cwd, maxBuffer: MAX_GIT_BYTES, signal: context.signal }))

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { inLogs, where } from '../../search.ts';
+import { inLogs, onNodesWhere } from '../../search.ts';
 
 export const kubeletCertificateExpired: Rule = {
   id: 'kubelet-certificate-expired',
@@ -10,5 +10,5 @@ export const kubeletCertificateExpired: Rule = {
   why: 'The kubelet could not renew its certificate in time, because the API server was unreachable.',
   remedy: 'Restart the kubelet: `ichor talosctl NODE -- service kubelet restart`.',
   texts: { kubelet: ['client certificate has expired', 'bootstrap client certificate in … is expired'] },
-  find: where(({ facts }) => facts.kubernetesNode?.ready !== true, inLogs('kubelet')),
+  find: onNodesWhere(({ facts }) => facts.kubernetesNode?.ready !== true, inLogs('kubelet')),
 };

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { inLogs, where } from '../../search.ts';
+import { inLogs, onNodesWhere } from '../../search.ts';
 
 export const etcdTooManyLearners: Rule = {
   id: 'etcd-too-many-learners',
@@ -11,5 +11,5 @@ export const etcdTooManyLearners: Rule = {
   why: 'Another control plane is joining, or a failed control plane has left its learner behind.',
   remedy: 'Wait for the other control plane to join. Remove a dead learner with `ichor remove NAME`.',
   texts: { etcd: ['too many learner members in cluster'] },
-  find: where(({ facts }) => facts.etcd?.kind !== 'member', inLogs('machined')),
+  find: onNodesWhere(({ facts }) => facts.etcd?.kind !== 'member', inLogs('machined')),
 };

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, either, inCrashes, onNodes } from '../../search.ts';
+import { crashesOf, combineFinders, inCrashes, onNodes } from '../../search.ts';
 
 export const containerdFails: Rule = {
   id: 'containerd-fails',
@@ -19,7 +19,7 @@ export const containerdFails: Rule = {
       'failed to load TOML',
     ],
   },
-  find: either(
+  find: combineFinders(
     inCrashes(/^cri$/),
     onNodes((node) => ({ evidence: crashesOf(node, /^cri$/) })),
   ),

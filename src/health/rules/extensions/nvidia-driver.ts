@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, inKernelLog, onNodes, serviceOf } from '../../search.ts';
+import { combineFinders, inKernelLog, onNodes, serviceOf } from '../../search.ts';
 
 export const nvidiaDriver: Rule = {
   id: 'nvidia-driver',
@@ -9,7 +9,7 @@ export const nvidiaDriver: Rule = {
   why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',
   remedy: 'Use one NVIDIA entry under `hardware`, which sets modules and both extensions, and run `ichor apply`.',
   texts: { other: ['NVRM: API mismatch', 'NVRM: … is not supported', '/sys/bus/pci/drivers/nvidia'] },
-  find: either(
+  find: combineFinders(
     inKernelLog,
     onNodes((node, _, matches) => ({
       evidence: [serviceOf(node, 'ext-nvidia-persistenced')].flatMap((service) =>

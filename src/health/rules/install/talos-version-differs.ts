@@ -1,4 +1,4 @@
-import { comparedVersion } from '../../../catalog/builds.ts';
+import { comparableVersion } from '../../../catalog/builds.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
@@ -15,7 +15,7 @@ export const talosVersionDiffers: Rule = {
   find: onNodes(
     ({ facts, wanted }) =>
       facts.talos !== undefined &&
-      facts.talos !== comparedVersion(wanted.talos) && {
+      facts.talos !== comparableVersion(wanted.talos) && {
         evidence: [`it runs ${facts.talos}, but the cluster file specifies ${wanted.talos}`],
       },
   ),

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
+import { combineFinders, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { isTimeout } from '../../facts.ts';
 
 export const apiServerDown: Rule = {
@@ -24,7 +24,7 @@ export const apiServerDown: Rule = {
   title: 'The API server does not answer',
   why: 'The API server needs up to two minutes to start. If it is running but unreachable, its `bind-address` or port is wrong, or a firewall blocks it.',
   remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` shows what the node waits for.',
-  find: either(
+  find: combineFinders(
     onCluster(
       (evidence) =>
         evidence.kubernetes === undefined && {

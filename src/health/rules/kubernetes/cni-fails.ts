@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { CNI_AGENT } from '../../facts.ts';
-import { either, inPods, onPods } from '../../search.ts';
+import { combineFinders, inPods, onPods } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 
 export const cniFails: Rule = {
@@ -25,7 +25,7 @@ export const cniFails: Rule = {
   why: "The CNI's agent there is not ready, so new pods get no network. Existing pods may keep working.",
   remedy: "Read the agent's log with `kubectl logs`. If its version has just changed, roll it back.",
   texts: { containerd: ['failed to setup network for sandbox'] },
-  find: either(
+  find: combineFinders(
     onPods((pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),
     inPods,
   ),

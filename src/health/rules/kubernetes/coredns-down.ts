@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { whyTroubled } from '../../object-facts.ts';
 
 export const corednsDown: Rule = {
@@ -29,7 +29,7 @@ export const corednsDown: Rule = {
     const dns = kubernetes?.workloads.find(({ name }) => name === 'coredns');
     if (dns?.ready !== 0) return false;
     const pods = (kubernetes?.pods ?? []).filter(({ name }) => name.startsWith('kube-system/coredns-'));
-    const reasons = pods.map((pod) => `pod ${pod.name}: ${quoted(whyTroubled(pod))}`);
+    const reasons = pods.map((pod) => `pod ${pod.name}: ${condenseMessage(whyTroubled(pod))}`);
     return {
       involves: namesOf(nodes),
       evidence: [`0 of ${dns.desired} replicas are ready`, ...reasons],

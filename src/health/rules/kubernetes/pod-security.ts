@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
@@ -14,6 +14,6 @@ export const podSecurity: Rule = {
   find: onCluster(({ kubernetes }, matches) => ({
     evidence: (kubernetes?.events ?? [])
       .filter(({ message }) => matches(message))
-      .map(({ object, message }) => `${object}: ${quoted(message.replace(/.*(?=violates)/, ''))}`),
+      .map(({ object, message }) => `${object}: ${condenseMessage(message.replace(/.*(?=violates)/, ''))}`),
   })),
 };

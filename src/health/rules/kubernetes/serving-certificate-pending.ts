@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, inDiagnostics, onNodes } from '../../search.ts';
+import { combineFinders, inDiagnostics, onNodes } from '../../search.ts';
 
 export const servingCertificatePending: Rule = {
   id: 'serving-certificate-pending',
@@ -14,7 +14,7 @@ export const servingCertificatePending: Rule = {
     apiserver: ['remote error: …tls: …internal error'],
     talos: ['kubelet server certificate rotation is enabled, but CSR is not approved'],
   },
-  find: either(
+  find: combineFinders(
     inDiagnostics('kubelet-csr'),
     onNodes(({ facts }, { kubernetes }) => ({
       evidence: (kubernetes?.pendingCertificates ?? [])

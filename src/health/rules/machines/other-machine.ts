@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, inFindings, onAnyNode } from '../../search.ts';
+import { combineFinders, inFindings, onAnyNode } from '../../search.ts';
 
 export const otherMachine: Rule = {
   id: 'other-machine',
@@ -10,7 +10,7 @@ export const otherMachine: Rule = {
   why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
   remedy:
     "`ichor discover` shows which machine has which address. Free the address, or correct the node's identity in the file.",
-  find: either(
+  find: combineFinders(
     onAnyNode(({ reached }) => reached.kind === 'mistaken' && { evidence: [`${reached.address}: ${reached.why}`] }),
     inFindings('address-taken'),
   ),

@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { vipHolders } from '../../facts.ts';
-import { either, inFindings, onCluster } from '../../search.ts';
+import { combineFinders, inFindings, onCluster } from '../../search.ts';
 
 export const vipHeldTwice: Rule = {
   id: 'vip-held-twice',
@@ -12,7 +12,7 @@ export const vipHeldTwice: Rule = {
   title: 'Several machines have the VIP',
   why: 'Clients alternate between the machines. Either Talos and kube-vip both manage the VIP, or another machine has the address.',
   remedy: 'Let either Talos or kube-vip manage the VIP, or choose a free address for `network.vip`.',
-  find: either(
+  find: combineFinders(
     onCluster(
       (evidence) =>
         vipHolders(evidence).length > 1 && {

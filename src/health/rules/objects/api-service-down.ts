@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { isControlPlaneSettled, nodesBehind, serviceNamed, STARTING_MS } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -19,7 +19,7 @@ export const apiServiceDown: Rule = {
         evidence.at - since > STARTING_MS ||
         (serviceNamed(evidence, service)?.isStarting === false && isControlPlaneSettled(evidence));
       return isLasting
-        ? { involves: nodesBehind(evidence, service), evidence: [`${name}: ${quoted(message)} (${reason})`] }
+        ? { involves: nodesBehind(evidence, service), evidence: [`${name}: ${condenseMessage(message)} (${reason})`] }
         : [];
     }),
 };

@@ -1,4 +1,4 @@
-import { isControlPlaneSettled, OVERDUE_MS, seconds } from '../../object-facts.ts';
+import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { namesOf, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -19,11 +19,12 @@ export const controllerIdle: Rule = {
         ...leases
           .filter(({ name, ageMs }) => name === `kube-system/${subject}` && ageMs > OVERDUE_MS)
           .map(
-            ({ holder, ageMs }) => `its Lease, held by ${holder || 'nobody'}, was last renewed ${seconds(ageMs)} ago`,
+            ({ holder, ageMs }) =>
+              `its Lease, held by ${holder || 'nobody'}, was last renewed ${formatSeconds(ageMs)} ago`,
           ),
         ...backlog
           .filter(({ component, ageMs }) => component === subject && ageMs > OVERDUE_MS)
-          .map(({ object, ageMs }) => `${object} has waited ${seconds(ageMs)} for it`),
+          .map(({ object, ageMs }) => `${object} has waited ${formatSeconds(ageMs)} for it`),
       ];
       return lines.length > 0 && isControlPlaneSettled(evidence)
         ? {

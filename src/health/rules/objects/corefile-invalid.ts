@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -15,7 +15,7 @@ export const corefileInvalid: Rule = {
       // Skip unready pods, because the crash rules already report this log line.
       if (kubernetes?.pods.some(({ name }) => name === pod) === true) return [];
       const last = lines.findLast(({ text }) => matches(text) || text.includes('Reloading complete'));
-      return last !== undefined && matches(last.text) ? `pod ${pod}: ${quoted(last.text)}` : [];
+      return last !== undefined && matches(last.text) ? `pod ${pod}: ${condenseMessage(last.text)}` : [];
     }),
   })),
 };

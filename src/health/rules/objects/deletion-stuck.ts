@@ -1,6 +1,6 @@
 import { optional } from '../../../base/record.ts';
-import { quoted } from '../../../observe/symptoms/problem.ts';
-import { OVERDUE_MS, seconds } from '../../object-facts.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
+import { OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { nodeNamed } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -23,6 +23,6 @@ export const deletionStuck: Rule = {
       .map(({ object, overdueMs, why, node }) => ({
         ...optional('node', node && nodeNamed(evidence, node)),
         severity: overdueMs > CLEANUP_MS ? 'error' : 'warning',
-        evidence: [`${object} is Terminating, ${seconds(overdueMs)} overdue: ${quoted(why)}`],
+        evidence: [`${object} is Terminating, ${formatSeconds(overdueMs)} overdue: ${condenseMessage(why)}`],
       })),
 };

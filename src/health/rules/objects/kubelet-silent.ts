@@ -1,4 +1,4 @@
-import { isControlPlaneSettled, OVERDUE_MS, seconds } from '../../object-facts.ts';
+import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -18,7 +18,10 @@ export const kubeletSilent: Rule = {
       ready === true &&
       ageMs > OVERDUE_MS &&
       isControlPlaneSettled(evidence) && {
-        evidence: [`its Lease was last renewed ${seconds(ageMs)} ago`, ...lastQuotedLines(logOf(node, 'kubelet'), 1)],
+        evidence: [
+          `its Lease was last renewed ${formatSeconds(ageMs)} ago`,
+          ...lastQuotedLines(logOf(node, 'kubelet'), 1),
+        ],
       }
     );
   }),

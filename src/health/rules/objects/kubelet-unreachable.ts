@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -14,7 +14,7 @@ export const kubeletUnreachable: Rule = {
     "Allow port 10250 from the control planes, and check the Node's address and the kubelet's certificate and authentication settings.",
   find: onNodes(({ facts }, { kubernetes }) => ({
     evidence: (kubernetes?.kubeletErrors ?? []).flatMap(({ node, error }) =>
-      node === facts.kubernetesNode?.name ? quoted(error) : [],
+      node === facts.kubernetesNode?.name ? condenseMessage(error) : [],
     ),
   })),
 };

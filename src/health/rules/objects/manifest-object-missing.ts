@@ -1,5 +1,5 @@
 import { optional } from '../../../base/record.ts';
-import { runs } from '../../object-facts.ts';
+import { hasActiveWorkload } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
@@ -34,7 +34,7 @@ function isReplaced(manifest: string, evidence: Evidence): boolean {
   if (manifest === '05-flannel')
     return networkAgents.some(({ object }) => object !== 'DaemonSet kube-system/kube-flannel');
   if (manifest !== '10-kube-proxy') return false;
-  return runs(evidence, 'cilium')
+  return hasActiveWorkload(evidence, 'cilium')
     ? kubernetes?.ciliumReplacesKubeProxy === true
     : networkAgents.some(({ product, isIchors }) => product !== 'flannel' && !isIchors);
 }

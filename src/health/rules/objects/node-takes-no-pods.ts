@@ -1,4 +1,4 @@
-import { placementOf, runs, STARTING_MS } from '../../object-facts.ts';
+import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -26,7 +26,7 @@ export const nodeTakesNoPods: Rule = {
       ...placement.taints.flatMap((key) =>
         /\/(uninitialized|agent-not-ready|out-of-service)$/.test(key) ? `it has the taint ${key}` : [],
       ),
-      ...(runs(evidence, 'kube-flannel') && placement.podRanges.length === 0
+      ...(hasActiveWorkload(evidence, 'kube-flannel') && placement.podRanges.length === 0
         ? ['it has no podCIDR, so the pod subnet may be used up']
         : []),
     ];

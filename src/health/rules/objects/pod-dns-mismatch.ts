@@ -1,4 +1,4 @@
-import { DNS_SERVICE, runs, serviceNamed } from '../../object-facts.ts';
+import { DNS_SERVICE, hasActiveWorkload, serviceNamed } from '../../object-facts.ts';
 import { nodeAt, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -12,7 +12,7 @@ export const podDnsMismatch: Rule = {
   remedy:
     "Correct the kubelet's `clusterDNS` and run `ichor apply`, or correct the Corefile with `kubectl -n kube-system edit configmap coredns`.",
   find: onNodes(({ podDns }, evidence) => {
-    if (podDns === undefined || !runs(evidence, 'coredns')) return false;
+    if (podDns === undefined || !hasActiveWorkload(evidence, 'coredns')) return false;
     const { services = [], dnsZones } = evidence.kubernetes ?? {};
     const [address] = serviceNamed(evidence, DNS_SERVICE)?.clusterIps ?? [];
     // Accept link-local addresses, since a node-local DNS cache listens on one.

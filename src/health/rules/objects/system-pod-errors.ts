@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { SETTLING_MS } from '../../object-facts.ts';
 import { namesOf, nodeNamed, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
@@ -44,7 +44,7 @@ export const systemPodErrors: Rule = {
         node,
         involves: namesOf(controlPlaneEvidence(evidence)),
         severity: last.text.includes('plugin/errors') ? 'warning' : 'error',
-        evidence: [`pod ${pod}: ${quoted(last.text)}`],
+        evidence: [`pod ${pod}: ${condenseMessage(last.text)}`],
       };
     }),
 };

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, inLogs, inVolumes } from '../../search.ts';
+import { combineFinders, inLogs, inVolumes } from '../../search.ts';
 
 export const diskLocked: Rule = {
   id: 'disk-locked',
@@ -9,5 +9,5 @@ export const diskLocked: Rule = {
   why: 'A wipe is still writing to the disk.',
   remedy: 'Wait for the wipe to end, or end it with `ichor reboot NODE`.',
   texts: { talos: ['failed to acquire shared lock while probing blockdevice'] },
-  find: either(inVolumes, inLogs('controller-runtime')),
+  find: combineFinders(inVolumes, inLogs('controller-runtime')),
 };

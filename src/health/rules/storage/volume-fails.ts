@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { waitsForInstall } from '../../../observe/symptoms/machine.ts';
@@ -15,6 +15,6 @@ export const volumeFails: Rule = {
   find: onNodes(({ facts }) => ({
     evidence: (facts.volumes ?? [])
       .filter(({ phase, error = '' }) => phase === 'failed' && !waitsForInstall(error))
-      .map(({ id, error = '' }) => `volume ${id}: ${quoted(error)}`),
+      .map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
   })),
 };

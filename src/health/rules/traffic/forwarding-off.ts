@@ -1,4 +1,4 @@
-import { runs } from '../../object-facts.ts';
+import { hasActiveWorkload } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -14,7 +14,7 @@ export const forwardingOff: Rule = {
   find: onNodes(({ sysctls = {} }, evidence) => ({
     evidence: [
       'net.ipv4.ip_forward',
-      ...(runs(evidence, 'kube-flannel') ? ['net.bridge.bridge-nf-call-iptables'] : []),
+      ...(hasActiveWorkload(evidence, 'kube-flannel') ? ['net.bridge.bridge-nf-call-iptables'] : []),
     ].flatMap((name) => (sysctls[name] === 0 ? `${name} is 0` : [])),
   })),
 };

@@ -1,5 +1,5 @@
 import ipaddr from 'ipaddr.js';
-import { placementOf, runs } from '../../object-facts.ts';
+import { placementOf, hasActiveWorkload } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 
@@ -15,7 +15,7 @@ export const podRangeChanged: Rule = {
   find: onNodes((node, evidence) => {
     const range = placementOf(node, evidence)?.podRanges.find((one) => one.includes('.'));
     const bridge = node.addresses?.find(({ linkName, address }) => linkName === 'cni0' && address.includes('.'));
-    if (range === undefined || bridge === undefined || !runs(evidence, 'kube-flannel')) return false;
+    if (range === undefined || bridge === undefined || !hasActiveWorkload(evidence, 'kube-flannel')) return false;
     const [ip] = ipaddr.IPv4.parseCIDR(bridge.address);
     return (
       !ip.match(ipaddr.IPv4.parseCIDR(range)) && { evidence: [`cni0 has ${bridge.address}, and the Node has ${range}`] }

@@ -1,4 +1,4 @@
-import { placementOf, runs, STARTING_MS } from '../../object-facts.ts';
+import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.ts';
 import { ipsOf, isUp, namesOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -23,7 +23,7 @@ export const podRouteMissing: Rule = {
     const hasRoutes = evidence.nodes.some(({ routes }) =>
       routes?.some(({ destination }) => ranges.some(({ range }) => range === destination)),
     );
-    if (!hasRoutes || !runs(evidence, 'kube-flannel')) return [];
+    if (!hasRoutes || !hasActiveWorkload(evidence, 'kube-flannel')) return [];
     return onNodes((node) => {
       const { routes, blackholes = [] } = node;
       if (routes === undefined || !ranges.some(({ owner }) => owner === node)) return false;

@@ -1,4 +1,4 @@
-import { quoted } from '../../../observe/symptoms/problem.ts';
+import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { nodeNamed } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 
@@ -18,7 +18,7 @@ export const probeNotRun: Rule = {
         : {
             node: nodeNamed(evidence, result.node),
             severity: result.kind === 'stuck' ? 'error' : 'warning',
-            evidence: [quoted(result.why)],
+            evidence: [condenseMessage(result.why)],
           },
     ),
 };

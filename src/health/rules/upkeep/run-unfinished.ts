@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { either, onCluster } from '../../search.ts';
+import { combineFinders, onCluster } from '../../search.ts';
 
 export const runUnfinished: Rule = {
   id: 'run-unfinished',
@@ -9,7 +9,7 @@ export const runUnfinished: Rule = {
   why: 'The run was stopped or failed before it could revert its temporary changes.',
   remedy: 'Run `ichor apply`.',
   severity: 'warning',
-  find: either(
+  find: combineFinders(
     onCluster(({ leftovers = [] }) => ({ evidence: leftovers, normalDuring: ['run'] })),
     onCluster(
       ({ bundle }) =>

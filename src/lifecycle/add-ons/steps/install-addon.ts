@@ -11,7 +11,7 @@ import { readNodeFile } from '../node-file.ts';
 import { missingLinks } from '../pinned-links.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
-import { isNetwork, findProductConflict, runningProductsFor } from '../running-product.ts';
+import { isCniStep, findProductConflict, runningProductsFor } from '../running-product.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
@@ -114,11 +114,11 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   // Wait for a node to register, because in a cluster without nodes every DaemonSet appears ready.
   if (length === 0) return pending('a node to register');
   const owner = foreign === undefined ? '' : `, and belongs to ${foreign.owner}`;
-  if (!isNetwork(step) && foreign !== undefined) return done(`${title} is installed${owner}`);
-  if (step.args.addon !== 'gitops' && !isNetwork(step)) return done(`${installed?.title ?? title} runs`);
-  if (!isNetwork(step) && step.args.isUpdate === true)
+  if (!isCniStep(step) && foreign !== undefined) return done(`${title} is installed${owner}`);
+  if (step.args.addon !== 'gitops' && !isCniStep(step)) return done(`${installed?.title ?? title} runs`);
+  if (!isCniStep(step) && step.args.isUpdate === true)
     return done(`${installed?.title ?? title} runs, and its sync is healthy`);
-  if (!isNetwork(step))
+  if (!isCniStep(step))
     return done(
       [`${installed?.title ?? title} runs, and its first sync is healthy`, step.args.next].filter(Boolean).join('. '),
     );
@@ -144,8 +144,8 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const { addons, cluster, observation, signal, report } = context;
   const own = wantedRecipes(cluster, observation).find(({ name }) => name === args.addon);
   const inGit = args.digest.startsWith(FROM_GIT) ? await context.cniInGit?.(signal) : undefined;
-  const held = inGit?.kind === 'held' ? inGit.chart : undefined;
-  const recipe = own === undefined || held === undefined ? own : recipeFromGit(own, held);
+  const chartInGit = inGit?.kind === 'held' ? inGit.chart : undefined;
+  const recipe = own === undefined || chartInGit === undefined ? own : recipeFromGit(own, chartInGit);
   const session = context.kubernetes?.();
   if (session === undefined || addons === undefined || recipe === undefined)
     return { kind: 'retry', why: 'the Kubernetes API to answer' };
@@ -155,7 +155,9 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   if (given > 0) report(`${given} objects now have another owner, so Ichor no longer manages them`);
   if (!args.adopts && !needsWrite(args, state)) return { kind: 'accepted' };
   const missing =
-    recipe.name === 'cni' ? await missingLinks({ ...context, ...(held && { values: held.source.values }) }) : undefined;
+    recipe.name === 'cni'
+      ? await missingLinks({ ...context, ...(chartInGit && { values: chartInGit.source.values }) })
+      : undefined;
   if (missing !== undefined)
     throw new IchorError(
       'refused',

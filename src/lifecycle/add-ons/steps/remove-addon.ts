@@ -1,6 +1,6 @@
 /** Removes an add-on that Ichor installed and the file no longer lists. The user must confirm it by name. */
 import { findFeature } from '../../../catalog/features/features.ts';
-import { manifestOf } from '../../../addons/feature-recipe.ts';
+import { asManifest } from '../../../addons/feature-recipe.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
 import type { AddonObservation } from '../../../kubernetes/addons/observe.ts';
 import { objectText } from '../../../kubernetes/addons/manifests.ts';
@@ -46,7 +46,7 @@ async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcom
     addon,
     {
       ...(provisioner === undefined ? {} : { provisioner }),
-      announcement: objects.flatMap(manifestOf),
+      announcement: objects.flatMap(asManifest),
     },
     addonCall(context, session),
   );
@@ -66,10 +66,10 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
     const { name, title, size, handedOver } = addon;
     // Ignore an add-on whose objects all have another owner now.
     if (wanted.has(name) || size === handedOver.length) return [];
-    if (name === 'cni') return [keptNetwork(addon)];
+    if (name === 'cni') return [keptCniFinding(addon)];
     const loss = `${title}, which is no longer in the file, is removed from the cluster`;
     if (!requestConsent(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
-      return [leftover(addon, undecidedFeatures(draft.input).includes(name))];
+      return [leftoverAddonFinding(addon, undecidedFeatures(draft.input).includes(name))];
     removeAddon.add(draft, {
       item: name,
       args: { addon: name, title },
@@ -98,7 +98,7 @@ export function undecidedFeatures({ cluster, observation, confirmed }: PlanInput
   });
 }
 
-function keptNetwork({ title }: AddonObservation): Finding {
+function keptCniFinding({ title }: AddonObservation): Finding {
   return {
     severity: 'notice',
     rule: 'leftover-addon',
@@ -107,7 +107,7 @@ function keptNetwork({ title }: AddonObservation): Finding {
   };
 }
 
-function leftover({ name, title, size, handedOver }: AddonObservation, holdsNodes: boolean): Finding {
+function leftoverAddonFinding({ name, title, size, handedOver }: AddonObservation, holdsNodes: boolean): Finding {
   const lookup = findFeature(name);
   const order = lookup.kind === 'exact' ? ` ${lookup.definition.removal.join(' ')}` : '';
   const others = handedOver.length === 0 ? '' : `; ${handedOver.length} more have other owners and are kept`;

@@ -32,15 +32,15 @@ export const tryAddon = defineStep<TryStep>({
 function judge(step: TryStep, observation: Observation): Judgement {
   const { platform } = observation;
   if (platform?.kind !== 'read') return pending(`the Kubernetes API (${platform?.why ?? 'not read'})`);
-  const nodes = nodesOf(step, observation);
+  const nodes = readyTestNodes(step, observation);
   if (nodes.length === 0) return pending(readyText(step));
-  const untried = untriedNodes(step, observation);
+  const untried = untestedNodes(step, observation);
   if (untried.length > 0) return due(`a test that ${step.args.what} (${untried.join(', ')})`);
   return done(`${step.args.what}: tried on ${nodes.join(', ')}`);
 }
 
 function admit(step: TryStep, observation: Observation): Admission {
-  return nodesOf(step, observation).length === 0 ? wait(readyText(step)) : GO;
+  return readyTestNodes(step, observation).length === 0 ? wait(readyText(step)) : GO;
 }
 
 function readyText(step: TryStep): string {
@@ -48,16 +48,16 @@ function readyText(step: TryStep): string {
 }
 
 /** The Ready nodes to test on. Other nodes are tested once they are Ready again. */
-function nodesOf(step: Pick<TryStep, 'args'>, { kubernetes }: Observation): readonly string[] {
+function readyTestNodes(step: Pick<TryStep, 'args'>, { kubernetes }: Observation): readonly string[] {
   const named = step.args.nodes;
   const ready = valueOf(kubernetes)?.nodes.filter((node) => node.ready) ?? [];
   return ready.map(({ name }) => name).filter((name) => named.length === 0 || named.includes(name));
 }
 
-function untriedNodes(step: Pick<TryStep, 'args'>, observation: Observation): readonly string[] {
+function untestedNodes(step: Pick<TryStep, 'args'>, observation: Observation): readonly string[] {
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
   const proved = platform?.addons.find(({ name }) => name === step.args.addon)?.proved ?? [];
-  return nodesOf(step, observation).filter((name) => !proved.includes(name));
+  return readyTestNodes(step, observation).filter((name) => !proved.includes(name));
 }
 
 async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> {
@@ -65,7 +65,7 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   const proof = wantedRecipes(cluster, observation).find(({ name }) => name === step.args.addon)?.proof;
   const session = context.kubernetes?.();
   if (session === undefined || proof === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
-  const nodes = nodesOf(step, observation);
+  const nodes = readyTestNodes(step, observation);
   const outcome = await runProof(session.objects, proof.of(nodes), signal);
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   if (outcome.kind === 'failed')
@@ -111,7 +111,7 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
   if (eligible?.length === 0 && proof.nodes?.length !== 0) return;
   const nodes = (eligible ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
   const args = { addon: name, title, what: proof.what, nodes };
-  const untried = untriedNodes({ args }, observation);
+  const untried = untestedNodes({ args }, observation);
   if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;
   tryAddon.add(draft, {
     item: name,

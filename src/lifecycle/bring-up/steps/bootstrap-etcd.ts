@@ -47,7 +47,7 @@ export function bootstrapOnce(
   call: (node: OpenNode) => Promise<void>,
 ): Promise<ActionOutcome> {
   return changeNode(step, context, async (node) => {
-    const hasFailed = failureOf(nodeIn(context.observation, node.name)) !== undefined;
+    const hasFailed = etcdServiceFailure(nodeIn(context.observation, node.name)) !== undefined;
     if (!hasFailed && (await hasLoggedBootstrap(node)))
       return context.report(`${node.name} has already received a bootstrap request`);
     await call(node).catch((reason: unknown) => {
@@ -66,7 +66,7 @@ function startText({ node }: Step): string {
   return `etcd on ${node} to start: its image is pulled first`;
 }
 
-function failureOf(node: NodeObservation | undefined): string | undefined {
+function etcdServiceFailure(node: NodeObservation | undefined): string | undefined {
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
   return etcd?.kind === 'none' && etcd.service === 'Failed' ? (etcd.problem ?? 'no reason given') : undefined;
 }
@@ -88,7 +88,7 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
       `etcd on ${step.node} to answer (${etcd.why})`,
       `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
     );
-  const failure = failureOf(node);
+  const failure = etcdServiceFailure(node);
   if (failure !== undefined)
     return due(
       `etcd on ${step.node} to start again; it failed: ${failure}`,

@@ -39,7 +39,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
       kind: 'failed',
       code: 'failed',
       message: `${step.node} could not be installed: ${install.failure}`,
-      hint: hintOf(install.failure),
+      hint: installFailureHint(install.failure),
     };
   if (node?.reached.kind === 'maintenance') {
     // The node was configured before this step, so only a failed install or a wipe explains maintenance mode.
@@ -76,7 +76,7 @@ function judgeUnattended(step: WaitStep, reason: string, pull: string): Judgemen
   return {
     kind: 'pending',
     waitingFor: `${step.node} to be installed (${trouble})`,
-    hint: hintOf(trouble),
+    hint: installFailureHint(trouble),
     patienceMs: PATIENCE_MS[phase],
   };
 }
@@ -85,7 +85,7 @@ function isInstalled(node: NodeObservation | undefined): boolean {
   return node !== undefined && valueOf(node.facts.systemDisk) != null;
 }
 
-function hintOf(failure: string): string {
+function installFailureHint(failure: string): string {
   if (/no disks? match|failed to get disk|no such file|no disk found/.test(failure))
     return 'Correct `install.disk`: `ichor discover --output json` lists the disks of a node in maintenance. Then run the same command again.';
   if (/pull|resolve|not found|manifest|denied|unauthorized/i.test(failure))

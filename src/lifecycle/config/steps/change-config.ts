@@ -5,12 +5,12 @@
 import { IchorError } from '../../../base/errors.ts';
 import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { wantedForm } from '../../../observe/facts/config.ts';
-import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
-import { groupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
+import { rolloutGroupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
   nodeIn,
@@ -41,7 +41,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { nodeImageDrift } from '../image-drift.ts';
 import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
-import { factDigests, planned, type Draft } from '../../core/step/draft.ts';
+import { factDigests, plannedStepIds, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
 import { isRepair, mayRepair, acceptsConfigChanges } from '../../core/step/repairs.ts';
@@ -120,18 +120,18 @@ function settles(step: ChangeStep, difference: ConfigDifference, { differences }
 /** Changes the canary first, then each wave: control planes one by one, then workers. A mistake shows up on the first node. */
 export function planConfigChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  const whyUnhealthy = whyNotUp(cluster, observation);
+  const whyUnhealthy = whyClusterNotReady(cluster, observation);
   const endpoint = missingEndpoint(cluster, observation);
   const { canary } = cluster.limits;
   const failing = failingServices(draft, (node, observed) =>
-    restartedBy(
+    servicesRestartedBy(
       changesWithoutReboot(observed, () => false),
       node,
       observed,
     ),
   );
   let last: string | undefined;
-  const groupOf = groupsOf(cluster, observation);
+  const groupOf = rolloutGroupsOf(cluster, observation);
   const waves = new Map<number, string[]>();
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
@@ -143,7 +143,7 @@ export function planConfigChanges(draft: Draft): void {
           mayRepair(observed, difference) ||
           (difference.effect?.kind === 'live' && !isRewritten(observed))) &&
         !isRegistrationOnlyTaint(node.role, difference) &&
-        !repeatsImage(draft, observed, difference) &&
+        !addsOnlyExistingKernelArgs(draft, observed, difference) &&
         endpoint?.holds(difference) !== true &&
         !isPlannedChange(draft, node.name, difference),
     );
@@ -156,7 +156,7 @@ export function planConfigChanges(draft: Draft): void {
       ...planServiceWaits(draft, failing, { node, differences }),
     ];
     const before = [...waves].findLast(([number]) => number < wave)?.[1] ?? [];
-    planNode(draft, { node, observed, differences, after: [...new Set([...planned(draft, after), ...before])] });
+    planNode(draft, { node, observed, differences, after: [...new Set([...plannedStepIds(draft, after), ...before])] });
     waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
     if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
@@ -170,7 +170,7 @@ interface PendingChange {
 }
 
 function planNode(draft: Draft, { node, observed, differences, after }: PendingChange): void {
-  const restarts = restartedBy(differences, node, observed);
+  const restarts = servicesRestartedBy(differences, node, observed);
   const unreported = differences.filter(
     (one) => one.effect?.kind !== 'restart' && confirmingComponent(one) === undefined,
   );
@@ -223,7 +223,11 @@ function isForUpgrades({ document, path }: ConfigDifference): boolean {
 }
 
 /** True if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
-export function repeatsImage({ input }: Draft, observed: NodeObservation, { path, change }: ConfigDifference): boolean {
+export function addsOnlyExistingKernelArgs(
+  { input }: Draft,
+  observed: NodeObservation,
+  { path, change }: ConfigDifference,
+): boolean {
   const wanted = input.images?.get(observed.node);
   if (wanted === undefined || change !== 'added' || path !== 'machine.install.extraKernelArgs') return false;
   const started = valueOf(observed.facts.kernelArgs)?.commandLine ?? [];
@@ -233,7 +237,7 @@ export function repeatsImage({ input }: Draft, observed: NodeObservation, { path
 }
 
 /** The services that the changes restart. Static pods count only on control planes. */
-function restartedBy(
+function servicesRestartedBy(
   differences: readonly ConfigDifference[],
   { role }: NodeSpec,
   observed: NodeObservation,

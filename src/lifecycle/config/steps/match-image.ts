@@ -20,7 +20,7 @@ import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { factDigests, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { factDigests, plannedStepIds, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { readRunningConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
@@ -131,7 +131,7 @@ export function planImageMatches(draft: Draft): readonly Finding[] {
       node,
       observed,
       config,
-      leftovers: unused(config, isUpgraded ? wanted : running(observed)).filter((one) =>
+      leftovers: unusedLeftovers(config, isUpgraded ? wanted : running(observed)).filter((one) =>
         isRemovableLeftover(one, config, observed),
       ),
       isUpgraded,
@@ -162,7 +162,7 @@ function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded 
       impact: 'live',
       preconditions: ['the node accepts the config in a dry run'],
       facts: factDigests(draft, observed, ['config', 'extensions']),
-      waitsFor: planned(draft, [`upgrade/${node.name}`]),
+      waitsFor: plannedStepIds(draft, [`upgrade/${node.name}`]),
       waitingFor: `the config of ${node.name} to match its image`,
       estimateMs: ESTIMATES_MS.apply,
     });
@@ -186,7 +186,7 @@ function because(needs: readonly string[], leftovers: readonly Leftover[]): stri
 }
 
 /** The leftover config that none of the image's extensions uses. Empty if the image's extensions are unknown. */
-function unused(
+function unusedLeftovers(
   { leftovers = [] }: ConfigObservation,
   { extensions }: Pick<WantedImage, 'extensions'>,
 ): readonly Leftover[] {
@@ -233,10 +233,10 @@ function isWithin(path: string, whole: string): boolean {
 
 /** Display names of the config that the image needs and the node lacks: `ExtensionServiceConfig/tailscale`, `machine.kubelet.nodeIP`. */
 export function neededNames(config: ConfigObservation | undefined): readonly string[] {
-  return [...new Set((config?.lacks ?? []).map(({ document, path }) => nameOf(document, path)))];
+  return [...new Set((config?.lacks ?? []).map(({ document, path }) => settingName(document, path)))];
 }
 
-function nameOf(document: string, path: string): string {
+function settingName(document: string, path: string): string {
   if (path === '') return document;
   return document === 'v1alpha1' ? path : `${document} ${path}`;
 }

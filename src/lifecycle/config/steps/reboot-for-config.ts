@@ -3,7 +3,7 @@
  * whatever the node is doing.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
 import { etcdText, isVoter } from '../../../observe/facts/node-state.ts';
@@ -88,7 +88,7 @@ export function planConfigReboots(draft: Draft): void {
       (difference) => !isPlannedChange(draft, node.name, difference),
     );
     const mends = differences.some((difference) => mayRepair(observed, difference));
-    const isDue = mends || (differences.length > 0 && whyNotUp(cluster, observation) === undefined);
+    const isDue = mends || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
     if (isDue && requestRebootConsent(draft, node.name, differences))
       planNode(draft, { node, observed, differences, mends });
   }

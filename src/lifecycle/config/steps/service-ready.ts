@@ -38,10 +38,11 @@ export function failingServices(
 ): readonly FailingService[] {
   return cluster.nodes.flatMap((node) => {
     const observed = nodeIn(observation, node.name);
-    const late = observed === undefined ? [] : laggingComponents(observed);
-    if (observed === undefined || late.length === 0 || registeredNode(node.name, observation) === undefined) return [];
+    const lagging = observed === undefined ? [] : laggingComponents(observed);
+    if (observed === undefined || lagging.length === 0 || registeredNode(node.name, observation) === undefined)
+      return [];
     const due = dueRestarts(node, observed);
-    return late.flatMap(({ part, why }) => (due.includes(part) ? [] : { node: node.name, service: part, why }));
+    return lagging.flatMap(({ part, why }) => (due.includes(part) ? [] : { node: node.name, service: part, why }));
   });
 }
 
@@ -75,10 +76,10 @@ function hasSameSetting(draft: Draft, failing: FailingService, { node, differenc
   const changes = differences.filter(({ effect }) => effect?.services?.includes(failing.service) === true);
   if (changes.length === 0 || failing.node === node.name) return false;
   const configDiff = diffConfigs(configOf(draft, failing.node), configOf(draft, node.name));
-  return changes.some((change) => !configDiff.some((other) => overlap(change, other)));
+  return changes.some((change) => !configDiff.some((other) => pathsOverlap(change, other)));
 }
 
-function overlap(one: ConfigDifference, other: ConfigDifference): boolean {
+function pathsOverlap(one: ConfigDifference, other: ConfigDifference): boolean {
   return one.document === other.document && (isWithinPath(one.path, other.path) || isWithinPath(other.path, one.path));
 }
 
@@ -89,10 +90,10 @@ function judge(step: ServiceStep, observation: Observation): Judgement {
   const { notInEffect } = node.facts;
   if (notInEffect.kind === 'unread')
     return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
-  const late = laggingComponents(node).find(({ part }) => part === service);
-  if (late === undefined) return done(`${service} on ${name} works`);
+  const lagging = laggingComponents(node).find(({ part }) => part === service);
+  if (lagging === undefined) return done(`${service} on ${name} works`);
   return faulty(
-    `${service} on ${name} (${late.why})`,
+    `${service} on ${name} (${lagging.why})`,
     `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. \`ichor logs ${shellWord(name)} ${shellWord(service)}\` says why it fails.`,
   );
 }

@@ -46,16 +46,16 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
   if (behind.length > 0) return due(`${namesOf(behind)} to be updated`);
   if (areManifestsDue === true) return due('the objects to be compared with the new manifests');
   const own = manifests.value.filter(({ state }) => state === 'same');
-  const late = own.find(({ unready }) => unready !== undefined);
+  const unreadyWorkload = own.find(({ unready }) => unready !== undefined);
   const away = (valueOf(kubernetes)?.nodes ?? []).filter(({ ready }) => !ready).map(({ name }) => name);
-  if (late !== undefined && away.length > 0)
+  if (unreadyWorkload !== undefined && away.length > 0)
     return pending(
-      `${late.object} (${late.unready}; not Ready: ${away.join(', ')})`,
+      `${unreadyWorkload.object} (${unreadyWorkload.unready}; not Ready: ${away.join(', ')})`,
       'The rollout is waiting for a pod on a node that is not Ready. Bring the node back or remove it, and run this again.',
     );
-  if (late !== undefined)
+  if (unreadyWorkload !== undefined)
     return pending(
-      `${late.object} (${late.unready})`,
+      `${unreadyWorkload.object} (${unreadyWorkload.unready})`,
       'The updated pods are not becoming ready: `kubectl -n kube-system get pods` shows them.',
     );
   const versions = own.flatMap(({ object, image = '' }) => {

@@ -8,7 +8,7 @@ import type { Observation } from '../../../observe/facts/observation.ts';
 import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import type { Verified } from './wait-until-healthy.ts';
+import type { VerifyResult } from './wait-until-healthy.ts';
 
 export interface Planned {
   readonly observation: Observation;
@@ -24,7 +24,7 @@ export interface Assessment extends Planned {
 export interface AssessDeps {
   readonly clock: Clock;
   read(): Promise<Planned>;
-  verify(patienceMs: number): Promise<Verified>;
+  verify(patienceMs: number): Promise<VerifyResult>;
   findRun(seen: Planned & Pick<Assessment, 'conditions'>): Promise<ActiveRun | undefined>;
   readUpkeep(observation: Observation): Promise<Upkeep | undefined>;
 }

@@ -6,11 +6,11 @@ test('workers start one second after the last control plane', async () => {
   const clock = createManualClock();
   const headStart = new HeadStart(clock, ['apply-config/cp-1', 'apply-config/cp-2']);
 
-  headStart.begun('apply-config/cp-1');
-  headStart.begun('apply-config/w-1');
+  headStart.markBegun('apply-config/cp-1');
+  headStart.markBegun('apply-config/w-1');
   await clock.advance(2_000);
   expect(headStart.isOver()).toBe(false);
-  headStart.begun('apply-config/cp-2');
+  headStart.markBegun('apply-config/cp-2');
   await clock.advance(999);
   expect(headStart.isOver()).toBe(false);
   await clock.advance(1);

@@ -7,29 +7,29 @@ import { monotonic, type Clock } from '../../../base/system.ts';
 /** How long workers wait after all control planes have begun. */
 const LEAD_MS = 1_000;
 /** When a control plane cannot begin, the workers wait no longer than this. */
-const LONGEST_WAIT_MS = 5_000;
+const MAX_WAIT_MS = 5_000;
 
 export class HeadStart {
   readonly #clock: Clock;
   readonly #startedAt: number;
-  readonly #ahead: Set<string>;
+  readonly #pendingStepIds: Set<string>;
   #begunAt: number | undefined;
 
   /** `ahead` holds the ids of the control planes' first steps. */
   constructor(clock: Clock, ahead: readonly string[]) {
     this.#clock = clock;
     this.#startedAt = monotonic(clock);
-    this.#ahead = new Set(ahead);
+    this.#pendingStepIds = new Set(ahead);
   }
 
   /** Records that a step has acted or ended. */
-  begun(step: string): void {
-    if (this.#ahead.delete(step) && this.#ahead.size === 0) this.#begunAt = monotonic(this.#clock);
+  markBegun(step: string): void {
+    if (this.#pendingStepIds.delete(step) && this.#pendingStepIds.size === 0) this.#begunAt = monotonic(this.#clock);
   }
 
   isOver(): boolean {
     const now = monotonic(this.#clock);
-    if (this.#ahead.size > 0) return now - this.#startedAt >= LONGEST_WAIT_MS;
+    if (this.#pendingStepIds.size > 0) return now - this.#startedAt >= MAX_WAIT_MS;
     return this.#begunAt === undefined || now - this.#begunAt >= LEAD_MS;
   }
 }

@@ -7,37 +7,38 @@ import { traitsOf } from '../step/step-kind.ts';
 
 export class DisruptionLog {
   /** Nodes whose gate commands this run's steps started. Tracked so that their gate records are not mistaken for an earlier run's. */
-  readonly gated: Set<string> = new Set();
-  readonly #open: Map<string, number>;
-  readonly #begun = new Map<string, Step>();
-  #failed: string | undefined;
+  readonly gatedNodes: Set<string> = new Set();
+  readonly #remainingStepCounts: Map<string, number>;
+  readonly #activeDisruptions = new Map<string, Step>();
+  #failedStepId: string | undefined;
 
   constructor(steps: readonly Step[]) {
-    this.#open = new Map();
+    this.#remainingStepCounts = new Map();
     for (const step of steps) {
-      if (step.node !== undefined) this.#open.set(step.node, (this.#open.get(step.node) ?? 0) + 1);
+      if (step.node !== undefined)
+        this.#remainingStepCounts.set(step.node, (this.#remainingStepCounts.get(step.node) ?? 0) + 1);
     }
   }
 
   begin(step: Step): void {
-    if (step.node !== undefined) this.#begun.set(step.node, step);
+    if (step.node !== undefined) this.#activeDisruptions.set(step.node, step);
   }
 
   /** The id of a failed disruptive step. No other node is disrupted after it. */
   get failed(): string | undefined {
-    return this.#failed;
+    return this.#failedStepId;
   }
 
   settle(step: Step, hasFailed = false): void {
     if (step.node === undefined) return;
-    if (hasFailed && this.#begun.get(step.node) === step) this.#failed ??= step.id;
-    const left = (this.#open.get(step.node) ?? 1) - 1;
-    this.#open.set(step.node, left);
-    if (left === 0 || (traitsOf(step).endsOutage === true && this.#begun.get(step.node) === step))
-      this.#begun.delete(step.node);
+    if (hasFailed && this.#activeDisruptions.get(step.node) === step) this.#failedStepId ??= step.id;
+    const left = (this.#remainingStepCounts.get(step.node) ?? 1) - 1;
+    this.#remainingStepCounts.set(step.node, left);
+    if (left === 0 || (traitsOf(step).endsOutage === true && this.#activeDisruptions.get(step.node) === step))
+      this.#activeDisruptions.delete(step.node);
   }
 
   inProgress(): readonly Step[] {
-    return [...this.#begun.values()];
+    return [...this.#activeDisruptions.values()];
   }
 }

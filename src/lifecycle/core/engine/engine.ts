@@ -140,7 +140,7 @@ async function runInTurn(
         { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
       );
   }
-  shared.headStart.begun(step.id);
+  shared.headStart.markBegun(step.id);
   disruptions.settle(step, outcome.kind === 'failed');
   shared.joining.settle(step, outcome.kind === 'failed');
   return outcome;

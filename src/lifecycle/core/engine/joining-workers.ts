@@ -10,7 +10,7 @@ import type { Fleet } from '../../../observe/facts/machine-spec.ts';
 export class JoiningWorkers {
   readonly #joining: Set<string>;
   readonly #replacing: ReadonlySet<string>;
-  #failed: string | undefined;
+  #failedStepId: string | undefined;
 
   constructor(cluster: Fleet, steps: readonly Step[]) {
     const workers = new Set(cluster.nodes.flatMap(({ name, role }) => (role === 'worker' ? name : [])));
@@ -30,13 +30,13 @@ export class JoiningWorkers {
 
   /** The id of the step at which a replacement worker failed to join. No node is disrupted after that. */
   get failed(): string | undefined {
-    return this.#failed;
+    return this.#failedStepId;
   }
 
   /** Stops counting a worker once its join step ends, even in failure, so that a dead machine does not block the others. */
   settle(step: Step, hasFailed: boolean): void {
     const { id, node = '' } = step;
-    if (hasFailed && this.#joining.has(node) && this.#replacing.has(node)) this.#failed ??= id;
+    if (hasFailed && this.#joining.has(node) && this.#replacing.has(node)) this.#failedStepId ??= id;
     if (traitsOf(step).milestone === 'joins') this.#joining.delete(node);
   }
 }

@@ -47,10 +47,10 @@ export class NodeClearing {
   readonly #deps: ClearingDeps;
   readonly #commands: NodeCommands;
   /** The name of the Node that this step has cordoned. */
-  #cordoned: string | undefined;
+  #cordonedNode: string | undefined;
   /** The name of the Node on which this step has noted that the gates are due. */
   #gatesDueOn: string | undefined;
-  #before: WorkloadSnapshot | undefined;
+  #workloadsBefore: WorkloadSnapshot | undefined;
   /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
@@ -73,13 +73,13 @@ export class NodeClearing {
       if (left !== undefined) return left;
       const why = await this.#whyGatesWait(session.objects, observation, 'before', signal);
       // Uncordon a node that a killed run left cordoned, since storage cannot recover on a cordoned node.
-      if (why !== undefined && registered.cordonedBy !== undefined && this.#cordoned === undefined) {
+      if (why !== undefined && registered.cordonedBy !== undefined && this.#cordonedNode === undefined) {
         await uncordonNode(session.objects, registered.name, { signal });
         tools.expireNodes?.();
       }
       if (why !== undefined) return `the cluster to tolerate losing ${node}: ${why} ${WITHOUT_GATES}`;
-      if (this.#before === undefined) this.#wasCordoned = isCordonedByOwner(registered);
-      this.#before ??= await readWorkloadSnapshot(session, { node: registered.name, signal });
+      if (this.#workloadsBefore === undefined) this.#wasCordoned = isCordonedByOwner(registered);
+      this.#workloadsBefore ??= await readWorkloadSnapshot(session, { node: registered.name, signal });
       this.#volumes ??= await this.#readVolumes(signal);
       return undefined;
     } catch (reason) {
@@ -92,11 +92,16 @@ export class NodeClearing {
   async whyNotRecovered(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#deps;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
-    if (this.#before === undefined || registered === undefined || session === undefined) return undefined;
+    if (this.#workloadsBefore === undefined || registered === undefined || session === undefined) return undefined;
     try {
-      const snapshot = await readWorkloadSnapshot(session, { node: registered.name, before: this.#before, signal });
+      const snapshot = await readWorkloadSnapshot(session, {
+        node: registered.name,
+        before: this.#workloadsBefore,
+        signal,
+      });
       const regression =
-        lostVolume(this.#volumes, await this.#readVolumes(signal)) ?? describeRegression(this.#before, snapshot);
+        lostVolume(this.#volumes, await this.#readVolumes(signal)) ??
+        describeRegression(this.#workloadsBefore, snapshot);
       const open = regression ?? (await this.#commands.finish(registered.name, signal));
       if (open !== undefined) return open;
       const why = await this.#whyGatesWait(session.objects, observation, 'after', signal);
@@ -149,9 +154,9 @@ export class NodeClearing {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
       return false;
     }
-    const isRetry = this.#cordoned !== undefined;
+    const isRetry = this.#cordonedNode !== undefined;
     // Record the cordon before the call, since the response may be lost.
-    this.#cordoned = registered.name;
+    this.#cordonedNode = registered.name;
     const holder = lease?.holder ?? 'ichor';
     await cordonNode(objects, registered.name, holder, { signal });
     const suspended = await this.#deps.budgets.take(objects, registered.name, holder, signal);
@@ -168,7 +173,7 @@ export class NodeClearing {
 
   /** Uncordons the node and restores the budgets. Returns a wait reason if that fails. */
   async restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
-    const name = this.#cordoned;
+    const name = this.#cordonedNode;
     if (name === undefined) return undefined;
     const objects = this.#objects();
     if (objects === undefined) return `an API server that uncordons ${name}`;
@@ -176,7 +181,7 @@ export class NodeClearing {
       await uncordonNode(objects, name, { isOff, signal });
       this.#deps.tools.expireNodes?.();
       await this.#deps.budgets.release(objects, name, signal);
-      this.#cordoned = undefined;
+      this.#cordonedNode = undefined;
       return undefined;
     } catch (reason) {
       signal.throwIfAborted();
@@ -192,7 +197,7 @@ export class NodeClearing {
 
   async #uncordonAnyway(isOff: boolean): Promise<void> {
     const { clock, observer, report } = this.#deps;
-    if (this.#cordoned === undefined) return;
+    if (this.#cordonedNode === undefined) return;
     const deadline = withDeadline(clock, UNCORDON_RETRY_MS);
     const { signal } = deadline;
     try {
@@ -202,7 +207,7 @@ export class NodeClearing {
         await observer.observe({ nodes: [], facts: [], kubernetes: true }, signal);
       }
     } catch {
-      report(`${this.#cordoned} may still be cordoned: the next \`ichor apply\` uncordons it`);
+      report(`${this.#cordonedNode} may still be cordoned: the next \`ichor apply\` uncordons it`);
     } finally {
       deadline.dispose();
     }

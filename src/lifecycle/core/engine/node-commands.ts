@@ -18,7 +18,7 @@ const AFTER_COMMANDS_TIMEOUT_MS = 30_000;
 
 export class NodeCommands {
   readonly #deps: CommandDeps;
-  readonly #begun = new Set<string>();
+  readonly #startedGates = new Set<string>();
   /** The name of the Node on which the started commands are recorded. */
   #registeredAs: string | undefined;
   #haveBegun = false;
@@ -38,10 +38,10 @@ export class NodeCommands {
     if (!this.#hasCommands()) return undefined;
     for (const { name } of tools.cluster.nodes) {
       const registered = registeredNode(name, observation);
-      if (registered?.areGatesDue !== true || !registered.ready || disruptions.gated.has(name)) continue;
+      if (registered?.areGatesDue !== true || !registered.ready || disruptions.gatedNodes.has(name)) continue;
       const seen = await observer.observe({ nodes: [name], facts: [], kubernetes: false }, signal);
       if (nodeIn(seen, name)?.reached.kind !== 'secure') continue;
-      const why = await runAfter(this.#gated(name, registered.name, signal));
+      const why = await runAfter(this.#gatedNode(name, registered.name, signal));
       if (why !== undefined) return `the gates of ${name}, which an earlier run took down: ${why}`;
     }
     return undefined;
@@ -51,15 +51,15 @@ export class NodeCommands {
   async begin(registeredAs: string, signal: AbortSignal): Promise<void> {
     if (this.#haveBegun || !this.#hasCommands()) return;
     this.#registeredAs = registeredAs;
-    this.#deps.disruptions.gated.add(this.#deps.node);
-    await runBefore({ ...this.#gated(this.#deps.node, registeredAs, signal), begun: this.#begun });
+    this.#deps.disruptions.gatedNodes.add(this.#deps.node);
+    await runBefore({ ...this.#gatedNode(this.#deps.node, registeredAs, signal), begun: this.#startedGates });
     this.#haveBegun = true;
   }
 
   /** Runs the `after` commands once the node is back. Resolves with the reason if one fails. */
   async finish(registeredAs: string, signal: AbortSignal): Promise<string | undefined> {
-    if (this.#begun.size === 0) return undefined;
-    return runAfter({ ...this.#gated(this.#deps.node, registeredAs, signal), begun: this.#begun });
+    if (this.#startedGates.size === 0) return undefined;
+    return runAfter({ ...this.#gatedNode(this.#deps.node, registeredAs, signal), begun: this.#startedGates });
   }
 
   /** Called when the step ends. Runs the `after` commands if the node never went down; otherwise they wait for its return. */
@@ -71,7 +71,7 @@ export class NodeCommands {
       await this.finish(this.#registeredAs, deadline.signal).catch(() => undefined);
       deadline.dispose();
     }
-    for (const gate of this.#begun)
+    for (const gate of this.#startedGates)
       report(`the \`after\` command of the gate ${gate} is due: the next \`ichor apply\` runs it when ${node} is up`);
   }
 
@@ -79,7 +79,7 @@ export class NodeCommands {
     return (this.#deps.tools.gateCommands ?? []).length > 0;
   }
 
-  #gated(node: string, registeredAs: string, signal: AbortSignal): GatedNode {
+  #gatedNode(node: string, registeredAs: string, signal: AbortSignal): GatedNode {
     const { report, tools } = this.#deps;
     const objects = tools.kubernetes?.()?.objects;
     if (objects === undefined) throw new IchorError('unreachable', 'no API server answers');

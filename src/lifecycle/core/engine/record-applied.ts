@@ -16,7 +16,12 @@ import { settingIdsIn, type ConfigDifference } from '../../../observe/machine-co
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import { valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
-import { settingProvenance, isUnasked, readRecord, recordedName } from '../../../observe/observer/former-settings.ts';
+import {
+  settingProvenance,
+  isUnrequestedChange,
+  readRecord,
+  recordedName,
+} from '../../../observe/observer/former-settings.ts';
 import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
 
@@ -51,7 +56,7 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
       const marks = marksOf(config, wanted, deps.digest);
       if (marks === undefined) continue;
       const former = before?.applied.get(recordedName(seen, before)) ?? new Set<string>();
-      const left = config.differences.filter(isUnasked);
+      const left = config.differences.filter(isUnrequestedChange);
       // Keep former file settings that the node still runs or has staged. Running with `--prune` does not mark other settings as coming from
       // the file.
       const gone = left.filter(({ change }) => change === 'removed');

@@ -10,7 +10,7 @@ import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
 import type { LockOwner } from '../../../store/lock.ts';
 import { assess, type Assessment, type AssessDeps, type AssessTimeouts, type Planned } from './assess.ts';
 import type { Emit } from './engine.ts';
-import { verifyHealth, type VerifyDeps, type Verified } from './wait-until-healthy.ts';
+import { verifyHealth, type VerifyDeps, type VerifyResult } from './wait-until-healthy.ts';
 import { wasKilledOn } from '../../../observe/facts/holder.ts';
 
 export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images'> {
@@ -64,7 +64,7 @@ export class StatusReader {
     return assess(deps, patience, signal, known);
   }
 
-  verify(patienceMs: number, signal: AbortSignal): Promise<Verified> {
+  verify(patienceMs: number, signal: AbortSignal): Promise<VerifyResult> {
     const deps = this.#deps;
     return verifyHealth(
       {
@@ -80,14 +80,14 @@ export class StatusReader {
 
   /** The Lease holder, unless its run is known to have ended. Informational: a run still acquires the Lease before it changes anything. */
   async leaseHolder(signal: AbortSignal): Promise<string | undefined> {
-    const held = await this.#observer.kubernetes
+    const leaseObject = await this.#observer.kubernetes
       .session()
       ?.lease(LEASE_PLACE, { signal })
       .catch(() => undefined);
     signal.throwIfAborted();
-    if (held === undefined || held.holder === '') return undefined;
-    const hasExpired = this.#deps.clock.now() - held.renewedAt > held.durationMs + LEASE_CLOCK_SKEW_MS;
-    return wasKilledOn(this.#deps.owner.host, held.holder) || hasExpired ? undefined : held.holder;
+    if (leaseObject === undefined || leaseObject.holder === '') return undefined;
+    const hasExpired = this.#deps.clock.now() - leaseObject.renewedAt > leaseObject.durationMs + LEASE_CLOCK_SKEW_MS;
+    return wasKilledOn(this.#deps.owner.host, leaseObject.holder) || hasExpired ? undefined : leaseObject.holder;
   }
 
   async #activeRun({ nodes, kubernetes }: Observation, signal: AbortSignal): Promise<ActiveRun | undefined> {

@@ -6,10 +6,10 @@ import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 
 /** A step polls the other control planes every second or two, so it reads only these health facts from them. */
-const HEALTH: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
+const HEALTH_FACTS: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
 
 export function observeRequestFor(engine: Engine, kind: StepDefinition, step: Step): ObserveRequest {
-  const ofOthers = [...kind.reads.filter((fact) => HEALTH.includes(fact)), ...(kind.readsOfOthers ?? [])];
+  const ofOthers = [...kind.reads.filter((fact) => HEALTH_FACTS.includes(fact)), ...(kind.readsOfOthers ?? [])];
   return {
     nodes: namesInScope(engine, kind, step),
     facts: kind.reads,
@@ -21,7 +21,7 @@ export function observeRequestFor(engine: Engine, kind: StepDefinition, step: St
 }
 
 /** The longest poll interval. If watch streams cover everything, polling only catches lost events. */
-const LONGEST_PAUSE_MS = 5_000;
+const MAX_PAUSE_MS = 5_000;
 /** A slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll. */
 const AWAY_PAUSE_MS = 1_500;
 /** The poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner causes a health event. */
@@ -54,12 +54,12 @@ export function pauseMs(kind: StepDefinition, { quietMs, pollMs, isFollowed, may
     kind.scope === 'node-and-control-planes' ? AWAY_PAUSE_MS : 0,
     isFollowed && !mayAct ? followedPauseMs(kind) : 0,
   ];
-  return Math.min(Math.round(Math.max(...pauses)), LONGEST_PAUSE_MS);
+  return Math.min(Math.round(Math.max(...pauses)), MAX_PAUSE_MS);
 }
 
 function followedPauseMs({ readsKubernetes, reads }: StepDefinition): number {
   if (readsKubernetes === true) return KUBERNETES_PAUSE_MS;
-  return reads.includes('etcd') ? ETCD_PAUSE_MS : LONGEST_PAUSE_MS;
+  return reads.includes('etcd') ? ETCD_PAUSE_MS : MAX_PAUSE_MS;
 }
 
 export function namesInScope(engine: Engine, kind: StepDefinition, step: Step): readonly string[] {

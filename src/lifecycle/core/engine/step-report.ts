@@ -32,7 +32,7 @@ export class StepReport {
   #manualTask: { readonly instruction: string; readonly before: Observation } | undefined;
   #wait: { readonly what: string; readonly since: number } | undefined;
   /** The displayed wait timer. It keeps running when the reason changes, and resets when the step leaves the queue. */
-  #shown: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
+  #displayedTimer: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
   /** When each wait reason last applied. */
   readonly #reasonSeenAt = new Map<string, number>();
 
@@ -71,14 +71,15 @@ export class StepReport {
   wait(condition: string, cause?: WaitCause): void {
     const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
-    const what = singleLine(this.#textOf(condition, cause));
+    const what = singleLine(this.#waitText(condition, cause));
     const isQueued = what.startsWith(QUEUE);
-    const shown = this.#shown?.isQueued === isQueued ? this.#shown : { isQueued, since: now, at: -Infinity };
+    const shown =
+      this.#displayedTimer?.isQueued === isQueued ? this.#displayedTimer : { isQueued, since: now, at: -Infinity };
     const { since } = shown;
     const isNew = now - (this.#reasonSeenAt.get(what) ?? -Infinity) >= FLAP_MS;
     this.#reasonSeenAt.set(what, now);
     if (!isNew && now - shown.at < (now - since > LONG_WAIT.afterMs ? LONG_WAIT.announceMs : ANNOUNCE_MS)) return;
-    this.#shown = { isQueued, since, at: now };
+    this.#displayedTimer = { isQueued, since, at: now };
     const sinceMs = now - since;
     const times = {
       since: this.#engine.clock.now() - sinceMs,
@@ -92,7 +93,7 @@ export class StepReport {
     this.emit({ kind: 'step-waiting', what, ...times });
   }
 
-  #textOf(condition: string, cause: WaitCause | undefined): string {
+  #waitText(condition: string, cause: WaitCause | undefined): string {
     if (this.#manualTask !== undefined) return `you to ${this.#manualTask.instruction}`;
     if (cause === undefined) return condition;
     // During a crash loop, show the step's fixed wait reason, since the condition's text changes with every restart.

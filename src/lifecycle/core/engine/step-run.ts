@@ -68,8 +68,8 @@ export class StepRun {
   /** The last observation showed that the call has not taken effect. */
   #isDue = false;
   /** The observation right before the last call. */
-  #before: Observation | undefined;
-  #accepted = 0;
+  #observationBeforeCall: Observation | undefined;
+  #acceptedCalls = 0;
   #evidence: string | undefined;
   readonly #report: StepReport;
   readonly #steadiness = new SteadinessWatch();
@@ -83,7 +83,7 @@ export class StepRun {
   /** True if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
   /** The last observation. */
-  #latest: Observation | undefined;
+  #latestObservation: Observation | undefined;
   /** Releases the action slot. A queued step takes its slot before it observes, so that it acts on a fresh observation. */
   #releaseSlot: ReleaseSlot | undefined;
 
@@ -115,7 +115,8 @@ export class StepRun {
   }
 
   #isAway(): boolean {
-    const seen = this.#latest === undefined ? undefined : nodeIn(this.#latest, this.#deps.step.node ?? '');
+    const seen =
+      this.#latestObservation === undefined ? undefined : nodeIn(this.#latestObservation, this.#deps.step.node ?? '');
     return seen !== undefined && seen.reached.kind !== 'secure';
   }
 
@@ -131,12 +132,15 @@ export class StepRun {
         continue;
       }
       const { wait } = turn;
-      const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latest, signal);
+      const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latestObservation, signal);
       if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));
       this.#report.wait(wait.what, cause);
-      const awayMs = Math.min(spent, monotonic(engine.clock) - (this.#before ? monotonicTime(this.#before) : 0));
+      const awayMs = Math.min(
+        spent,
+        monotonic(engine.clock) - (this.#observationBeforeCall ? monotonicTime(this.#observationBeforeCall) : 0),
+      );
       if (awayMs > Math.max(this.#deps.step.estimateMs, MIN_OVERDUE_MS) && this.#isAway())
         this.#report.advise(wait.hint);
       const { patienceMs } = wait;
@@ -177,14 +181,14 @@ export class StepRun {
 
   async #advance(observation: Observation, signal: AbortSignal): Promise<IterationResult> {
     const { step, kind } = this.#deps;
-    const judgement = kind.judge(step, observation, this.#before, this.#accepted);
+    const judgement = kind.judge(step, observation, this.#observationBeforeCall, this.#acceptedCalls);
     const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
-    if (unsteady !== undefined) return { kind: 'wait', wait: waitOf(unsteady) };
+    if (unsteady !== undefined) return { kind: 'wait', wait: createWait(unsteady) };
     switch (judgement.kind) {
       case 'done': {
         const isAway = this.#isAway();
         const left = await this.#clearing.restore(isAway, signal);
-        if (left !== undefined) return { kind: 'wait', wait: waitOf(left) };
+        if (left !== undefined) return { kind: 'wait', wait: createWait(left) };
         const regression = isAway ? undefined : await this.#clearing.whyNotRecovered(observation, signal);
         if (regression !== undefined)
           return { kind: 'wait', wait: { ...RECOVERY_WAIT, what: `the cluster to recover: ${regression}` } };
@@ -202,20 +206,23 @@ export class StepRun {
       case 'failed':
         return {
           kind: 'end',
-          outcome: this.#report.fail(errorOf(judgement.code, this.#failureText(judgement), judgement.hint)),
+          outcome: this.#report.fail(createError(judgement.code, this.#failureText(judgement), judgement.hint)),
         };
       case 'pending': {
         // Do not announce a step that is waiting for its turn: it would seem to have started.
         if (judgement.isDue !== true || !countsTowardDisruptionLimit(step, observation)) this.#report.start();
-        const accepted = this.#accepted;
+        const accepted = this.#acceptedCalls;
         this.#isDue = judgement.isDue === true;
         // The user has done the manual task, so the step may make another call.
         if (!this.#isDue && this.#settledAt === Infinity) this.#settledAt = 0;
         const turn = kind.action && this.#mayCall() ? await this.#act(kind.action, observation, signal) : undefined;
         // After a repeated call, or if the node went down after a call, report the judgement's wait reason.
         const isGone =
-          turn?.kind === 'wait' && this.#before !== undefined && this.#before !== observation && this.#isAway();
-        if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#accepted)) return turn;
+          turn?.kind === 'wait' &&
+          this.#observationBeforeCall !== undefined &&
+          this.#observationBeforeCall !== observation &&
+          this.#isAway();
+        if (turn !== undefined && !isGone && (accepted === 0 || accepted === this.#acceptedCalls)) return turn;
         return { kind: 'wait', wait: { ...judgement, what: judgement.waitingFor } };
       }
       default:
@@ -229,7 +236,7 @@ export class StepRun {
     return { kind: 'end', outcome: { kind: 'replanned', step: this.#deps.step } };
   }
 
-  #isLate(observation: Observation): boolean {
+  #missesWindow(observation: Observation): boolean {
     return this.#deps.engine.isInTime?.(this.#deps.step, observation) === false;
   }
 
@@ -240,25 +247,25 @@ export class StepRun {
 
   async #act(action: StepAction, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
     const { step, disruptions, joining } = this.#deps;
-    const admission = action.admit?.(step, observation, this.#accepted);
-    if (admission?.kind === 'wait') return { kind: 'wait', wait: waitOf(admission.waitingFor, admission.hint) };
+    const admission = action.admit?.(step, observation, this.#acceptedCalls);
+    if (admission?.kind === 'wait') return { kind: 'wait', wait: createWait(admission.waitingFor, admission.hint) };
     const clearance = await this.#observePeers(observation, signal);
     const failed = disruptions.failed ?? joining.failed;
     if (failed !== undefined && countsTowardDisruptionLimit(step, observation)) {
       this.#report.emit({ kind: 'step-blocked', by: failed });
       return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
     }
-    if (clearance.kind === 'wait') return { kind: 'wait', wait: waitOf(clearance.waitingFor) };
-    if (this.#isLate(observation)) return this.#deferToNextPlan('too little of its maintenance window is left');
+    if (clearance.kind === 'wait') return { kind: 'wait', wait: createWait(clearance.waitingFor) };
+    if (this.#missesWindow(observation)) return this.#deferToNextPlan('too little of its maintenance window is left');
     // No await between here and `begin`, or two concurrent steps could both pass the limit check.
-    const limit = this.#limitOf(clearance.observation);
+    const limit = this.#checkLimits(clearance.observation);
     if (limit !== undefined) return { kind: 'wait', wait: limit };
     this.#releaseSlot ??= this.#deps.actions.tryEnter();
     if (this.#releaseSlot === undefined) return { kind: 'queue' };
     if (countsTowardDisruptionLimit(step, observation)) disruptions.begin(step);
-    this.#before = observation;
+    this.#observationBeforeCall = observation;
     this.#report.start();
-    return { kind: 'wait', wait: waitOf(await this.#call(action, observation, signal)) };
+    return { kind: 'wait', wait: createWait(await this.#call(action, observation, signal)) };
   }
 
   /**
@@ -279,12 +286,12 @@ export class StepRun {
   async #clearNode(observation: Observation, signal: AbortSignal, whenEmpty?: () => Promise<void>): Promise<Clearing> {
     const whyNotNow = async (): Promise<string | undefined> => {
       const clearance = await this.#observePeers(observation, signal);
-      return clearance.kind === 'wait' ? clearance.waitingFor : this.#limitOf(clearance.observation)?.what;
+      return clearance.kind === 'wait' ? clearance.waitingFor : this.#checkLimits(clearance.observation)?.what;
     };
     const before = (await whyNotNow()) ?? (await this.#checkGates(observation, signal));
     if (before !== undefined) return { kind: 'retry', why: before };
     const isDrained = await this.#clearing.clear(observation, signal, traitsOf(this.#deps.step));
-    if (this.#isLate(observation)) return { kind: 'retry', why: 'another window' };
+    if (this.#missesWindow(observation)) return { kind: 'retry', why: 'another window' };
     await whenEmpty?.();
     const after = isDrained || whenEmpty !== undefined ? await whyNotNow() : undefined;
     if (after !== undefined) return { kind: 'retry', why: after };
@@ -299,17 +306,17 @@ export class StepRun {
   }
 
   /** Returns undefined if the step may act now. Throws if a violation is permanent. */
-  #limitOf(observation: Observation): Wait | undefined {
+  #checkLimits(observation: Observation): Wait | undefined {
     const violations = this.#violations(observation);
     const permanent = violations.find(({ invariant }) => invariant !== 'max-unavailable');
     const now = monotonic(this.#deps.engine.clock);
     this.#quorumFailingSince =
       permanent?.invariant.startsWith('quorum') === true ? (this.#quorumFailingSince ?? now) : undefined;
     if (permanent && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_RECHECK_MS)
-      return waitOf(`etcd to tolerate losing a member: ${permanent.message}`, permanent.hint);
-    if (permanent) throw errorOf('refused', `${this.#report.title}: ${permanent.message}`, permanent.hint);
+      return createWait(`etcd to tolerate losing a member: ${permanent.message}`, permanent.hint);
+    if (permanent) throw createError('refused', `${this.#report.title}: ${permanent.message}`, permanent.hint);
     const [limit] = violations;
-    return limit && { ...waitOf(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
+    return limit && { ...createWait(`its turn: ${limit.message}`, limit.hint), isQueued: limit.endsInThisRun === true };
   }
 
   #violations(observation: Observation): readonly Violation[] {
@@ -342,7 +349,7 @@ export class StepRun {
     let outcome: ActionOutcome;
     try {
       outcome = await action.run(step, context).finally(() => {
-        this.#deps.headStart.begun(step.id);
+        this.#deps.headStart.markBegun(step.id);
       });
     } catch (reason) {
       if (signal.aborted || !isLostReply(reason)) throw reason;
@@ -352,7 +359,7 @@ export class StepRun {
       return `${step.node ?? 'the cluster'} to show whether the call arrived`;
     }
     if (outcome.kind === 'retry') return outcome.why;
-    this.#accepted += 1;
+    this.#acceptedCalls += 1;
     this.#causes.noteCall();
     this.#evidence = outcome.kind === 'accepted' ? outcome.evidence : undefined;
     this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
@@ -374,7 +381,7 @@ export class StepRun {
     };
     const observation = await polls.run(() => engine.observer.observe(request, signal));
     await engine.lease?.follow(observation, signal);
-    this.#latest = observation;
+    this.#latestObservation = observation;
     this.#report.noteObservation(observation);
     const seen = JSON.stringify(
       observation.nodes.map(({ reached, facts }) => [reached, request.facts.map((name) => facts[name])]),
@@ -398,7 +405,7 @@ export class StepRun {
   }
 
   #deadlineError(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
-    return errorOf(
+    return createError(
       wait.isFault === true ? 'failed' : 'deadline',
       `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}${cause === undefined ? '' : ` (${cause.message})`}`,
       wait.hint ??
@@ -423,10 +430,10 @@ function isLostReply(reason: unknown): boolean {
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }
 
-function waitOf(what: string, hint?: string): Wait {
+function createWait(what: string, hint?: string): Wait {
   return hint === undefined ? { what } : { what, hint };
 }
 
-function errorOf(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {
+function createError(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {
   return new IchorError(code, message, hint === undefined ? {} : { hint });
 }

@@ -9,7 +9,7 @@ import { readRunningConfig } from '../step/send-config.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
-import { readOnce } from '../../../observe/observer/cached-session.ts';
+import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
@@ -21,14 +21,14 @@ export interface WaitCause extends Pick<NodeProblem, 'kind' | 'message' | 'hint'
 type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'rendered'>;
 
 /** The interval at which a waiting step asks its nodes for a cause. */
-const ASK_MS = 15_000;
+const QUERY_INTERVAL_MS = 15_000;
 /** A cause is dropped after this many consecutive misses, since a crash-looping pod runs for a while each time. */
-const MISSES = 2;
+const MAX_MISSES = 2;
 
 export class WaitCauses {
   readonly #tools: Tools;
   readonly #nodes: readonly string[];
-  readonly #needed: readonly string[];
+  readonly #neededComponents: readonly string[];
   readonly #restartsAtOnce: boolean;
   /** True once the step has given its components their new settings. */
   #hasRestarted = false;
@@ -40,7 +40,7 @@ export class WaitCauses {
   constructor(tools: Tools, step: Step) {
     const { node } = step;
     const { needsComponents = [], restartsService = false } = traitsOf(step);
-    this.#needed = needsComponents;
+    this.#neededComponents = needsComponents;
     this.#restartsAtOnce = restartsService;
     this.#tools = tools;
     this.#nodes = node === undefined ? controlPlanes(tools.cluster).map(({ name }) => name) : [node];
@@ -59,7 +59,7 @@ export class WaitCauses {
     const nodes = this.#nodes.filter((name) => seen && nodeIn(seen, name)?.reached.kind === 'secure');
     if (nodes.length === 0) this.#cause = undefined;
     const now = monotonic(this.#tools.clock);
-    if (nodes.length === 0 || now - this.#askedAt < ASK_MS) return this.#cause;
+    if (nodes.length === 0 || now - this.#askedAt < QUERY_INTERVAL_MS) return this.#cause;
     this.#askedAt = now;
     const causes = await Promise.all(nodes.map((name) => this.#causeOn(name, signal)));
     const first = causes.find(Boolean);
@@ -69,7 +69,7 @@ export class WaitCauses {
       isFinal: causes.filter((cause) => cause?.isFinal).length === this.#nodes.length,
     };
     this.#misses = found === undefined ? this.#misses + 1 : 0;
-    const mayLinger = this.#misses < MISSES && this.#cause?.kind === 'crash';
+    const mayLinger = this.#misses < MAX_MISSES && this.#cause?.kind === 'crash';
     if (found !== undefined || !mayLinger) this.#cause = found;
     return this.#cause;
   }
@@ -78,7 +78,7 @@ export class WaitCauses {
     try {
       const node = await openNode(name, { reach: this.#tools.reach, signal });
       if (node === undefined) return undefined;
-      const problems = await readNodeProblems(readOnce(node.session), node.options);
+      const problems = await readNodeProblems(withReadCache(node.session), node.options);
       const final = await this.#findFinal(node, problems);
       const first = final ?? problems[0];
       return (
@@ -98,7 +98,7 @@ export class WaitCauses {
   /** Finds a permanent failure: a component that the step needs rejects a setting, and this run will not correct that setting. */
   async #findFinal(node: OpenNode, problems: readonly NodeProblem[]): Promise<NodeProblem | undefined> {
     const refusing = problems.filter(
-      ({ refused, service = '' }) => refused !== undefined && this.#needed.includes(service),
+      ({ refused, service = '' }) => refused !== undefined && this.#neededComponents.includes(service),
     );
     if (refusing.length === 0) return undefined;
     const running = await readRunningConfig(node);

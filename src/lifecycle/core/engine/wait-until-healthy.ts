@@ -14,7 +14,7 @@ import { monotonic, sleep, type Clock } from '../../../base/system.ts';
 import { NO_QUORUM_FACT } from '../../../observe/facts/etcd.ts';
 import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
-import { readOnce } from '../../../observe/observer/cached-session.ts';
+import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { once } from '../../../base/once.ts';
 
 export interface VerifyDeps {
@@ -33,7 +33,7 @@ export interface VerifyRequest {
   readonly onChange: (condition: Condition) => void;
 }
 
-export interface Verified {
+export interface VerifyResult {
   readonly conditions: readonly Condition[];
   /** The sessions of the last check, with their cached responses. */
   readonly input: HealthInput;
@@ -45,7 +45,11 @@ const PAUSE_MS = 1_000;
 const COMPONENTS_TIMEOUT_MS = 60_000;
 const COMPONENTS_PAUSE_MS = 5_000;
 
-export async function verifyHealth(deps: VerifyDeps, request: VerifyRequest, signal: AbortSignal): Promise<Verified> {
+export async function verifyHealth(
+  deps: VerifyDeps,
+  request: VerifyRequest,
+  signal: AbortSignal,
+): Promise<VerifyResult> {
   const startedAt = monotonic(deps.clock);
   const seen = new Map<string, string>();
   let upSince: number | undefined;
@@ -88,7 +92,7 @@ async function healthInput(deps: VerifyDeps, signal: AbortSignal): Promise<Healt
       const connection = await observer.reach.reach(spec.name, 'quick', signal);
       if (connection.kind === 'closed') return { kind: 'closed', spec, why: connection.reached.why };
       if (connection.reached.kind !== 'secure') return { kind: 'closed', spec, why: 'it is in maintenance' };
-      return { kind: 'open', spec, address: connection.reached.address, session: readOnce(connection.session) };
+      return { kind: 'open', spec, address: connection.reached.address, session: withReadCache(connection.session) };
     }),
   );
   const planes = nodes.flatMap((node) => (node.kind === 'open' && node.spec.role === 'controlplane' ? node : []));

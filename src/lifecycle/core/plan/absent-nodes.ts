@@ -50,8 +50,8 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
       hint: `\`ichor services ${shellWord(name)} ${shellWord(broken.id)}\` says why.`,
     };
   // The API server may still be restarting after a config change by an earlier run or a user.
-  const late = seen === undefined ? [] : laggingComponents(seen);
-  const server = late.find(({ part }) => part === 'kube-apiserver');
+  const lagging = seen === undefined ? [] : laggingComponents(seen);
+  const server = lagging.find(({ part }) => part === 'kube-apiserver');
   if (server !== undefined)
     return {
       why: `kube-apiserver on ${name} is not ready (${server.why})`,

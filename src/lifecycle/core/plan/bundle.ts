@@ -25,7 +25,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
   ];
   return {
     ...byRule('bundle-outdated'),
-    message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${subject(nodes, 'use')} a different ${titles}`,
+    message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${nodeListWithVerb(nodes, 'use')} a different ${titles}`,
     hint: hints.filter(Boolean).join(' '),
   };
 }
@@ -35,7 +35,7 @@ export function bundleRefusal({ message, hint }: Pick<HintedFinding, 'message' |
 }
 
 /** The message for a node that has neither the old nor the new Talos CA during a rotation. */
-export function refusesBundle(
+export function unknownTalosCaMessage(
   node: string,
   { address }: { readonly address: string },
 ): Pick<HintedFinding, 'message' | 'hint'> {
@@ -62,7 +62,7 @@ export function strayCas({
     const names = all.filter((one) => one.secret === secret && one.sha256 === sha256).map(({ node }) => node);
     const finding: HintedFinding = {
       ...byRule('stray-ca'),
-      message: `${subject(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
+      message: `${nodeListWithVerb(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
       hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
     };
     return { secret, finding };
@@ -71,7 +71,7 @@ export function strayCas({
 
 const MAX_NAMES = 5;
 
-function subject(nodes: readonly string[], verb: string): string {
+function nodeListWithVerb(nodes: readonly string[], verb: string): string {
   const more = nodes.length > MAX_NAMES ? ` and ${nodes.length - MAX_NAMES} more` : '';
   return `${nodes.slice(0, MAX_NAMES).join(', ')}${more} ${verb}${plural(nodes.length, 's', '')}`;
 }

@@ -23,7 +23,7 @@ export function orderDisruptions(
   { isDisruptive, nodes, groupOf }: DisruptionOrder,
 ): readonly Step[] {
   const disruptions = disruptionsByNode(steps, nodes, isDisruptive);
-  if (disruptions.length === 0) return inOrder(steps);
+  if (disruptions.length === 0) return sortTopologically(steps);
   const { canary } = cluster.limits;
   const first = disruptions.filter(({ node }) => node === canary);
   const waits = new Map<string, readonly string[]>();
@@ -35,9 +35,9 @@ export function orderDisruptions(
     const isEarlier = ({ node = '' }: Step): boolean =>
       node === canary || waveOf(cluster, node) < waveOf(cluster, disruption.node);
     const earlier = first.filter(({ node }) => groupOf(node) < groupOf(disruption.node));
-    begin(disruption, [...earlier, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
+    startAfter(disruption, [...earlier, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
   }
-  for (const disruption of disruptions) chain(disruption, waits);
+  for (const disruption of disruptions) chainDisruptiveSteps(disruption, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
   let before: readonly NodeDisruption[] = [];
   for (const number of new Set(disruptions.map(({ node }) => groupOf(node)))) {
@@ -45,7 +45,7 @@ export function orderDisruptions(
     orderGroup(group, { before, limit }, waits);
     before = group;
   }
-  return inOrder(
+  return sortTopologically(
     steps.map((step) => {
       const more = [...new Set(waits.get(step.id))].filter((id) => !step.waitsFor.includes(id));
       return more.length === 0 ? step : { ...step, waitsFor: [...step.waitsFor, ...more] };
@@ -67,11 +67,11 @@ function orderGroup(
   const planes = group.filter((disruption) => disruption.role === 'controlplane');
   const workers = group.filter((disruption) => disruption.role === 'worker');
   for (const [index, disruption] of planes.entries())
-    begin(disruption, index === 0 ? before : planes.slice(index - 1, index), waits);
+    startAfter(disruption, index === 0 ? before : planes.slice(index - 1, index), waits);
   for (const [index, disruption] of workers.entries()) {
     // The workers that must have recovered first. Earlier workers are covered transitively.
     const window = workers.slice(Math.max(0, index - 2 * limit + 1), Math.max(0, index - limit + 1));
-    begin(disruption, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
+    startAfter(disruption, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
   }
 }
 
@@ -99,8 +99,8 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
   const byId = new Map(steps.map((step) => [step.id, step]));
   const known = new Map<string, ReadonlySet<string>>();
   const collect = (step: Step): ReadonlySet<string> => {
-    const held = known.get(step.id);
-    if (held) return held;
+    const cached = known.get(step.id);
+    if (cached) return cached;
     const all = new Set<string>();
     known.set(step.id, all);
     for (const id of step.waitsFor) {
@@ -128,7 +128,7 @@ function disruptionsByNode(
   nodes: readonly NodeSpec[],
   isDisruptive: (step: Step) => boolean,
 ): readonly NodeDisruption[] {
-  const sorted = inOrder(steps);
+  const sorted = sortTopologically(steps);
   const ancestors = ancestorsOf(steps);
   return nodes.flatMap((node) => {
     const own = sorted.filter((step) => step.node === node.name);
@@ -148,14 +148,14 @@ function disruptionsByNode(
 }
 
 /** Makes a node's disruptive steps run one after another. */
-function chain({ disruptive }: NodeDisruption, waits: Map<string, readonly string[]>): void {
+function chainDisruptiveSteps({ disruptive }: NodeDisruption, waits: Map<string, readonly string[]>): void {
   for (const [index, step] of disruptive.entries()) {
     const before = disruptive[index - 1];
     if (before) waits.set(step.id, [...(waits.get(step.id) ?? []), before.id]);
   }
 }
 
-function begin(
+function startAfter(
   { disruptive }: NodeDisruption,
   after: readonly Pick<NodeDisruption, 'until'>[],
   waits: Map<string, readonly string[]>,
@@ -166,7 +166,7 @@ function begin(
 }
 
 /** Sorts steps topologically, keeping the given order as far as possible. */
-function inOrder(steps: readonly Step[]): readonly Step[] {
+function sortTopologically(steps: readonly Step[]): readonly Step[] {
   const ids = new Set(steps.map((step) => step.id));
   const placed = new Set<string>();
   const sorted: Step[] = [];

@@ -61,7 +61,7 @@ export function violationsOf(
   return [
     ...startViolations(steps, input),
     ...orderViolations(steps, input),
-    ...others.flatMap((consent) => unconfirmed(consent, '', input)),
+    ...others.flatMap((consent) => missingConsentViolations(consent, '', input)),
     // Take `coveredBy` from the plan's consents, since a step's own consent lacks it.
     ...ofSteps.map((one) => {
       const planned = consents.find(
@@ -127,7 +127,9 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
     .filter((step) => traitsOf(step).startsEtcd !== undefined)
     .flatMap((step, index) => {
       const isEmpty = traitsOf(step).startsEtcd === 'empty';
-      const evidence = isEmpty ? etcdOf(observation).exists : etcdOf(afterEmptying(steps, observation)).lives;
+      const evidence = isEmpty
+        ? etcdOf(observation).existenceEvidence
+        : etcdOf(observationAfterEtcdWipes(steps, observation)).liveEvidence;
       const elsewhere = `etcd may be bootstrapped only on ${first?.name ?? 'no node'}, not on ${step.node ?? 'no node'}`;
       return [
         index > 0 && { invariant: 'second-bootstrap', message: 'a plan may bootstrap etcd only once' },
@@ -141,7 +143,7 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
 }
 
 /** The observation without the members that these steps wipe. The step that starts etcd is checked again just before it acts. */
-function afterEmptying(steps: readonly Step[], observation: Observation): Observation {
+function observationAfterEtcdWipes(steps: readonly Step[], observation: Observation): Observation {
   const emptied = steps.filter((step) => traitsOf(step).emptiesEtcd === true).map(({ node }) => node);
   if (emptied.length === 0) return observation;
   const nodes = observation.nodes.filter(({ node }) => !emptied.includes(node));
@@ -187,10 +189,10 @@ function isOnlyVoter(node: string, observation: Observation): boolean {
 }
 
 function consentViolations(step: Step, input: InvariantInput): readonly Violation[] {
-  return consentsOf(step, input).flatMap((consent) => unconfirmed(consent, step.id, input));
+  return consentsOf(step, input).flatMap((consent) => missingConsentViolations(consent, step.id, input));
 }
 
-function unconfirmed(consent: Consent, step: string, { confirmed }: InvariantInput): readonly Violation[] {
+function missingConsentViolations(consent: Consent, step: string, { confirmed }: InvariantInput): readonly Violation[] {
   if (confirmed.has(consentToken(consent))) return [];
   return [{ invariant: 'unconfirmed', step, message: consent.loss, hint: confirmHint([consent]), consent }];
 }

@@ -18,7 +18,7 @@ export function inventoryFindings(
     const conflict = inventory.bindings.find(({ spec }) => spec === node)?.conflict;
     return conflict === undefined ? [] : findingAboutNode(node, { severity: 'error', ...conflict });
   });
-  return [...conflicts, ...inventory.unlisted.map(unlistedFinding), ...silentFindings(observation)];
+  return [...conflicts, ...inventory.unlisted.map(unlistedFinding), ...unlistedEtcdFindings(observation)];
 }
 
 /** An unlisted etcd member has its own rule, because it still counts towards quorum. */
@@ -32,7 +32,7 @@ function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding
   return { ...byRule('node-unnamed'), message, hint };
 }
 
-function silentFindings({ nodes, others = [] }: Observation): readonly Finding[] {
+function unlistedEtcdFindings({ nodes, others = [] }: Observation): readonly Finding[] {
   return (nodes.some(hasEtcd) ? [] : others).flatMap(({ etcd, placeOf }): readonly Finding[] => {
     if (etcd?.kind !== 'silent' || placeOf !== undefined) return [];
     const message = `a machine that is not in the file may hold this cluster's etcd, so no new etcd is bootstrapped: ${etcd.why}`;

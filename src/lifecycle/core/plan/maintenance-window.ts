@@ -52,7 +52,7 @@ function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: numbe
 /** The time zone's local time, encoded as if it were UTC. */
 function wallClock(moment: number, timezone: string): number {
   const parts = new Map(
-    formatOf(timezone)
+    dateFormatFor(timezone)
       .formatToParts(moment)
       .map(({ type, value }) => [type, Number(value)]),
   );
@@ -68,7 +68,7 @@ function wallClockToTimestamp(wall: number, timezone: string): number {
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-function formatOf(timezone: string): Intl.DateTimeFormat {
+function dateFormatFor(timezone: string): Intl.DateTimeFormat {
   const format =
     formats.get(timezone) ??
     new Intl.DateTimeFormat('en-US', {

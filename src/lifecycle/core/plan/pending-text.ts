@@ -27,7 +27,7 @@ export function nodesWithVerb(nodes: readonly string[], verb: string): string {
 export function settingsText(differences: readonly ConfigDifference[]): string {
   const settings = differences.filter((one) => versionsText(one) === undefined);
   const sections = [...groupBy(settings, sectionOf)].map(([section, alike]) =>
-    new Set(alike.map(nameOf)).size === 1 ? nameOf(alike[0]) : section,
+    new Set(alike.map(settingName)).size === 1 ? settingName(alike[0]) : section,
   );
   const all = [...new Set(differences.flatMap((one) => versionsText(one) ?? [])), ...sections];
   const more = all.length > MAX_NAMES ? ` and ${all.length - MAX_NAMES} more` : '';
@@ -35,7 +35,7 @@ export function settingsText(differences: readonly ConfigDifference[]): string {
 }
 
 /** Explains why an unattended run skips these steps, merging reasons that several nodes share. */
-export function leftReasons(left: readonly LeftStep[]): readonly string[] {
+export function skippedStepReasons(left: readonly LeftStep[]): readonly string[] {
   const explained = left.flatMap(({ step: { node }, why }) => (why === undefined ? [] : { node, why }));
   return [...groupBy(explained, ({ node, why }) => withoutNodeName(why, node))].map(([shared, alike]) => {
     const nodes = alike.flatMap(({ node }) => node ?? []);
@@ -51,7 +51,7 @@ function versionsText(difference: ConfigDifference): string | undefined {
   return running && wanted && running !== wanted ? `Kubernetes ${running} -> ${wanted}` : undefined;
 }
 
-function nameOf({ document, path }: ConfigDifference): string {
+function settingName({ document, path }: ConfigDifference): string {
   return ['v1alpha1', 'running'].includes(document) ? path : `${document} ${path}`.trim();
 }
 

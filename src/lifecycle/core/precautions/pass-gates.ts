@@ -4,7 +4,7 @@ import { runAfter } from '../step/gate-commands.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn } from '../../../observe/facts/observation.ts';
-import { factDigests, planned, type Draft } from '../step/draft.ts';
+import { factDigests, plannedStepIds, type Draft } from '../step/draft.ts';
 import { defineStep, done, due, pending } from '../step/step-kind.ts';
 import type { NodeStep } from '../step/step.ts';
 import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
@@ -38,7 +38,7 @@ export function planGates(draft: Draft): void {
       because: `an earlier run ended before the gates had passed (annotation ${GATES_DUE})`,
       impact: 'live',
       facts: factDigests(draft, seen, []),
-      waitsFor: planned(draft, [`uncordon/${name}`]),
+      waitsFor: plannedStepIds(draft, [`uncordon/${name}`]),
       waitingFor: `the gates to pass for ${name}`,
       estimateMs: 1_000,
     });

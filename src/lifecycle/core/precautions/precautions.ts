@@ -31,10 +31,14 @@ export function withPrecautions(plan: Plan, input: PlanInput): Plan {
   const loss = etcdLoss(draft, plan.steps);
   const backup = backupBeforeWipe(input, plan.steps, loss);
   addGates(draft, plan.steps);
-  if (backup !== undefined) saveEtcd.add(draft, { ...next(draft, 'data is erased', 'the backup'), args: backup });
+  if (backup !== undefined)
+    saveEtcd.add(draft, { ...nextPrecautionFields(draft, 'data is erased', 'the backup'), args: backup });
   addKeptSecrets(draft, plan.steps, loss);
   for (const args of plan.steps.flatMap((step) => traitsOf(step).restores ?? []))
-    verifyBackup.add(draft, { ...next(draft, 'etcd is restored from this backup', 'the file to be read'), args });
+    verifyBackup.add(draft, {
+      ...nextPrecautionFields(draft, 'etcd is restored from this backup', 'the file to be read'),
+      args,
+    });
   const stated = plan.steps.map((step) => withStatedRisk(step, loss, backup));
   const steps = withRoutineBackup(draft, afterPrecautions(stated, draft.steps));
   return { ...plan, steps, estimateMs: criticalPathMs(steps) };
@@ -46,7 +50,7 @@ function mayNeedPrecaution(step: Step): boolean {
 }
 
 /** The common fields of a precaution step. Each waits for the previous one, so that no needless backup is taken if a gate fails. */
-function next({ steps }: Draft, because: string, waitingFor: string) {
+function nextPrecautionFields({ steps }: Draft, because: string, waitingFor: string) {
   return { because, waitingFor, waitsFor: steps.slice(-1).map(({ id }) => id), estimateMs: ESTIMATES_MS.apply };
 }
 
@@ -125,7 +129,10 @@ function addGates(draft: Draft, steps: readonly Step[]): void {
   const { cluster, confirmed } = draft.input;
   const first = steps.find(endsCluster)?.node;
   if (first === undefined || !cluster.gates?.length || confirmed?.has(SKIP_GATES) || hasTeardownBegun(draft)) return;
-  checkGates.add(draft, { ...next(draft, 'the cluster is wiped', 'the gates to pass'), args: { first } });
+  checkGates.add(draft, {
+    ...nextPrecautionFields(draft, 'the cluster is wiped', 'the gates to pass'),
+    args: { first },
+  });
 }
 
 /** Adds the step that saves the `keep` Secrets before a wipe. Not for a restore, which brings its own, or an install, which has none. */
@@ -137,7 +144,7 @@ function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): v
   const isResumed = steps.some(endsCluster) && observation.kubernetes.kind === 'unread' && hasTeardownBegun(draft);
   if (isResumed && cluster.addonFiles?.[file] !== undefined) return;
   saveKept.add(draft, {
-    ...next(draft, 'a control plane is wiped', 'the Secrets to be saved'),
+    ...nextPrecautionFields(draft, 'a control plane is wiped', 'the Secrets to be saved'),
     args: { file, isLastCopy: loss.isLastCopy },
   });
 }
@@ -147,7 +154,11 @@ function afterPrecautions(steps: readonly Step[], precautions: readonly Step[]):
   const last = precautions.at(-1);
   if (last === undefined) return steps;
   const early = preparingSteps(steps);
-  return [...early, ...precautions, ...steps.filter((step) => !early.includes(step)).map((step) => after(step, last))];
+  return [
+    ...early,
+    ...precautions,
+    ...steps.filter((step) => !early.includes(step)).map((step) => withDependency(step, last)),
+  ];
 }
 
 /** The backup before an upgrade is taken as late as possible: when the first control plane has its turn. */
@@ -158,16 +169,16 @@ function withRoutineBackup(draft: Draft, steps: readonly Step[]): readonly Step[
   const [first] = guarded;
   if (first === undefined || saveEtcd.among(draft.steps).length > 0) return steps;
   const backup = saveEtcd.make(draft, {
-    ...next(draft, 'control planes are upgraded', 'the backup'),
+    ...nextPrecautionFields(draft, 'control planes are upgraded', 'the backup'),
     args: { occasion: traitsOf(first).needsBackup ?? 'routine' },
     waitsFor: first.waitsFor,
   });
   return steps.flatMap((step) => [
     ...(step === first ? [backup] : []),
-    guarded.includes(step) ? after(step, backup) : step,
+    guarded.includes(step) ? withDependency(step, backup) : step,
   ]);
 }
 
-function after(step: Step, { id }: Step): Step {
+function withDependency(step: Step, { id }: Step): Step {
   return { ...step, waitsFor: [id, ...step.waitsFor] };
 }

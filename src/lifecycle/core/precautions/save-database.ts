@@ -5,18 +5,18 @@ import { IchorError, messageOf } from '../../../base/errors.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { openNode, type OpenNode } from '../step/change-node.ts';
 
-export interface DatabaseSaving extends Pick<StepTools, 'reach'> {
+export interface DatabaseSaveOptions extends Pick<StepTools, 'reach'> {
   readonly nodes: readonly string[];
   /** Stores the streamed database, and resolves with the path of the backup. */
   readonly save: (chunks: AsyncIterable<Uint8Array>) => Promise<string>;
   readonly signal: AbortSignal;
 }
 
-type DatabaseReading = Omit<DatabaseSaving, 'save'>;
+type DatabaseReadOptions = Omit<DatabaseSaveOptions, 'save'>;
 type DatabaseConsumer<T> = (chunks: AsyncIterable<Uint8Array>, origin: SnapshotOrigin, talos: string) => Promise<T>;
-type Outcome<T> = { readonly value: T } | Unsaved;
+type Outcome<T> = { readonly value: T } | SaveFailure;
 
-export interface Unsaved {
+export interface SaveFailure {
   readonly node: string;
   readonly why: string;
   /** True if the node answers but has no intact database; false if the network or the backup storage failed. */
@@ -27,7 +27,7 @@ const ORIGINS = ['stream', 'file'] as const;
 const ETCD_ANSWER_MS = 10_000;
 
 /** Saves a snapshot from any member of a healthy etcd. Resolves with the path. */
-export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): Promise<string> {
+export async function saveSnapshot(saving: DatabaseSaveOptions, otherwise: string): Promise<string> {
   const problems: string[] = [];
   for (const node of saving.nodes) {
     const saved = await withDatabase(saving, node, ['stream'], (...sent) => saving.save(verified(...sent)));
@@ -44,8 +44,8 @@ export async function saveSnapshot(saving: DatabaseSaving, otherwise: string): P
  * have newer data. Resolves with undefined if nothing was saved.
  */
 export async function saveNewestDatabase(
-  saving: DatabaseSaving,
-  onUnsaved: (unsaved: Unsaved) => void,
+  saving: DatabaseSaveOptions,
+  onUnsaved: (unsaved: SaveFailure) => void,
 ): Promise<{ readonly node: string; readonly path: string } | undefined> {
   for (const { node } of await inspectDatabases(saving, onUnsaved)) {
     const saved = await withDatabase(saving, node, ORIGINS, (...sent) => saving.save(verified(...sent)));
@@ -57,8 +57,8 @@ export async function saveNewestDatabase(
 
 /** Reads and verifies the database of each node without storing it. The newest comes first. */
 export async function inspectDatabases(
-  reading: DatabaseReading,
-  onUnread: (unread: Unsaved) => void,
+  reading: DatabaseReadOptions,
+  onUnread: (unread: SaveFailure) => void,
 ): Promise<readonly { readonly node: string; readonly database: WholeSnapshot }[]> {
   const found = [];
   for (const node of reading.nodes) {
@@ -70,8 +70,8 @@ export async function inspectDatabases(
 }
 
 /** Saves a backup whatever state etcd is in. Calls `warn` if only leaderless members remain, since they may be far behind. */
-export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: string) => void): Promise<string> {
-  const states = await Promise.all(saving.nodes.map((node) => stateOf(saving, node)));
+export async function saveBestDatabase(saving: DatabaseSaveOptions, warn: (text: string) => void): Promise<string> {
+  const states = await Promise.all(saving.nodes.map((node) => readMemberState(saving, node)));
   const current = saving.nodes.filter((_, index) => states[index] === 'current');
   if (current.length > 0) return saveSnapshot({ ...saving, nodes: current }, 'No backup was written.');
   const hint = 'No backup was written. `ichor status` shows the control planes.';
@@ -86,7 +86,7 @@ export async function saveBestDatabase(saving: DatabaseSaving, warn: (text: stri
   return saved.path;
 }
 
-async function stateOf(saving: DatabaseSaving, name: string): Promise<'current' | 'behind' | 'away'> {
+async function readMemberState(saving: DatabaseSaveOptions, name: string): Promise<'current' | 'behind' | 'away'> {
   const node = await openNode(name, saving);
   if (node === undefined) return 'away';
   const status = await node.session.etcdStatus({ ...node.options, timeoutMs: ETCD_ANSWER_MS }).catch(() => undefined);
@@ -102,7 +102,7 @@ async function requireIntact(chunks: AsyncIterable<Uint8Array>, origin: Snapshot
 
 /** Reads a node's etcd database from the first of `origins` that works: a snapshot from etcd, or a copy of the database file. */
 async function withDatabase<T>(
-  saving: DatabaseReading,
+  saving: DatabaseReadOptions,
   name: string,
   origins: readonly SnapshotOrigin[],
   use: DatabaseConsumer<T>,
@@ -114,7 +114,7 @@ async function withDatabase<T>(
   for (const origin of origins) {
     try {
       const { tag } = await node.session.version(node.options);
-      return { value: await use(await databaseOf(node, origin), origin, tag) };
+      return { value: await use(await streamDatabase(node, origin), origin, tag) };
     } catch (reason) {
       saving.signal.throwIfAborted();
       if (reason instanceof MissingKeyError) throw reason;
@@ -127,7 +127,10 @@ async function withDatabase<T>(
   return { node: name, why: problems.join('; '), isUnreadable };
 }
 
-async function databaseOf({ session, options }: OpenNode, origin: SnapshotOrigin): Promise<AsyncIterable<Uint8Array>> {
+async function streamDatabase(
+  { session, options }: OpenNode,
+  origin: SnapshotOrigin,
+): Promise<AsyncIterable<Uint8Array>> {
   if (origin === 'file') return session.etcdDatabaseFile(options);
   // Check that etcd responds first, since EtcdSnapshot hangs while etcd is down.
   await session.etcdStatus({ ...options, timeoutMs: ETCD_ANSWER_MS });

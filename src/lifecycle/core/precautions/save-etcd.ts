@@ -3,7 +3,7 @@ import { MissingKeyError } from '../../../backup/missing-key.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import type { SnapshotOccasion } from '../../../store/snapshots.ts';
-import { saveNewestDatabase, saveSnapshot, type DatabaseSaving, type Unsaved } from './save-database.ts';
+import { saveNewestDatabase, saveSnapshot, type DatabaseSaveOptions, type SaveFailure } from './save-database.ts';
 import type { StepContext } from '../step/step-context.ts';
 import { confirmText } from '../consent/consent.ts';
 import { isVoter } from '../../../observe/facts/node-state.ts';
@@ -64,7 +64,7 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
 function writerFor(
   { occasion, into }: SaveEtcdArguments,
   { snapshots, snapshot }: StepContext,
-): DatabaseSaving['save'] {
+): DatabaseSaveOptions['save'] {
   if (into === undefined) return (chunks) => snapshots.save(chunks, OCCASIONS[occasion]);
   // The step `verify-backup` reads this file back.
   return async (chunks) => {
@@ -76,12 +76,12 @@ function writerFor(
 
 /** Rejects unless the newest data is saved or the user has waived the backup of each possibly newer database. */
 async function saveBeforeErasure(
-  saving: DatabaseSaving,
+  saving: DatabaseSaveOptions,
   args: SaveEtcdArguments,
   { observation, confirmed, report, signal }: StepContext,
 ): Promise<string | undefined> {
   const isWaived = (node: string): boolean => confirmed.has(`skip:backup/${node}`);
-  const onUnsaved = ({ node, why, isUnreadable }: Unsaved): void => {
+  const onUnsaved = ({ node, why, isUnreadable }: SaveFailure): void => {
     const message = `the etcd database of ${node} could not be saved (${why})`;
     if (args.into !== undefined && saving.nodes.length === 1)
       throw new IchorError('failed', message, {

@@ -7,7 +7,7 @@ import {
   previewDrain,
   type ClusterLoad,
   type DrainPreviewOptions,
-  type OpenNode,
+  type SchedulingNode,
 } from '../../../kubernetes/drain/preview.ts';
 import { CORDON } from '../../../kubernetes/drain/taints.ts';
 import { whyStorageWaits } from '../../../kubernetes/gates/storage.ts';
@@ -24,7 +24,7 @@ import { uncordon } from '../precautions/uncordon.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { claimsOfDeleted, claimsOfWiped } from './lost-claims.ts';
+import { deletedNodeClaimFindings, wipedClaimFindings } from './lost-claims.ts';
 
 const WITHOUT_API: Finding = {
   severity: 'warning',
@@ -64,22 +64,22 @@ export async function withDrainFindings(
     const node = registeredNode(name, observation);
     return node === undefined
       ? []
-      : findingsOf(name, node, { ...uncordoned, previewOptions: { without, isForGood: isDeleted(name) } });
+      : nodeDrainFindings(name, node, { ...uncordoned, previewOptions: { without, isForGood: isDeleted(name) } });
   });
   const takesDown = nodes.length > 0 || wiping.some((step) => traitsOf(step).takesVolumeDown);
   const isGated = takesDown && hasOtherNodes(observation);
   const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
   const bound = plan.steps.flatMap((step) => kindOf(step).workloadFindings?.(step, load, tools.confirmed) ?? []);
   const lost = [
-    ...wiping.flatMap((step) => (isDeleted(step.node) ? [] : claimsOfWiped(step, load, observation))),
-    ...deleting.flatMap((step) => claimsOfDeleted(step, load)),
+    ...wiping.flatMap((step) => (isDeleted(step.node) ? [] : wipedClaimFindings(step, load, observation))),
+    ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load)),
   ];
   return {
     ...plan,
     findings: [
       ...plan.findings,
       ...unknownBudgets(without, load),
-      ...(nodes.length === 0 ? [] : returningBudgets(observation, without)),
+      ...(nodes.length === 0 ? [] : restoredBudgetFindings(observation, without)),
       ...storage,
       ...findings,
       ...lost,
@@ -100,12 +100,12 @@ function afterUncordons(
   const nodes = kubernetes.value.nodes.map((node) => (freed.includes(node) ? { ...node, schedulable: true } : node));
   const isFreed = (name: string): boolean => freed.some((node) => node.name === name && node.ready);
   return {
-    load: { ...load, nodes: load.nodes.map((node) => (isFreed(node.name) ? opened(node) : node)) },
+    load: { ...load, nodes: load.nodes.map((node) => (isFreed(node.name) ? asUncordoned(node) : node)) },
     observation: { ...observation, kubernetes: { ...kubernetes, value: { ...kubernetes.value, nodes } } },
   };
 }
 
-function opened(node: OpenNode): OpenNode {
+function asUncordoned(node: SchedulingNode): SchedulingNode {
   return { ...node, isOpen: true, isCordoned: false, taints: node.taints.filter(({ key }) => key !== CORDON.key) };
 }
 
@@ -123,7 +123,10 @@ async function storageFindings(
 }
 
 /** Warns about suspended budgets that the run restores first, which the drain preview cannot see. */
-function returningBudgets({ suspendedBudgets = [] }: Observation, confirmed: ReadonlySet<string>): readonly Finding[] {
+function restoredBudgetFindings(
+  { suspendedBudgets = [] }: Observation,
+  confirmed: ReadonlySet<string>,
+): readonly Finding[] {
   return suspendedBudgets
     .map(podName)
     .filter((name) => !confirmed.has(name))
@@ -155,12 +158,12 @@ interface DrainContext {
   readonly previewOptions: DrainPreviewOptions;
 }
 
-function findingsOf(
+function nodeDrainFindings(
   name: string,
   node: KubernetesNodeObservation,
   { load, observation, previewOptions }: DrainContext,
 ): readonly Finding[] {
-  if (!hasNodeForPodsOf(node, observation)) return outageOf(name, node, load);
+  if (!hasNodeForPodsOf(node, observation)) return podOutageFindings(name, node, load);
   return previewDrain(node.name, load, previewOptions).map(({ kind, blocks, message, hint }) => ({
     severity: blocks ? 'warning' : 'notice',
     rule: `drain-${kind}`,
@@ -170,15 +173,19 @@ function findingsOf(
   }));
 }
 
-const NAMED = 5;
+const MAX_NAMED_PODS = 5;
 
 /** Reports the pods that stop with an undrained node. Without evictions, budgets are not enforced. */
-function outageOf(name: string, node: KubernetesNodeObservation, { pods, budgets }: ClusterLoad): readonly Finding[] {
+function podOutageFindings(
+  name: string,
+  node: KubernetesNodeObservation,
+  { pods, budgets }: ClusterLoad,
+): readonly Finding[] {
   const leaving = pods.filter((pod) => pod.node === node.name && stopsWithNode(pod));
   if (leaving.length === 0) return [];
   const broken = budgets.filter((budget) => leaving.some((pod) => budgetSelectsPod(budget, pod))).map(podName);
-  const named = leaving.slice(0, NAMED).map(podName).join(', ');
-  const more = leaving.length > NAMED ? ` and ${leaving.length - NAMED} more` : '';
+  const named = leaving.slice(0, MAX_NAMED_PODS).map(podName).join(', ');
+  const more = leaving.length > MAX_NAMED_PODS ? ` and ${leaving.length - MAX_NAMED_PODS} more` : '';
   const kept = broken.length === 0 ? '' : `. These budgets are not enforced: ${broken.join(', ')}`;
   return [
     {

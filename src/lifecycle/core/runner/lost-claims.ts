@@ -16,13 +16,13 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
 /** Reports the claims on a node that is being deleted. They remain, and keep their pods from starting elsewhere. */
-export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding[] {
+export function deletedNodeClaimFindings(step: Step, load: ClusterLoad): readonly Finding[] {
   const { deletesNode: node = '' } = traitsOf(step);
   const warn = volumeWarningFactory(step.node ?? node, step.node ?? node);
   return [
     ...warn(
       'these volumes are on the machine that is removed',
-      withUsers(claimsOn(node, load), load),
+      withPodNames(claimsOn(node, load), load),
       'Pods that use these volumes will wait for the removed machine. Restore the data, or delete the claims.',
     ),
     ...warn(
@@ -33,7 +33,7 @@ export function claimsOfDeleted(step: Step, load: ClusterLoad): readonly Finding
   ];
 }
 
-export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
+export function wipedClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
   const node = registeredNode(name, observation)?.name;
   const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
@@ -45,8 +45,8 @@ export function claimsOfWiped(step: Step, load: ClusterLoad, observation: Observ
   const hint = 'Copy the data first if you need it. The claims stay bound.';
   const warn = volumeWarningFactory(name, name);
   return [
-    ...warn('the data of these claims is wiped', withUsers(wiped, load), hint),
-    ...warn('the data of these claims is on one of its disks, and may be wiped', withUsers(unknown, load), hint),
+    ...warn('the data of these claims is wiped', withPodNames(wiped, load), hint),
+    ...warn('the data of these claims is on one of its disks, and may be wiped', withPodNames(unknown, load), hint),
     ...warn(LAST_REPLICA, lastReplicas(load, node, isWiped), MORE_REPLICAS),
   ];
 }
@@ -112,7 +112,7 @@ function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVol
   return nearest ?? volumes.find(({ id }) => id === 'EPHEMERAL');
 }
 
-function withUsers(claims: readonly string[], { pods }: ClusterLoad): readonly string[] {
+function withPodNames(claims: readonly string[], { pods }: ClusterLoad): readonly string[] {
   return claims.map((claim) => {
     const users = pods.filter((pod) => pod.claims.some((name) => `${pod.namespace}/${name}` === claim)).map(podName);
     return users.length === 0 ? claim : `${claim} (of ${users.join(', ')})`;

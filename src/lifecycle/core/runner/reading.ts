@@ -9,7 +9,7 @@ import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { hostnameOf } from '../../../observe/inventory/binding.ts';
 import { identify } from '../../../observe/inventory/inventory.ts';
-import { published } from '../../../observe/inventory/published.ts';
+import { toPublished } from '../../../observe/inventory/published.ts';
 import { machineNamed, specOfUnlisted, unlistedMachines } from '../../../observe/inventory/unlisted.ts';
 import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
@@ -44,7 +44,7 @@ export async function readOperation<Facts>(
 ): Promise<Reading<Facts>> {
   const input = await readPlanInput(deps, operation, signal);
   const { observation } = input;
-  deps.emit({ kind: 'observed', nodes: published(observation).nodes, complete: true });
+  deps.emit({ kind: 'observed', nodes: toPublished(observation).nodes, complete: true });
   bundleGuard.admit(observation);
   preflight(deps, operation, input);
   // An operation without `read` has no facts.
@@ -130,7 +130,7 @@ function preflight({ at }: RunDeps, { node, withoutLease, command }: Operation, 
 
 /** Adds all consents to the plan, each with the `--confirm` value that grants it, and warns about unknown values. */
 export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents): Plan {
-  const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, rulesOf(input)))];
+  const all = [...(plan.consents ?? []), ...plan.steps.flatMap((step) => consentsOf(step, toInvariantInput(input)))];
   // Add publish consents only if the plan has none. A rebuild has already added them for the images of its later rounds.
   if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
   const distinct = [...new Map(all.map((one) => [`${consentToken(one)} ${one.loss}`, one])).values()];
@@ -155,13 +155,13 @@ function subjectsOf({ cluster, observation }: PlanInput): Subjects {
   };
 }
 
-function rulesOf(input: PlanInput): InvariantInput {
+function toInvariantInput(input: PlanInput): InvariantInput {
   return { cluster: fleetOf(input), observation: input.observation, confirmed: input.confirmed ?? new Set() };
 }
 
 /** The invariants that these steps would violate. */
 export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): readonly Violation[] {
-  return violationsOf(steps, rulesOf(input), plan.consents);
+  return violationsOf(steps, toInvariantInput(input), plan.consents);
 }
 
 /** Adds findings to a dry run's plan that explain why a real run would be refused or would wait. */
@@ -171,7 +171,7 @@ export function withRefusals(reading: Reading): Plan {
   const violations = new Map(violationsIn(reading, plan.steps).map((one) => [`${one.message} ${one.hint}`, one]));
   const refusals = [...violations.values()].map(wouldBeRefused);
   const waits = plan.steps
-    .flatMap((step) => violationsOfStart(step, [], rulesOf(input)))
+    .flatMap((step) => violationsOfStart(step, [], toInvariantInput(input)))
     .filter(({ invariant }) => invariant === 'max-unavailable')
     .map((one): Finding => ({
       ...wouldBeRefused(one),

@@ -48,11 +48,11 @@ export async function runOperation(
     request,
     progress,
     signal,
-    approved: new Set<string>(),
-    asked: new Set<string>(),
+    approvedStepIds: new Set<string>(),
+    promptedConsents: new Set<string>(),
   };
   const ending = await runRounds(session).catch((reason: unknown): Ending =>
-    signal.aborted ? { exit: 130, message: 'stopped', hint } : endingOf(reason),
+    signal.aborted ? { exit: 130, message: 'stopped', hint } : endingForError(reason),
   );
   const { error: _, next: __, ...summary } = ending;
   deps.emit({ kind: 'run-finished', ...summary });
@@ -62,16 +62,16 @@ export async function runOperation(
 interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
   readonly operation: Operation;
   /** The ids of the approved steps. */
-  readonly approved: Set<string>;
+  readonly approvedStepIds: Set<string>;
   /** Consents for which the user was asked. */
-  readonly asked: Set<string>;
+  readonly promptedConsents: Set<string>;
 }
 
 async function runRounds(session: Session): Promise<Ending> {
   const { parts, operation, request, progress, signal } = session;
   let [rounds, idle, stages] = [0, 0, 0];
-  const most = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
-  while (rounds < most + stages && idle < MAX_IDLE_ROUNDS) {
+  const maxRounds = MAX_ROUNDS + (operation.goesOn === undefined ? 0 : PREPARING_ROUNDS);
+  while (rounds < maxRounds + stages && idle < MAX_IDLE_ROUNDS) {
     const reading = await planWithOptionalConsents(session);
     const { plan, input } = reading;
     progress.plan = plan;
@@ -120,30 +120,34 @@ async function planWithOptionalConsents(session: Session): Promise<Reading> {
     const reading = await readOperation(parts, operation, signal);
     const ambiguous = parts.consents.settle(reading.plan.consents ?? []);
     if (ambiguous !== undefined) throw ambiguous;
-    const offers = missing(session, reading, 'optional', ({ action }) => action);
+    const offers = missingConsentGroups(session, reading, 'optional', ({ action }) => action);
     if (offers.length > 0 && request.askConsent !== undefined && request.expected === undefined)
       request.onPlan?.(reading.plan, reading.note, reading.input.observation);
     let isGranted = false;
-    for (const group of offers) if (await ask(session, group)) isGranted = true;
+    for (const group of offers) if (await promptForConsents(session, group)) isGranted = true;
     if (!isGranted) return reading;
   }
 }
 
 /** The consents still to ask for, grouped into one prompt per key. */
-function missing(
-  { parts, asked }: Session,
+function missingConsentGroups(
+  { parts, promptedConsents }: Session,
   { plan }: Reading,
   need: Consent['need'],
   keyOf: (consent: Consent) => string,
 ): readonly (readonly Consent[])[] {
   const open = (plan.consents ?? []).filter(
-    (one) => one.need === need && !parts.consents.words.has(consentToken(one)) && !asked.has(consentToken(one)),
+    (one) =>
+      one.need === need && !parts.consents.words.has(consentToken(one)) && !promptedConsents.has(consentToken(one)),
   );
   return [...new Set(open.map(keyOf))].map((key) => open.filter((one) => keyOf(one) === key));
 }
 
-async function ask({ parts, request, asked }: Session, consents: readonly Consent[]): Promise<boolean> {
-  for (const consent of consents) asked.add(consentToken(consent));
+async function promptForConsents(
+  { parts, request, promptedConsents }: Session,
+  consents: readonly Consent[],
+): Promise<boolean> {
+  for (const consent of consents) promptedConsents.add(consentToken(consent));
   if (request.expected !== undefined || (await request.askConsent?.(consents)) !== true) return false;
   for (const consent of consents) parts.consents.grant(consent);
   return true;
@@ -151,7 +155,7 @@ async function ask({ parts, request, asked }: Session, consents: readonly Consen
 
 /** The steps that may be run. Rejects unless the rules and the user allow them. */
 async function admit(session: Session, reading: Reading, isFirst: boolean): Promise<readonly Step[]> {
-  const { request, approved } = session;
+  const { request, approvedStepIds } = session;
   const { plan, input, note } = reading;
   const whyStale = isFirst && request.expected !== undefined ? whyPlanIsStale(request.expected, plan) : undefined;
   if (whyStale !== undefined)
@@ -162,7 +166,7 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
   // Any reboot needs approval: a kept machine serves nothing in this cluster, but may still matter to someone.
   const isHighImpact = (step: Step): boolean =>
     isDisruption(step, input.observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
-  const fresh = plan.steps.filter((step) => isHighImpact(step) && !approved.has(step.id));
+  const fresh = plan.steps.filter((step) => isHighImpact(step) && !approvedStepIds.has(step.id));
   const isReviewed = !isFirst && request.expected !== undefined && fresh.length > 0;
   const steps = isReviewed ? reviewedSteps(plan.steps, fresh) : plan.steps;
   const needsApproval = isFirst || (fresh.length > 0 && !isReviewed);
@@ -174,7 +178,7 @@ async function admit(session: Session, reading: Reading, isFirst: boolean): Prom
     throw new IchorError('refused', 'the plan was not approved', {
       hint: isFirst ? 'Nothing was changed.' : 'The steps of the earlier plan are done.',
     });
-  for (const step of steps) approved.add(step.id);
+  for (const step of steps) approvedStepIds.add(step.id);
   return steps;
 }
 
@@ -194,8 +198,8 @@ function reviewedSteps(steps: readonly Step[], fresh: readonly Step[]): readonly
 /** Prompts for missing consents only if nothing else would refuse the plan. */
 async function refuseViolations(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
   if (violationsIn(reading, steps).every(({ consent }) => consent !== undefined))
-    for (const group of missing(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
-      if (!(await ask(session, group))) break;
+    for (const group of missingConsentGroups(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
+      if (!(await promptForConsents(session, group))) break;
   const refusal = firstRefusal(violationsIn(reading, steps));
   if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
 }
@@ -236,10 +240,10 @@ function worstFailure(outcomes: readonly StepOutcome[]): Ending | undefined {
   const [worst] = failures.toSorted((left, right) => rank(left.code) - rank(right.code));
   if (worst === undefined) return undefined;
   const more = failures.length === 1 ? '' : ` (and ${failures.length - 1} more)`;
-  return { ...endingOf(worst), message: `${worst.message}${more}` };
+  return { ...endingForError(worst), message: `${worst.message}${more}` };
 }
 
-function endingOf(reason: unknown): Ending {
+function endingForError(reason: unknown): Ending {
   const error =
     reason instanceof IchorError
       ? reason

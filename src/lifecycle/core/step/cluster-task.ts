@@ -55,13 +55,14 @@ export function defineTask(task: ClusterTask): StepKind<TaskStep> {
 function whenSettled({ nodes, kubernetes }: Observation): Admission {
   for (const node of nodes.filter(({ facts }) => facts.etcd.kind === 'read')) {
     if (!isVoter(node)) return wait(`every control plane to be a healthy voter: ${etcdText(node)}`);
-    const late = laggingComponents(node).find(({ part }) => part.startsWith('kube'));
-    if (late !== undefined) return wait(`${late.part} on ${node.node} (${late.why})`);
+    const laggingComponent = laggingComponents(node).find(({ part }) => part.startsWith('kube'));
+    if (laggingComponent !== undefined)
+      return wait(`${laggingComponent.part} on ${node.node} (${laggingComponent.why})`);
   }
   return kubernetes.kind === 'read' ? GO : wait(`the Kubernetes API (${kubernetes.why})`);
 }
 
-export function apiOf({ kubernetes }: StepContext): KubernetesSession {
+export function requireKubernetes({ kubernetes }: StepContext): KubernetesSession {
   const session = kubernetes?.();
   if (session === undefined) throw new IchorError('unreachable', 'the Kubernetes API does not answer');
   return session;

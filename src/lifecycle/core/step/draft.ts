@@ -49,9 +49,9 @@ export function fleetOf({ cluster, admitted = [] }: PlanInput): Fleet {
 /** The fields of a step that a planner supplies. Undefined arguments are dropped. */
 export type Sketch<S extends Step> = Outline &
   Pick<S, 'node'> &
-  ({} extends S['args'] ? { readonly args?: Loose<S['args']> } : { readonly args: Loose<S['args']> });
+  ({} extends S['args'] ? { readonly args?: AllowUndefined<S['args']> } : { readonly args: AllowUndefined<S['args']> });
 
-type Loose<Args> = { [Key in keyof Args]: {} extends Pick<Args, Key> ? Args[Key] | undefined : Args[Key] };
+type AllowUndefined<Args> = { [Key in keyof Args]: {} extends Pick<Args, Key> ? Args[Key] | undefined : Args[Key] };
 
 interface Outline {
   /** Distinguishes steps of the same kind on the same node: `u-data`. */
@@ -66,7 +66,7 @@ interface Outline {
   readonly estimateMs: number;
 }
 
-export function finish(
+export function buildStep(
   draft: Draft,
   sketch: Outline & { readonly kind: string; readonly node?: string | undefined; readonly args?: object },
 ): Step {
@@ -89,7 +89,7 @@ export function finish(
 }
 
 /** Keeps the ids that are steps of this plan, since finished work need not be waited for. */
-export function planned(draft: Draft, ids: readonly string[]): readonly string[] {
+export function plannedStepIds(draft: Draft, ids: readonly string[]): readonly string[] {
   return ids.filter((id) => wasPlanned(draft, id));
 }
 

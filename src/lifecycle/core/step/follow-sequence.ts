@@ -6,7 +6,7 @@ import { IchorError } from '../../../base/errors.ts';
 import type { TalosNodeSession } from '../../../talos-api/port.ts';
 import type { OpenNode } from './change-node.ts';
 
-export interface AskedSequence {
+export interface RequestedSequence {
   /** The sequence's name, such as `upgrade`. */
   readonly name: string;
   readonly actorId: string;
@@ -14,7 +14,7 @@ export interface AskedSequence {
 
 export async function followSequence(
   { name: node, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
-  { name, actorId }: AskedSequence,
+  { name, actorId }: RequestedSequence,
 ): Promise<void> {
   const why = await failureIn(session, actorId, options.signal);
   if (why === undefined) return;

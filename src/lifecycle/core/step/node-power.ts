@@ -45,23 +45,24 @@ export function rebootModeOf({ rebootMode, reach }: StepContext, node: string): 
 /** In a container Talos refuses Reboot and Shutdown. It accepts Reset but only stops, without wiping or leaving etcd. */
 async function askPerson(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
   const { name, session, options } = node;
-  if (request.kind === 'reboot') return byHand({ action: 'restart', wipe: [] }, `restart the container of ${name}`);
-  if (request.kind === 'shutdown') return byHand({ action: 'stop', wipe: [] }, `stop the container of ${name}`);
+  if (request.kind === 'reboot')
+    return manualOutcome({ action: 'restart', wipe: [] }, `restart the container of ${name}`);
+  if (request.kind === 'shutdown') return manualOutcome({ action: 'stop', wipe: [] }, `stop the container of ${name}`);
   const { graceful, reboot, partitions = [] } = request.reset;
   const seen = nodeIn(context.observation, name);
   if (graceful && seen !== undefined && valueOf(seen.facts.etcd)?.kind === 'member') await session.etcdLeave(options);
   const wipe = partitions.map(({ label }) => label);
   const emptied = `stop the container of ${name}, empty ${wipe.map((id) => FOLDERS[id] ?? id).join(' and ')} in its volumes`;
-  if (!reboot) return byHand({ action: 'stop', wipe }, `${emptied}, and leave it stopped`);
+  if (!reboot) return manualOutcome({ action: 'stop', wipe }, `${emptied}, and leave it stopped`);
   // Talos reads a config from USERDATA if STATE has none.
   const start = wipe.includes('STATE') ? 'start it again without USERDATA' : 'start it again';
-  return byHand({ action: 'restart', wipe }, `${emptied}, and ${start}`);
+  return manualOutcome({ action: 'restart', wipe }, `${emptied}, and ${start}`);
 }
 
 /** The paths of Talos' volumes inside a container. */
 const FOLDERS: Readonly<Record<string, string>> = { STATE: '/system/state', EPHEMERAL: '/var' };
 
-function byHand(task: ManualTask, instruction: string): ActionOutcome {
+function manualOutcome(task: ManualTask, instruction: string): ActionOutcome {
   return { kind: 'manual', task, instruction };
 }
 

@@ -10,12 +10,13 @@ export function checkSettingsInEffect(
 ): Judgement | undefined {
   const earlier = before && nodeIn(before, node);
   const known = (earlier && valueOf(earlier.facts.ineffective))?.map(describeIneffective);
-  const late = known && valueOf(facts.ineffective)?.find((one) => !known.includes(describeIneffective(one)));
-  if (late === undefined) return undefined;
+  const ineffectiveSetting =
+    known && valueOf(facts.ineffective)?.find((one) => !known.includes(describeIneffective(one)));
+  if (ineffectiveSetting === undefined) return undefined;
   return {
     kind: 'pending',
-    waitingFor: `${node} to apply its ${describeIneffective(late)}`,
-    hint: `The config is stored, and the setting is not in effect until ${late.until}.`,
+    waitingFor: `${node} to apply its ${describeIneffective(ineffectiveSetting)}`,
+    hint: `The config is stored, and the setting is not in effect until ${ineffectiveSetting.until}.`,
     patienceMs: 60_000,
     isFault: true,
   };

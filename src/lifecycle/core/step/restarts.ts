@@ -34,19 +34,20 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
     return pending(`${node.node} to report which settings are in effect (${notInEffect.why})`);
   const earlier = before && nodeIn(before, node.node)?.facts;
   const cri = valueOf(services)?.find(({ id, health }) => id === 'cri' && health !== 'healthy');
-  const late = [
+  const lagging = [
     ...laggingComponents(node),
     ...(cri === undefined ? [] : [{ part: 'cri', why: cri.message ?? `it is ${cri.state}` }]),
     ...(apiServer.kind === 'unread' && earlier?.apiServer.kind === 'read'
       ? [{ part: 'kube-apiserver', why: apiServer.why }]
       : []),
   ].find(({ part }) => components.includes(part));
-  if (late !== undefined) return faulty(`${late.part} on ${node.node} (${late.why})`, hintOf(node.node, late.part));
+  if (lagging !== undefined)
+    return faulty(`${lagging.part} on ${node.node} (${lagging.why})`, failedRestartHint(node.node, lagging.part));
   const [now = {}, then] = [valueOf(starts), earlier && valueOf(earlier.starts)];
   const restarted = components.filter(
     (part) => then !== undefined && now[part] !== undefined && now[part] !== then[part],
   );
-  const isBlind =
+  const isApiServerUnread =
     components.includes('kube-apiserver') && now['kube-apiserver'] !== undefined && apiServer.kind === 'unread';
   const hasNoProbe = components.some((part) => part === 'kube-apiserver' || part.startsWith('ext-'));
   return {
@@ -54,19 +55,19 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
     evidence: [
       evidence,
       ...(restarted.length === 0 ? [] : [`${restarted.join(', ')} restarted`]),
-      ...(isBlind ? [`its /readyz could not be queried (${apiServer.why})`] : []),
+      ...(isApiServerUnread ? [`its /readyz could not be queried (${apiServer.why})`] : []),
     ].join('; '),
     ...(hasNoProbe && {
       steady: {
-        ms: isBlind ? UNPROBED_STEADY_MS : STEADY_MS,
+        ms: isApiServerUnread ? UNPROBED_STEADY_MS : STEADY_MS,
         waitingFor: `${components.join(', ')} on ${node.node} to keep running`,
-        mark: JSON.stringify([isBlind, components.map((part) => now[part])]),
+        mark: JSON.stringify([isApiServerUnread, components.map((part) => now[part])]),
       },
     }),
   };
 }
 
-function hintOf(node: string, component: string): string {
+function failedRestartHint(node: string, component: string): string {
   const [name, service] = [shellWord(node), shellWord(component)];
   return `The config is stored, and ${component} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
 }

@@ -42,8 +42,8 @@ export async function refuseDuringTry(
   { name, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
   refused = 'nothing else may be sent to it',
 ): Promise<void> {
-  const held = await readActiveAndStoredConfigs(session, options);
-  if (held === undefined || !isInTryMode(held)) return;
+  const configs = await readActiveAndStoredConfigs(session, options);
+  if (configs === undefined || !isInTryMode(configs)) return;
   throw new IchorError(
     'refused',
     `${name} runs a config in try mode, and ${refused} until that config is kept or reverted`,
@@ -73,10 +73,10 @@ export const TRY_MS = 3 * 60_000;
 export async function tryConfig({ name, session, options }: OpenNode, config: string, forMs = TRY_MS): Promise<void> {
   try {
     await session.applyConfiguration({ config, mode: 'try', dryRun: true }, options);
-    const held = await readActiveAndStoredConfigs(session, options);
+    const configs = await readActiveAndStoredConfigs(session, options);
     // Reapply the active config first: a freshly booted node reports no persistent config, which other runs need to detect try mode.
-    if (held !== undefined && held.persistent === undefined)
-      await session.applyConfiguration({ config: held.active.text, mode: 'no-reboot' }, options);
+    if (configs !== undefined && configs.persistent === undefined)
+      await session.applyConfiguration({ config: configs.active.text, mode: 'no-reboot' }, options);
   } catch (reason) {
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
     throw new IchorError('failed', `${name} refuses the config change: ${reason.message}`, {

@@ -9,7 +9,7 @@ import type { ConfigObservation, FactName, Observation } from '../../../observe/
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { ActionOutcome, StepContext, StepTools } from './step-context.ts';
-import { finish, type Draft, type Sketch } from './draft.ts';
+import { buildStep, type Draft, type Sketch } from './draft.ts';
 import { withoutNodeName, type Outcome } from './outcome.ts';
 import type { Step } from './step.ts';
 import { TRAITS_OF_IMPACT, type Traits } from './traits.ts';
@@ -121,7 +121,7 @@ export function withKind<S extends Step>(step: S, kind: StepDefinition): S {
 export function defineStep<S extends Step>(definition: StepDefinition<S>): StepKind<S> {
   const isOwn = (step: Step): step is S => step.kind === definition.kind;
   const make = (draft: Draft, sketch: Sketch<S>): S =>
-    withKind(finish(draft, { ...sketch, kind: definition.kind }) as S, definition);
+    withKind(buildStep(draft, { ...sketch, kind: definition.kind }) as S, definition);
   return {
     ...definition,
     make,

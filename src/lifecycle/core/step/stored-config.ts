@@ -7,7 +7,7 @@ import type { WantedConfig } from '../../../observe/machine-config/wanted-config
 import type { OpenNode } from './change-node.ts';
 import { refuseDuringTry } from './send-config.ts';
 
-interface HeldConfig {
+interface StagedCheckInput {
   readonly running: string;
   readonly wanted: WantedConfig;
   readonly talos: string;
@@ -17,7 +17,7 @@ interface HeldConfig {
  * Throws if the node has a staged config, which sending another config would discard. A config staged for an upgrade's image is exempt, since
  * it is staged again.
  */
-export async function refuseIfStaged(node: OpenNode, { running, wanted, talos }: HeldConfig): Promise<void> {
+export async function refuseIfStaged(node: OpenNode, { running, wanted, talos }: StagedCheckInput): Promise<void> {
   await refuseDuringTry(node);
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
   if (stored === running || canonicalConfig(stored) === canonicalConfig(running)) return;

@@ -54,7 +54,7 @@ export interface VipHolder {
 const PROBE_MS = 200;
 const PROBE_TIMEOUT_MS = 1_000;
 /** The timeout for the VIP to move. A candidate that died without resigning blocks the election until its 60 s session expires. */
-const LONGEST_MOVE_MS = 90_000;
+const MAX_MOVE_MS = 90_000;
 const RETURN_MS = 30_000;
 /** The interval for repeating the release, since the new kube-vip pod may win the address again. */
 const RELEASE_AGAIN_MS = 20_000;
@@ -70,13 +70,16 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
       api.close();
     }
   }
-  const held = await readActiveAndStoredConfigs(node.session, node.options);
-  if (held === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
-  if (isInTryMode(held))
+  const configs = await readActiveAndStoredConfigs(node.session, node.options);
+  if (configs === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
+  if (isInTryMode(configs))
     throw new IchorError('refused', `${owner} is running another config in try mode`, {
       hint: 'Wait until the try-mode config is kept or reverted, or run `ichor apply`.',
     });
-  if (held.persistent !== undefined && canonicalConfig(held.persistent.text) !== canonicalConfig(held.active.text))
+  if (
+    configs.persistent !== undefined &&
+    canonicalConfig(configs.persistent.text) !== canonicalConfig(configs.active.text)
+  )
     throw new IchorError(
       'refused',
       `${owner} has a different config staged for its next boot, which the drill would undo`,
@@ -84,7 +87,7 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
         hint: `Run \`ichor reboot ${owner}\` first to apply the staged config.`,
       },
     );
-  const released = withReleasedVip(held.active.text, address);
+  const released = withReleasedVip(configs.active.text, address);
   if (released === undefined)
     throw new IchorError(
       'refused',
@@ -98,7 +101,7 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
     report(`${owner} gives ${address} up`);
     return await awaitFailover(deps, before);
   } finally {
-    await restoreConfig(deps, node, held.active.text);
+    await restoreConfig(deps, node, configs.active.text);
   }
 }
 
@@ -108,7 +111,7 @@ export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<
   const address = cluster.network.vip;
   if (address === undefined)
     throw new IchorError('invalid-input', `${cluster.file} has no \`network.vip\`: there is nothing to move`);
-  const holders = await holdersOf(deps, address, signal);
+  const holders = await findVipHolders(deps, address, signal);
   const [owner] = holders;
   if (owner === undefined)
     throw new IchorError('refused', `no control plane has the VIP ${address}`, {
@@ -122,7 +125,7 @@ export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<
     controlPlanes(cluster).map(async ({ name }) => {
       if (name === owner) return [];
       const node = await openNode(name, { reach: deps.reach, signal });
-      return node !== undefined && (await answers(deps, node.reached.address, signal)) ? [name] : [];
+      return node !== undefined && (await apiServerAnswers(deps, node.reached.address, signal)) ? [name] : [];
     }),
   );
   const others = found.flat();
@@ -130,14 +133,14 @@ export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<
     throw new IchorError('refused', `no control plane other than ${owner} could take over the VIP`, {
       hint: 'A drill needs a second control plane whose API server is ready.',
     });
-  if (!(await answers(deps, address, signal)))
+  if (!(await apiServerAnswers(deps, address, signal)))
     throw new IchorError('refused', `${address} does not answer on 6443 now, although ${owner} has it`, {
       hint: '`ichor status` says more.',
     });
   return { address, owner, others };
 }
 
-async function holdersOf(
+async function findVipHolders(
   { cluster, reach }: VipDrillDeps,
   address: string,
   signal: AbortSignal,
@@ -153,7 +156,7 @@ async function holdersOf(
 }
 
 /** Probes the API server over a new TLS connection. */
-async function answers({ openApi }: VipDrillDeps, host: string, signal: AbortSignal): Promise<boolean> {
+async function apiServerAnswers({ openApi }: VipDrillDeps, host: string, signal: AbortSignal): Promise<boolean> {
   const session = openApi({ host, port: KUBERNETES_API_PORT });
   try {
     await session.ready({ signal, timeoutMs: PROBE_TIMEOUT_MS });
@@ -178,24 +181,24 @@ async function awaitFailover(
   let lastAnswer = startedAt;
   let silentMs = 0;
   let isMissed = false;
-  while (monotonic(clock) - startedAt < LONGEST_MOVE_MS) {
+  while (monotonic(clock) - startedAt < MAX_MOVE_MS) {
     if (again !== undefined && monotonic(clock) - releasedAt > RELEASE_AGAIN_MS) {
       await again();
       releasedAt = monotonic(clock);
       report(`${owner} gives ${address} up`);
     }
     const askedAt = monotonic(clock);
-    const isAnswering = await answers(deps, address, signal);
+    const isAnswering = await apiServerAnswers(deps, address, signal);
     if (isAnswering) {
       if (isMissed) silentMs = Math.max(silentMs, askedAt - lastAnswer);
       isMissed = false;
       lastAnswer = askedAt;
-      const [next] = (await holdersOf(deps, address, signal)).filter((name) => name !== owner);
+      const [next] = (await findVipHolders(deps, address, signal)).filter((name) => name !== owner);
       if (next !== undefined) return { address, from: owner, to: next, silentMs };
     } else isMissed = true;
     await sleep(clock, PROBE_MS, signal);
   }
-  throw new IchorError('failed', `no control plane took over ${address} within ${LONGEST_MOVE_MS / 1_000} s`, {
+  throw new IchorError('failed', `no control plane took over ${address} within ${MAX_MOVE_MS / 1_000} s`, {
     hint:
       again === undefined
         ? `${owner} has its config back, and is a candidate for the VIP again. \`ichor logs NODE machined\` shows what the other control planes are doing.`

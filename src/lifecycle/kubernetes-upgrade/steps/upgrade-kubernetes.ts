@@ -98,7 +98,7 @@ function judgePod(
   const { node } = observed;
   const running = imageVersion(pod.runningImage ?? '');
   if (pod.runningImage === undefined || (running !== undefined && running !== version))
-    return pending(`${pod.name} ${version} on ${node} to start`, hintOf(node, pod.name));
+    return pending(`${pod.name} ${version} on ${node} to start`, failedStartHint(node, pod.name));
   if (pod.isReady === true)
     return judgeRestarts(observed, {
       components: restartedWith({ part: pod.name }),
@@ -107,7 +107,7 @@ function judgePod(
     });
   return pending(
     `${pod.name} on ${node} to be Ready${pod.why === undefined ? '' : ` (${pod.why})`}`,
-    hintOf(node, pod.name),
+    failedStartHint(node, pod.name),
   );
 }
 
@@ -126,15 +126,15 @@ function judgeKubelet({ node, facts }: NodeObservation, version: string): Judgem
   if (service?.state !== 'Running' || service.health !== 'healthy')
     return pending(
       `kubelet on ${node} to be healthy${service?.message === undefined ? '' : ` (${service.message})`}`,
-      hintOf(node, 'kubelet'),
+      failedStartHint(node, 'kubelet'),
     );
   if (kubernetes?.kubelet !== version)
-    return pending(`Node ${node} to report kubelet ${version}`, hintOf(node, 'kubelet'));
+    return pending(`Node ${node} to report kubelet ${version}`, failedStartHint(node, 'kubelet'));
   if (!kubernetes.ready && !kubernetes.waitsForCni) return pending(`Node ${node} to be Ready`);
   return done(`Node ${node} runs kubelet ${version}${kubernetes.ready ? ' and is Ready' : ''}`);
 }
 
-function hintOf(node: string, component: string): string {
+function failedStartHint(node: string, component: string): string {
   return `The log shows why ${component} does not start: \`ichor logs ${shellWord(node)} ${component}\`. No later node was changed. Correct the file and run this again.`;
 }
 
@@ -147,14 +147,14 @@ function admit(step: ComponentStep, observation: Observation): Admission {
 
 async function run(step: ComponentStep, context: StepContext, node: OpenNode): Promise<void> {
   const component = step.args.part;
-  if (component !== 'kube-apiserver') refuseBeforeServers(step, context.observation);
+  if (component !== 'kube-apiserver') refuseIfApiServerIsOlder(step, context.observation);
   const rendered = renderedConfig(context, node.name);
   const last = kubernetesImages(rendered.config).get(component);
   const wanted = last === undefined ? rendered : withImage(rendered, last, step.args.image);
   await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args) });
 }
 
-function refuseBeforeServers(step: ComponentStep, { nodes }: Observation): void {
+function refuseIfApiServerIsOlder(step: ComponentStep, { nodes }: Observation): void {
   const version = step.args.version;
   const behind = nodes.find(({ facts }) => {
     const server = valueOf(facts.kubernetesParts)?.find(({ name }) => name === 'kube-apiserver');

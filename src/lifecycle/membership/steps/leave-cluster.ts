@@ -30,7 +30,7 @@ export const removeMember = defineStep<MemberStep>({
   }),
   describe: (step) => `remove the etcd member ${step.args.name ?? step.node}`,
   judge(step, observation) {
-    const lists = livingMembers(observation);
+    const lists = memberListsFromVoters(observation);
     if (lists.length === 0) return pending('a control plane whose etcd answers');
     return lists.flat().some(({ id }) => id === step.args.memberId)
       ? due(`${step.node} to be removed from etcd`)
@@ -73,7 +73,7 @@ function whenNoMember(step: MemberStep, observation: Observation): Admission {
   return step.args.isNamesake === true ? GO : whenGone(step, observation);
 }
 
-function livingMembers({ nodes }: Observation): readonly (readonly EtcdMember[])[] {
+function memberListsFromVoters({ nodes }: Observation): readonly (readonly EtcdMember[])[] {
   return nodes.flatMap((node) => {
     const etcd = isVoter(node) ? valueOf(node.facts.etcd) : undefined;
     return etcd?.kind === 'member' ? [etcd.members] : [];
@@ -82,8 +82,8 @@ function livingMembers({ nodes }: Observation): readonly (readonly EtcdMember[])
 
 /** Sends the request to any other healthy voter. */
 async function removeFromEtcd(step: MemberStep, context: StepContext): Promise<ActionOutcome> {
-  const asked = context.observation.nodes.find((seen) => seen.node !== step.node && isVoter(seen));
-  const node = asked === undefined ? undefined : await openNode(asked.node, context);
+  const otherVoter = context.observation.nodes.find((seen) => seen.node !== step.node && isVoter(seen));
+  const node = otherVoter === undefined ? undefined : await openNode(otherVoter.node, context);
   if (node === undefined) return { kind: 'retry', why: 'a control plane whose etcd answers' };
   await node.session.etcdRemoveMember(BigInt(`0x${step.args.memberId}`), node.options);
   return { kind: 'accepted' };

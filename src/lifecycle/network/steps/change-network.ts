@@ -16,7 +16,7 @@ import { changeText, consentedUnknownChanges, networkChanges, withPlannedChanges
 import { isOnlyControlPlane } from '../../core/step/admissions.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
-import { factDigests, offerConsent, planned, wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { factDigests, offerConsent, plannedStepIds, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkNodeHealthy, recoveryArguments, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { isRepair, mayRepair } from '../../core/step/repairs.ts';
@@ -119,7 +119,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: PendingN
     impact: isLeftOver ? 'live' : 'network',
     preconditions: ['every control plane is a healthy voter of etcd', 'the node has no other staged config'],
     facts: factDigests(draft, observed, ['config']),
-    waitsFor: planned(draft, after === undefined ? [] : [after]),
+    waitsFor: plannedStepIds(draft, after === undefined ? [] : [after]),
     waitingFor: `${node.name} to be healthy with its new ${differences.some(({ effect }) => effect?.kind === 'unknown') ? 'config' : 'network'}`,
     estimateMs: ESTIMATES_MS.restart,
   });

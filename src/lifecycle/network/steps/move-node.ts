@@ -5,7 +5,7 @@
 import { IchorError } from '../../../base/errors.ts';
 import { recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
 import { hasChangedConfig, triesConfig } from '../../../observe/facts/config-trial.ts';
-import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import {
   addressesOf,
   formerAddress,
@@ -20,7 +20,7 @@ import { hostOfUrl } from '../../../spec/ip.ts';
 import { TALOS_API_PORT } from '../../../talos-api/port.ts';
 import { changeText, isSendable, networkChanges } from '../../config/index.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
-import { factDigests, offerConsent, planned, type Draft } from '../../core/step/draft.ts';
+import { factDigests, offerConsent, plannedStepIds, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
   checkNodeHealthy,
@@ -76,7 +76,7 @@ export const moveNode = defineStep<MoveStep>({
 /** Moves one node at a time regardless of the limits. A move that an earlier run began needs no new consent. */
 export function planMoves(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  if (whyNotUp(cluster, observation) !== undefined) return;
+  if (whyClusterNotReady(cluster, observation) !== undefined) return;
   let last: string | undefined;
   for (const move of movesOf(cluster, observation)) {
     const { name } = move.node;
@@ -113,7 +113,7 @@ function planMove(draft: Draft, { node, observed, from, to, isBegun }: NodeMove,
       'the node has no other staged config',
     ],
     facts: factDigests(draft, observed, ['config', 'addresses']),
-    waitsFor: planned(draft, after === undefined ? [] : [after]),
+    waitsFor: plannedStepIds(draft, after === undefined ? [] : [after]),
     waitingFor: `${node.name} to be healthy at ${to ?? FROM_DHCP}`,
     estimateMs: ESTIMATES_MS.restart + ESTIMATES_MS.rebootMetal,
   });

@@ -8,7 +8,7 @@ import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import { inheritNode } from '../../../kubernetes/renamed-node.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { whyChangeMustWait, whyNotUp } from '../../../observe/facts/holds.ts';
+import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import { belongToSameMachine } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
@@ -65,7 +65,7 @@ export const renameNode = defineStep<RenameStep>({
 
 export function planRenames(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  if (whyNotUp(cluster, observation) !== undefined) return;
+  if (whyClusterNotReady(cluster, observation) !== undefined) return;
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed?.reached.kind !== 'secure' || draft.barred.has(node.name)) continue;

@@ -6,7 +6,7 @@ import type { BootSource } from '../../../providers/power/port.ts';
 import { changeNode } from '../../core/step/change-node.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { askPerson, releaseBoot, switchMachine, type Switch } from '../switch-machine.ts';
+import { askPerson, releaseBoot, switchMachine, type PowerTarget } from '../switch-machine.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { isAnswering, whyContradicted } from '../../../observe/inventory/power.ts';
 import type { BootArguments } from './boot-again.ts';
@@ -16,7 +16,7 @@ import {
   failIfAnswersAgain,
   POWER_CUT_READS,
   powerCutTraits,
-  miswired,
+  miswiredFailure,
   drainBeforePowerCut,
   type CutArguments,
 } from './power-off.ts';
@@ -54,7 +54,7 @@ export const powerCycleStep = defineStep<CycleStep>({
 
 export async function restart(
   step: NodeStep<RestartArguments>,
-  { control, nextBoot, call, spec }: Switch,
+  { control, nextBoot, call, spec }: PowerTarget,
   context: StepContext,
   { wipes = false } = {},
 ): Promise<ActionOutcome | undefined> {
@@ -87,7 +87,7 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
   const { node, args } = step;
   const seen = nodeIn(observation, node);
   const wrong = seen && whyContradicted(seen);
-  if (wrong !== undefined) return miswired(node, wrong.message, accepted);
+  if (wrong !== undefined) return miswiredFailure(node, wrong.message, accepted);
   if (
     accepted === 0 &&
     (before === undefined || seen === undefined || bootMarkOf(seen) === args.mark || !isAnswering(seen))
@@ -116,6 +116,6 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
 
 function awaitRestart({ node, args }: CycleStep): Judgement {
   if (args.from === undefined && args.by !== 'hand')
-    return miswired(node, `${node} kept running while ${args.by} cycled the power`, 1);
+    return miswiredFailure(node, `${node} kept running while ${args.by} cycled the power`, 1);
   return { kind: 'pending', waitingFor: `${node} to restart`, patienceMs: args.bootMs };
 }

@@ -3,7 +3,12 @@ import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { askPerson, switchMachine } from '../switch-machine.ts';
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
-import { isAnswering, methodsOf, whyContradicted, whyQuorumMayNeed } from '../../../observe/inventory/power.ts';
+import {
+  isAnswering,
+  powerMethodReports,
+  whyContradicted,
+  whyQuorumMayNeed,
+} from '../../../observe/inventory/power.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { type PowerArguments } from './power-on.ts';
 import { judgeSilence } from './shut-down.ts';
@@ -66,8 +71,8 @@ function judgeOff(
 ): Judgement {
   const seen = nodeIn(observation, step.node);
   const wrong = seen && whyContradicted(seen);
-  if (wrong !== undefined) return miswired(step.node, wrong.message, accepted);
-  const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
+  if (wrong !== undefined) return miswiredFailure(step.node, wrong.message, accepted);
+  const { state, by = 'wol' } = powerStateOf({ methods: powerMethodReports(seen) });
   if (state === 'off') return done(`${METHOD_TITLES[by]} reports it off`);
   if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${step.node} to be powered off`);
   const silence = state === 'on' ? due(`${step.node} to be powered off`) : judgeSilence(step, observation, before);
@@ -89,7 +94,7 @@ export function failIfAnswersAgain(
   );
 }
 
-export function miswired(node: string, message: string, accepted: number): Judgement {
+export function miswiredFailure(node: string, message: string, accepted: number): Judgement {
   const stopped = accepted === 0 ? 'Nothing was switched.' : 'Another machine may have lost its power.';
   return failed(message, `${stopped} Check the wiring, and \`power\` of ${node} in the file.`, 'identity-mismatch');
 }

@@ -3,7 +3,7 @@ import { shellWord } from '../../../base/shell-word.ts';
 import { METHOD_TITLES, powerStateOf } from '../../../providers/power/port.ts';
 import { askPerson, switchMachine } from '../switch-machine.ts';
 import { nodeIn, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
-import { isAnswering, methodsOf } from '../../../observe/inventory/power.ts';
+import { isAnswering, powerMethodReports } from '../../../observe/inventory/power.ts';
 import { defineStep, done, due, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
@@ -41,7 +41,7 @@ export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
 function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: Observation, accepted = 0): Judgement {
   const seen = nodeIn(observation, step.node);
   if (seen !== undefined && isAnswering(seen)) return done('Talos answers');
-  const { state, by = 'wol' } = powerStateOf({ methods: methodsOf(seen) });
+  const { state, by = 'wol' } = powerStateOf({ methods: powerMethodReports(seen) });
   if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
   if (accepted === 0) return due(`${step.node} to be powered on`);
   // Retry while the machine is still off, up to six calls, which gives each power method two attempts.
@@ -53,7 +53,7 @@ export function pendingTalosAnswer(
   { node, args }: NodeStep<PowerArguments>,
   seen: NodeObservation | undefined,
 ): Judgement & { kind: 'pending' } {
-  const isOff = powerStateOf({ methods: methodsOf(seen) }).state === 'off';
+  const isOff = powerStateOf({ methods: powerMethodReports(seen) }).state === 'off';
   const wake =
     args.by === METHOD_TITLES.wol
       ? " Wake-on-LAN must be enabled in the firmware, and this computer must be on the machine's network."

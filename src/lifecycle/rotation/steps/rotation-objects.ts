@@ -14,7 +14,7 @@ import { changeOf } from '../../core/step/rotation-tools.ts';
 import { readRunningConfig } from '../../core/step/send-config.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { valueOf } from '../../../observe/facts/observation.ts';
-import { apiOf, defineTask } from '../../core/step/cluster-task.ts';
+import { requireKubernetes, defineTask } from '../../core/step/cluster-task.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { verifySnapshot } from '../../../backup/verify-snapshot.ts';
 import { IchorError } from '../../../base/errors.ts';
@@ -43,7 +43,7 @@ export const awaitToken = defineTask({
       (one) => textAt(one, 'cluster', 'token') ?? [],
     );
     const place = tokenSecret(token);
-    const found = await apiOf(context).objects.get(place, node.options);
+    const found = await requireKubernetes(context).objects.get(place, node.options);
     return found === undefined
       ? `the Secret kube-system/${place.name}, without which no kubelet can join again`
       : undefined;
@@ -57,7 +57,7 @@ export const removeOldToken = defineTask({
   evidence: 'the Secret of the old token is gone',
   needsApi: true,
   async run(_, context) {
-    const [{ objects }, { signal }] = [apiOf(context), context];
+    const [{ objects }, { signal }] = [requireKubernetes(context), context];
     const place = tokenSecret(changeOf(context, 'bootstrap-token').old.key);
     const found = await objects.get(place, { signal });
     if (found === undefined) return undefined;
@@ -74,7 +74,7 @@ export const rewriteSecrets = defineTask({
   deadlineMs: 60 * 60_000,
   needsApi: true,
   async run(_, context) {
-    const [{ objects }, { signal }] = [apiOf(context), context];
+    const [{ objects }, { signal }] = [requireKubernetes(context), context];
     const all = await objects.list({ apiVersion: 'v1', plural: 'secrets' }, { signal });
     for (const { metadata } of all) {
       const place = {
@@ -126,19 +126,21 @@ export const restartWorkloads = defineTask({
     const mark = context.digest(changeOf(context, secrets.toSorted()[0] ?? '').next.key).slice(0, 12);
     for (const tier of TIERS) {
       const until = monotonic(clock) + ROLLOUT_MS;
-      const restart = (): Promise<readonly string[]> => restartTier(apiOf(context).objects, { tier, mark }, { signal });
-      let late = await restart();
-      if (late.length > 0) report(`restarting ${listed(late)}`);
-      for (; late.length > 0 && monotonic(clock) < until; late = await restart()) await sleep(clock, 2_000, signal);
-      if (late.length > 0) report(`not rolled out after 5 minutes: ${listed(late)}`);
+      const restart = (): Promise<readonly string[]> =>
+        restartTier(requireKubernetes(context).objects, { tier, mark }, { signal });
+      let pendingWorkloads = await restart();
+      if (pendingWorkloads.length > 0) report(`restarting ${truncatedList(pendingWorkloads)}`);
+      for (; pendingWorkloads.length > 0 && monotonic(clock) < until; pendingWorkloads = await restart())
+        await sleep(clock, 2_000, signal);
+      if (pendingWorkloads.length > 0) report(`not rolled out after 5 minutes: ${truncatedList(pendingWorkloads)}`);
     }
-    const left = await podsNotRestarted(apiOf(context).objects, mark, { signal });
-    if (left.length > 0) report(`restart these pods yourself if they use the API: ${listed(left)}`);
+    const left = await podsNotRestarted(requireKubernetes(context).objects, mark, { signal });
+    if (left.length > 0) report(`restart these pods yourself if they use the API: ${truncatedList(left)}`);
     return undefined;
   },
 });
 
-function listed(names: readonly string[]): string {
+function truncatedList(names: readonly string[]): string {
   return names.length <= 20 ? names.join(', ') : `${names.slice(0, 20).join(', ')} and ${names.length - 20} more`;
 }
 
@@ -150,7 +152,7 @@ function isSameCertificate(one: string, other: string): boolean {
 async function namespaceWithOldCa(context: StepContext): Promise<string | undefined> {
   const old = decodePem(changeOf(context, 'kubernetes-ca').old.crt ?? '');
   const selection = { apiVersion: 'v1', plural: 'configmaps', fieldSelector: 'metadata.name=kube-root-ca.crt' };
-  const all = await apiOf(context).objects.list(selection, { signal: context.signal });
+  const all = await requireKubernetes(context).objects.list(selection, { signal: context.signal });
   return all.find((one) => isSameCertificate(texts(one, 'data')['ca.crt'] ?? '', old))?.metadata.namespace;
 }
 
@@ -172,7 +174,7 @@ export const dropExtensionTrust = defineTask({
   outcome: NO_OUTCOME,
   needsApi: true,
   async run(secrets, context) {
-    const [{ objects }, { signal }] = [apiOf(context), context];
+    const [{ objects }, { signal }] = [requireKubernetes(context), context];
     const oldCas = secrets.map((id) => decodePem(changeOf(context, id).old.crt ?? ''));
     const found = await objects.get(EXTENSION_TRUST, { signal });
     const changed = Object.entries(found === undefined ? {} : texts(found, 'data')).flatMap(([key, text]) => {
@@ -202,7 +204,7 @@ export const awaitKubelets = defineTask({
     const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).map(({ name }) => name);
     const renewals = async (): Promise<ReadonlyMap<string, string>> => {
       const selection = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases', namespace: 'kube-node-lease' };
-      const leases = await apiOf(context).objects.list(selection, { signal });
+      const leases = await requireKubernetes(context).objects.list(selection, { signal });
       return new Map(leases.map((lease) => [lease.metadata.name, textAt(lease, 'spec', 'renewTime') ?? '']));
     };
     const before = await renewals();
@@ -212,6 +214,8 @@ export const awaitKubelets = defineTask({
       observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'maintenance' ? node : [])),
     );
     const notRenewed = nodes.filter((name) => !blank.has(name) && after.get(name) === before.get(name));
-    return notRenewed.length === 0 ? undefined : `the kubelet of ${listed(notRenewed)} to join with a new certificate`;
+    return notRenewed.length === 0
+      ? undefined
+      : `the kubelet of ${truncatedList(notRenewed)} to join with a new certificate`;
   },
 });

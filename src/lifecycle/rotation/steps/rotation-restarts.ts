@@ -10,7 +10,7 @@ import { acceptsConfigChanges } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
-import { kubeletStart, notReached } from './send-secrets.ts';
+import { kubeletStart, judgeUnreachable } from './send-secrets.ts';
 
 const REBOOT_MS = 45 * 60_000;
 
@@ -66,16 +66,16 @@ function judgeBoot(
 ): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
-  if (node?.reached.kind === 'foreign') return notReached(name, node.reached);
+  if (node?.reached.kind === 'foreign') return judgeUnreachable(name, node.reached);
   if (node?.reached.kind !== 'secure')
     return pending(
       `${name} to answer again`,
       'The node has the new secret staged. If the node does not come back, switch it off and on again.',
     );
-  const held = valueOf(node.facts.rotation)?.secrets[id];
-  if (held === undefined || !acceptsConfigChanges(node)) return pending(`${name} to finish booting`);
-  if (held.running === 'new') return awaits?.(node) ?? done('it has booted with the new secret');
-  if (held.stored === 'new' && !hasRebooted(node, before)) return due(`${name} to reboot`);
+  const secretState = valueOf(node.facts.rotation)?.secrets[id];
+  if (secretState === undefined || !acceptsConfigChanges(node)) return pending(`${name} to finish booting`);
+  if (secretState.running === 'new') return awaits?.(node) ?? done('it has booted with the new secret');
+  if (secretState.stored === 'new' && !hasRebooted(node, before)) return due(`${name} to reboot`);
   return failed(
     `${name} has lost the staged config with the new secret`,
     'Run the same command again: it stages the config again.',
@@ -93,7 +93,7 @@ export const renewTokens = defineStep<NodeStep>({
   outcome: () => ({ does: ['restart the kubelet'] }),
   judge({ node: name }, observation, before) {
     const node = nodeIn(observation, name);
-    if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
+    if (node?.reached.kind !== 'secure') return judgeUnreachable(name, node?.reached);
     const startedAt = kubeletStart(node);
     if (startedAt === undefined) return pending(`the kubelet of ${name} to run`);
     if (before === undefined || startedAt === kubeletStart(nodeIn(before, name)))

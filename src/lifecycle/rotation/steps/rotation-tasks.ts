@@ -89,10 +89,10 @@ export const finishSecrets = defineTask({
   async run(secrets, context) {
     for (const { node, reached, facts } of context.observation.nodes) {
       if (reached.kind === 'maintenance') continue;
-      const held = valueOf(facts.rotation)?.secrets;
-      if (held === undefined) return `${node} to answer`;
+      const secretStates = valueOf(facts.rotation)?.secrets;
+      if (secretStates === undefined) return `${node} to answer`;
       const isBehind = (id: string): boolean =>
-        [held[id]?.running, held[id]?.stored].some(
+        [secretStates[id]?.running, secretStates[id]?.stored].some(
           (stage) => stage !== undefined && !isAtLeast(stage, id === 'secrets-key' ? 'swapped' : 'new'),
         );
       if (secrets.some(isBehind)) return `${node} to have the new secrets: run the same command again`;

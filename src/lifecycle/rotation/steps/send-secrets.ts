@@ -12,7 +12,7 @@ import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import { isAtLeast, STAGES, withStage } from '../../../observe/machine-config/secret-stages.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { endRelease, moveVipAway } from '../../config/index.ts';
-import { refusesBundle } from '../../core/plan/bundle.ts';
+import { unknownTalosCaMessage } from '../../core/plan/bundle.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode, type OpenNode } from '../../core/step/change-node.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
@@ -45,12 +45,15 @@ const KUBELET_MS = 30_000;
 
 function judge({ node: name, args }: SendStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, name);
-  if (node?.reached.kind !== 'secure') return notReached(name, node?.reached);
+  if (node?.reached.kind !== 'secure') return judgeUnreachable(name, node?.reached);
   const { rotation, starts } = node.facts;
   if (rotation.kind === 'unread') return pending(`the config of ${name} (${rotation.why})`);
   const hasSecrets = args.secrets.every((id, index) => {
-    const held = rotation.value.secrets[id];
-    return held === undefined || isAtLeast(args.isStaged ? held.stored : held.running, args.stages[index] ?? 'new');
+    const secretState = rotation.value.secrets[id];
+    return (
+      secretState === undefined ||
+      isAtLeast(args.isStaged ? secretState.stored : secretState.running, args.stages[index] ?? 'new')
+    );
   });
   if (!hasSecrets) return due(`${name} to apply its new config`);
   if (args.restarts.length === 0)
@@ -70,9 +73,9 @@ export function kubeletStart(node: NodeObservation | undefined): number | undefi
  * Judges a node that cannot be reached. A rejected certificate is a permanent failure, since the rotation's certificate is valid at every
  * stage.
  */
-export function notReached(node: string, reached: Reached | undefined): Judgement {
+export function judgeUnreachable(node: string, reached: Reached | undefined): Judgement {
   if (reached?.kind === 'foreign') {
-    const { message, hint } = refusesBundle(node, reached);
+    const { message, hint } = unknownTalosCaMessage(node, reached);
     return failed(message, hint);
   }
   return pending(

@@ -5,7 +5,7 @@
 import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { isAtLeastMinor } from '../../../catalog/version.ts';
-import { otherInstaller, type WantedImage } from '../../../images/drift.ts';
+import { installerDrift, type WantedImage } from '../../../images/drift.ts';
 import type { InstallerRecord } from '../../../kubernetes/installer-record.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
@@ -164,7 +164,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);
   if (stage.stage !== 'running' && stage.stage !== 'booting') return pending(`${step.node} to finish ${stage.stage}`);
-  const image = driftOf(step, node);
+  const image = driftFromTargetImage(step, node);
   switch (image.kind) {
     case 'unknown':
       return pending(`${step.node} to report its Talos image (${image.why})`);
@@ -179,7 +179,7 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
 
 function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
   const isBooting = valueOf(node.facts.stage)?.stage === 'booting';
-  return step.args.afterBoot !== undefined && isBooting && driftOf(step, node).kind === 'same';
+  return step.args.afterBoot !== undefined && isBooting && driftFromTargetImage(step, node).kind === 'same';
 }
 
 /** Checks that a node which runs the desired image has recovered. */
@@ -223,7 +223,7 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running') return wait(`${step.node} to be running`);
   // Never upgrade a node to the image that it already runs; it may just not be ready yet.
-  const image = driftOf(step, node);
+  const image = driftFromTargetImage(step, node);
   if (image.kind !== 'differs')
     return {
       kind: 'wait',
@@ -238,8 +238,8 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
   return admitWithVoters(step, observation);
 }
 
-function driftOf(step: UpgradeStep, node: NodeObservation): NodeImageDrift {
-  const reported = nodeImageDrift(node, wantedOf(step));
+function driftFromTargetImage(step: UpgradeStep, node: NodeObservation): NodeImageDrift {
+  const reported = nodeImageDrift(node, targetImage(step));
   if (step.args.isByRecord !== true || reported.kind !== 'same') return reported;
   const { kubernetesNode, bootId, isUpgradeBoot } = node.facts;
   const proof = valueOf(kubernetesNode)?.installer?.writtenIn === undefined ? [] : [isUpgradeBoot];
@@ -247,15 +247,15 @@ function driftOf(step: UpgradeStep, node: NodeObservation): NodeImageDrift {
   if (missing !== undefined) return { kind: 'unknown', why: missing.why };
   const { installer } = step.args;
   const state = installerState(node, installer);
-  return state?.verdict === 'same' ? reported : { kind: 'differs', drift: otherInstaller(state?.from, installer) };
+  return state?.verdict === 'same' ? reported : { kind: 'differs', drift: installerDrift(state?.from, installer) };
 }
 
-function recordOf({ node, args }: UpgradeStep, { observation }: StepContext): InstallerRecord {
+function toInstallerRecord({ node, args }: UpgradeStep, { observation }: StepContext): InstallerRecord {
   const seen = args.isByRecord === true ? nodeIn(observation, node) : undefined;
   return { image: args.installer, talos: args.talos, writtenIn: seen && valueOf(seen.facts.bootId) };
 }
 
-function wantedOf(step: UpgradeStep): WantedImage {
+function targetImage(step: UpgradeStep): WantedImage {
   const older = step.args.schematicOlder;
   return {
     talos: step.args.talos,
@@ -300,7 +300,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   });
   return clearing.kind === 'retry'
     ? clearing
-    : withInstallerRecorded(context, node.name, recordOf(step, context), () =>
+    : withInstallerRecorded(context, node.name, toInstallerRecord(step, context), () =>
         sendPower(node, context, { kind: 'reboot' }),
       );
 }
@@ -338,7 +338,7 @@ async function upgradeByLegacyCall(
     // `--reboot-mode powercycle`, the staged upgrade's second boot would ignore the flag; only the file's setting prevents kexec there, through
     // its sysctl.
     const stage = !clearing.isDrained && step.args.persistentBoot !== true && context.rebootMode !== 'powercycle';
-    return await withInstallerRecorded(context, node.name, recordOf(step, context), async () => {
+    return await withInstallerRecorded(context, node.name, toInstallerRecord(step, context), async () => {
       const { actorId } = await node.session.upgrade(
         { image, stage, rebootMode: rebootModeOf(context, node.name) },
         node.options,
@@ -346,7 +346,7 @@ async function upgradeByLegacyCall(
       return followSequence(node, { name: 'upgrade', actorId });
     });
   } catch (reason) {
-    return outcomeOf(reason, node.name, image);
+    return outcomeForUpgradeError(reason, node.name, image);
   }
 }
 
@@ -377,7 +377,7 @@ async function storeForNextBoot(
   }
 }
 
-function outcomeOf(reason: unknown, node: string, installer: string): ActionOutcome {
+function outcomeForUpgradeError(reason: unknown, node: string, installer: string): ActionOutcome {
   if (!isTalosError(reason)) throw reason;
   const text = reason.message;
   if (isTalosError(reason, 'in-progress', 'not-available-yet')) throw reason;

@@ -79,7 +79,7 @@ export const changeVmNetwork = defineStep<DisruptiveStep>({
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
       const left = remainingDifferences(step, machine);
-      if (left.length === 0) return judgeBack(step, observation);
+      if (left.length === 0) return judgeNodeRecovered(step, observation);
       if (left.some(({ change }) => change === 'network')) return dueOnce(step, accepted);
       return { kind: 'replan', why: 'Proxmox could not hot-plug the change' };
     }),
@@ -103,7 +103,7 @@ export const resizeVm = defineStep<DisruptiveStep>({
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
       if (!machine.isRunning) return due(`VM ${machine.vmid} to start with its new hardware`);
-      if (remainingDifferences(step, machine).length === 0) return judgeBack(step, observation);
+      if (remainingDifferences(step, machine).length === 0) return judgeNodeRecovered(step, observation);
       const seen = nodeIn(observation, step.node);
       const isUp = seen?.reached.kind === 'secure' && valueOf(seen.facts.stage)?.stage === 'running';
       // If the node is not running, wait: it may be shutting down after a call whose response was lost.
@@ -133,7 +133,7 @@ function inEffect({ args }: ChangeStep): Judgement {
   return done(`in effect: ${args.changes.join(', ')}`);
 }
 
-function judgeBack(step: DisruptiveStep, observation: Observation): Judgement {
+function judgeNodeRecovered(step: DisruptiveStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind === 'maintenance')
     return step.args.isServing ? cameUpWithoutConfig(step.node) : inEffect(step);

@@ -65,7 +65,7 @@ export const remakeVolume = defineStep<RemakeStep>({
     step.args.isLeft === true
       ? `drop the partition of ${step.args.volume} on ${step.node}`
       : `erase and recreate ${step.args.volume} on ${step.node}`,
-  judge: (step, observation) => refusal(step) ?? judgeRemade(step, nodeIn(observation, step.node)),
+  judge: (step, observation) => refusal(step) ?? judgeRecreated(step, nodeIn(observation, step.node)),
   action: {
     admit: (step, observation) => admitOn(step, nodeIn(observation, step.node)),
     run: (step, context) => changeNode(step, context, (node) => remake(step, context, node)),
@@ -83,7 +83,8 @@ export const relayoutNode = defineStep<RemakeStep>({
   traits: traitsOfRemake,
   outcome,
   describe: (step) => `erase and recreate EPHEMERAL on ${step.node}`,
-  judge: (step, observation, before) => refusal(step) ?? judgeBack(step, nodeIn(observation, step.node), before),
+  judge: (step, observation, before) =>
+    refusal(step) ?? judgeNodeRecovered(step, nodeIn(observation, step.node), before),
   action: {
     settleMs: 60_000,
     admit: admitRelayout,
@@ -115,7 +116,7 @@ function refusal(step: RemakeStep): Judgement | undefined {
   };
 }
 
-function judgeRemade(step: RemakeStep, node: NodeObservation | undefined): Judgement {
+function judgeRecreated(step: RemakeStep, node: NodeObservation | undefined): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   const { volumes, config } = node.facts;
   if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
@@ -137,9 +138,9 @@ function judgeRemade(step: RemakeStep, node: NodeObservation | undefined): Judge
 const IN_USE =
   'Talos does not unmount a volume that pods use. Find them with `kubectl get pods -A -o wide`, and remove them.';
 
-function judgeBack(step: RemakeStep, node: NodeObservation | undefined, before?: Observation): Judgement {
+function judgeNodeRecovered(step: RemakeStep, node: NodeObservation | undefined, before?: Observation): Judgement {
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
-  const judgement = judgeRemade(step, node);
+  const judgement = judgeRecreated(step, node);
   if (node === undefined) return judgement;
   if (judgement.kind === 'pending' && hasRebooted(node, before)) return afterReboot(step, node, judgement.waitingFor);
   if (judgement.kind !== 'done') return judgement;

@@ -11,7 +11,7 @@ import { clusterViews, type MachineView } from '../view.ts';
 import { memberProto, type MemberSpec } from './health-protos.ts';
 import { componentProto, kubeletProto, manifestProto, staticPodProto } from './kubernetes-protos.ts';
 import { nodeIdentity } from './node.ts';
-import { isRunningView, one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { isRunningView, singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'Members.cluster.talos.dev': (view) =>
@@ -25,21 +25,21 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
         }))
       : [],
   'Identities.cluster.talos.dev': (view) =>
-    one('local', 'cluster.NodeIdentityController', { nodeId: nodeIdentity(view) }),
+    singleResource('local', 'cluster.NodeIdentityController', { nodeId: nodeIdentity(view) }),
   'Infos.cluster.talos.dev': ({ run }) =>
     run.config?.facts.isComplete === true
-      ? one('current', 'cluster.InfoController', {
+      ? singleResource('current', 'cluster.InfoController', {
           clusterId: run.config.facts.clusterId,
           clusterName: run.config.facts.clusterName,
         })
       : [],
   'EtcdMembers.etcd.talos.dev': ({ run, member }) =>
     run.etcd === 'running' && run.services['etcd']?.healthy === true && member !== undefined
-      ? one('local', 'etcd.MemberController', { memberID: member.id })
+      ? singleResource('local', 'etcd.MemberController', { memberID: member.id })
       : [],
   'EtcdSpecs.etcd.talos.dev': (view) =>
     controlPlane(view, () =>
-      one('etcd', 'etcd.SpecController', {
+      singleResource('etcd', 'etcd.SpecController', {
         name: view.network.hostname,
         advertisedAddresses: ownIps(view),
         listenPeerAddresses: ['0.0.0.0'],
@@ -50,7 +50,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
     ),
   'EtcdConfigs.etcd.talos.dev': (view) =>
     controlPlane(view, () =>
-      one('etcd', 'etcd.ConfigController', {
+      singleResource('etcd', 'etcd.ConfigController', {
         advertiseExcludeSubnets: [],
         listenExcludeSubnets: [],
         image: view.run.config?.facts.images.etcd ?? defaultEtcdImage(view.run.version),
@@ -58,10 +58,10 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
       }),
     ),
   'PKIStatuses.etcd.talos.dev': (view) =>
-    controlPlane(view, () => one('etcd', 'etcd.PKIController', { ready: true, version: '1' })),
+    controlPlane(view, () => singleResource('etcd', 'etcd.PKIController', { ready: true, version: '1' })),
   'Nodenames.kubernetes.talos.dev': ({ run, network }) =>
     run.config?.facts.isComplete === true
-      ? one('nodename', 'k8s.NodenameController', {
+      ? singleResource('nodename', 'k8s.NodenameController', {
           nodename: network.hostname,
           hostnameVersion: '1',
           skipNodeRegistration: false,
@@ -70,7 +70,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'NodeStatuses.kubernetes.talos.dev': (view) => {
     const { node } = view;
     if (node === undefined) return [];
-    return one(node.name, 'k8s.NodeStatusController', {
+    return singleResource(node.name, 'k8s.NodeStatusController', {
       nodename: node.name,
       nodeReady: readinessOf(node, view.now, view.latencies.nodeMonitorGrace) === 'True',
       unschedulable: node.unschedulable,
@@ -90,7 +90,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
     })),
   'NodeIPs.kubernetes.talos.dev': (view) =>
     view.run.config?.facts.isComplete === true
-      ? one('kubelet', 'k8s.NodeIPController', { addresses: ownIps(view) })
+      ? singleResource('kubelet', 'k8s.NodeIPController', { addresses: ownIps(view) })
       : [],
   'KubeletSpecs.kubernetes.talos.dev': kubeletSpecs,
   'StaticPods.kubernetes.talos.dev': (view) =>
@@ -110,14 +110,14 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'SchedulerConfigs.kubernetes.talos.dev': (view) => componentConfig(view, 'kube-scheduler'),
   'KubePrismStatuses.kubernetes.talos.dev': ({ run, cluster }) =>
     run.config?.facts.isComplete === true
-      ? one('k8s-loadbalancer', 'k8s.KubePrismController', {
+      ? singleResource('k8s-loadbalancer', 'k8s.KubePrismController', {
           host: '127.0.0.1:7445',
           healthy: Object.keys(cluster?.kubernetes.apiServers ?? {}).length > 0,
         })
       : [],
   'BootstrapManifestsConfigs.kubernetes.talos.dev': (view) =>
     controlPlane(view, ({ run: { config } }) =>
-      one('manifests', 'k8s.ControlPlaneBootstrapManifestsController', {
+      singleResource('manifests', 'k8s.ControlPlaneBootstrapManifestsController', {
         proxyEnabled: config?.facts.hasProxy,
         proxyImage: config?.facts.images.proxy,
         coreDNSEnabled: config?.facts.hasCoreDns,
@@ -139,7 +139,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
     view.cluster?.kubernetes.manifestsAppliedAt === undefined
       ? []
       : controlPlane(view, () =>
-          one('manifests', 'k8s.ManifestApplyController', {
+          singleResource('manifests', 'k8s.ManifestApplyController', {
             manifestsApplied: [
               '00-kubelet-bootstrapping-token',
               '01-csr-node-bootstrap',
@@ -151,7 +151,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
         ),
   'Endpoints.kubernetes.talos.dev': (view) =>
     view.run.config?.facts.isComplete === true
-      ? one('controlplane', 'k8s.StaticEndpointController', {
+      ? singleResource('controlplane', 'k8s.StaticEndpointController', {
           addresses: knownViews(view)
             .filter((other) => other.run.config?.facts.role === 'controlplane')
             .flatMap(ownIps),
@@ -162,7 +162,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
     const ca = run.config?.facts.talosCa;
     if (ca === undefined) return [];
     const encode = (pem: string | undefined): string => Buffer.from(pem ?? '').toString('base64');
-    return one('os', 'secrets.RootOSController', {
+    return singleResource('os', 'secrets.RootOSController', {
       issuingCA: { crt: encode(ca.crt), key: encode(ca.key) },
       acceptedCAs: [ca.crt, ...(run.config?.facts.acceptedCas ?? [])].map((crt) => ({ crt: encode(crt) })),
       certSANIPs: [],

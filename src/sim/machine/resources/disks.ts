@@ -7,7 +7,7 @@ import { presentDisks } from '../disk-selector.ts';
 import { locationOf, volumeViews, type VolumeView } from '../volume-views.ts';
 import { contentOf } from '../volumes.ts';
 import { volumeProto } from './health-protos.ts';
-import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'Disks.block.talos.dev': ({ machine }) =>
@@ -16,7 +16,10 @@ export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
     const disk = systemDisk(view);
     return disk === undefined
       ? []
-      : one('system-disk', 'block.SystemDiskController', { diskID: disk.name, devPath: `/dev/${disk.name}` });
+      : singleResource('system-disk', 'block.SystemDiskController', {
+          diskID: disk.name,
+          devPath: `/dev/${disk.name}`,
+        });
   },
   'BlockDevices.block.talos.dev': blockDevices,
   'DiscoveredVolumes.block.talos.dev': discoveredVolumes,
@@ -25,7 +28,7 @@ export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'UserDiskConfigStatuses.block.talos.dev': ({ run }) =>
     run.config === undefined
       ? []
-      : one('user-disks', 'block.UserDiskConfigController', { ready: true, tornDown: true }),
+      : singleResource('user-disks', 'block.UserDiskConfigController', { ready: true, tornDown: true }),
 };
 
 /** The disk that holds the installation, if it is present. */

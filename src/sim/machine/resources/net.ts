@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { isContainer } from '../container.ts';
 import type { EffectiveAddress, EffectiveLink } from '../network.ts';
 import { hasKubeSpan } from './kubespan.ts';
-import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { DEFAULT_METRIC, type DefaultRoute } from '../default-routes.ts';
 
 export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
@@ -23,28 +23,31 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
         ...(isContainer(machine) && link.kind === 'physical' && VETH),
       },
     })),
-    ...(hasKubeSpan({ run }) ? one('kubespan', 'network.LinkStatusController', KUBESPAN) : []),
+    ...(hasKubeSpan({ run }) ? singleResource('kubespan', 'network.LinkStatusController', KUBESPAN) : []),
     LOOPBACK,
   ],
   'AddressStatuses.net.talos.dev': addressStatuses,
   'RouteStatuses.net.talos.dev': routeStatuses,
   'HostnameStatuses.net.talos.dev': ({ network }) =>
-    one('hostname', 'network.HostnameSpecController', { hostname: network.hostname, domainname: network.domain }),
+    singleResource('hostname', 'network.HostnameSpecController', {
+      hostname: network.hostname,
+      domainname: network.domain,
+    }),
   'NodeAddresses.net.talos.dev': nodeAddresses,
   'ResolverSpecs.net.talos.dev': ({ network }) =>
-    one('resolvers', 'network.ResolverMergeController', {
+    singleResource('resolvers', 'network.ResolverMergeController', {
       dnsServers: network.nameservers,
       layer: network.nameservers === DEFAULT_NAMESERVERS ? 'default' : 'configuration',
     }),
   'ResolverStatuses.net.talos.dev': ({ network }) =>
-    one('resolvers', 'network.ResolverSpecController', {
+    singleResource('resolvers', 'network.ResolverSpecController', {
       dnsServers: network.nameservers,
       searchDomains: network.searchDomains,
     }),
   'TimeServerStatuses.net.talos.dev': ({ network }) =>
-    one('timeservers', 'network.TimeServerSpecController', { timeServers: network.timeservers }),
+    singleResource('timeservers', 'network.TimeServerSpecController', { timeServers: network.timeservers }),
   'NetworkStatuses.net.talos.dev': ({ network }) =>
-    one('status', 'network.StatusController', {
+    singleResource('status', 'network.StatusController', {
       addressReady: network.addresses.length > 0,
       connectivityReady: network.addresses.length > 0,
       hostnameReady: true,
@@ -54,7 +57,7 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
     const first = network.links.find((link) => link.definition !== undefined);
     return first === undefined
       ? []
-      : one('first', 'network.HardwareAddrController', { name: first.name, hardwareAddr: first.mac });
+      : singleResource('first', 'network.HardwareAddrController', { name: first.name, hardwareAddr: first.mac });
   },
 };
 
@@ -150,7 +153,7 @@ function linkSpec(link: EffectiveLink, index: number): Readonly<Record<string, u
   };
 }
 
-function withLength(address: EffectiveAddress): string {
+function toCidr(address: EffectiveAddress): string {
   return `${address.ip}/${address.prefix}`;
 }
 
@@ -170,10 +173,10 @@ function addressStatuses({ network, run, name, world }: RunningView): readonly R
     },
   }));
   const own = network.addresses.map((address) => ({
-    id: `${address.link}/${withLength(address)}`,
+    id: `${address.link}/${toCidr(address)}`,
     owner: 'network.AddressStatusController',
     spec: {
-      address: withLength(address),
+      address: toCidr(address),
       local: isIP(address.ip) === 4 ? address.ip : undefined,
       linkIndex: network.links.findIndex((link) => link.name === address.link) + 2,
       linkName: address.link,
@@ -262,8 +265,8 @@ function networkCidr(address: EffectiveAddress): string {
 
 /** The NodeAddress resources. All include the VIP, except those used for the cluster's certificates and for etcd. */
 function nodeAddresses({ network }: RunningView): readonly ResourceDraft[] {
-  const all = network.addresses.map(withLength);
-  const own = network.addresses.filter((address) => address.source !== 'vip').map(withLength);
+  const all = network.addresses.map(toCidr);
+  const own = network.addresses.filter((address) => address.source !== 'vip').map(toCidr);
   const draft = (id: string, addresses: readonly string[]): ResourceDraft => ({
     id,
     owner: 'network.NodeAddressController',

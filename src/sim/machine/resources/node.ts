@@ -15,7 +15,7 @@ import { hasDriver, loadedModules } from '../devices.ts';
 import { serviceProto } from './kubernetes-protos.ts';
 import { machineStatusProto } from './health-protos.ts';
 import { protoField } from './proto-field.ts';
-import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'MachineStatuses.runtime.talos.dev': ({ run }) => [
@@ -34,18 +34,18 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
     },
   ],
   'Versions.runtime.talos.dev': ({ run }) =>
-    one('version', 'runtime.VersionController', {
+    singleResource('version', 'runtime.VersionController', {
       ...(nameIsInVersionResource(run.version) ? { name: 'Talos' } : {}),
       version: run.version.text,
     }),
   'BootIDs.runtime.talos.dev': ({ run, machine }) =>
     hasBootIdResource(run.version)
-      ? one('boot-id', 'runtime.BootIDController', { bootID: kernelBootId(machine, run) })
+      ? singleResource('boot-id', 'runtime.BootIDController', { bootID: kernelBootId(machine, run) })
       : [],
   'KernelCmdlines.runtime.talos.dev': (view) =>
-    one('cmdline', 'runtime.KernelCmdlineController', { cmdline: kernelCmdline(view) }),
+    singleResource('cmdline', 'runtime.KernelCmdlineController', { cmdline: kernelCmdline(view) }),
   'SecurityStates.talos.dev': ({ run }) =>
-    one('securitystate', 'runtime.SecurityStateController', {
+    singleResource('securitystate', 'runtime.SecurityStateController', {
       // Assumed: the firmware is set up for the image that the machine was installed from.
       secureBoot: run.config?.facts.install?.image?.includes('installer-secureboot') === true,
       selinuxState: 'enabled, permissive',
@@ -53,7 +53,9 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       bootedWithUKI: false,
     }),
   'PlatformMetadatas.talos.dev': ({ machine }) =>
-    one('platformmetadata', 'network.PlatformConfigApplyController', { platform: machine.definition.platform }),
+    singleResource('platformmetadata', 'network.PlatformConfigApplyController', {
+      platform: machine.definition.platform,
+    }),
   'Diagnostics.runtime.talos.dev': diagnostics,
   'Services.v1alpha1.talos.dev': ({ run }) =>
     Object.entries(run.services)
@@ -67,7 +69,7 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'APIServiceConfigs.runtime.talos.dev': ({ run }) => {
     if (!hasApiServiceConfigs(run.version)) return [];
     const isOpen = run.api.kind === 'maintenance';
-    return one('apid', 'runtime.APIServiceConfigController', {
+    return singleResource('apid', 'runtime.APIServiceConfigController', {
       listenAddress: ':50000',
       nodeRoutingDisabled: isOpen,
       readonlyRoleMode: isOpen,
@@ -75,7 +77,7 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
     });
   },
   'MaintenanceServiceConfigs.runtime.talos.dev': ({ network }) =>
-    one('maintenance', 'runtime.MaintenanceConfigController', {
+    singleResource('maintenance', 'runtime.MaintenanceConfigController', {
       listenAddress: ':50000',
       reachableAddresses: network.addresses.map((address) => address.ip),
     }),
@@ -107,17 +109,17 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
     const watchdog = run.config?.facts.watchdog;
     return watchdog === undefined
       ? []
-      : one('timer', 'runtime.WatchdogTimerController', { ...watchdog, feedInterval: '20s' });
+      : singleResource('timer', 'runtime.WatchdogTimerController', { ...watchdog, feedInterval: '20s' });
   },
   'PCIDevices.hardware.talos.dev': pciDevices,
   'MetaKeys.runtime.talos.dev': ({ machine }) =>
     Object.entries(machine.meta).map(([id, value]) => ({ id, owner: 'runtime.MetaController', spec: { value } })),
   'TimeStatuses.v1alpha1.talos.dev': ({ run }) =>
-    one('node', 'time.SyncController', { synced: run.lacksTime !== true, epoch: 0, syncDisabled: false }),
+    singleResource('node', 'time.SyncController', { synced: run.lacksTime !== true, epoch: 0, syncDisabled: false }),
   'SystemInformations.hardware.talos.dev': ({ machine: { definition } }) =>
     isContainer({ definition })
       ? []
-      : one('systeminformation', 'hardware.SystemInfoController', {
+      : singleResource('systeminformation', 'hardware.SystemInfoController', {
           manufacturer: definition.manufacturer ?? 'QEMU',
           productName: definition.productName ?? 'Standard PC (Q35 + ICH9, 2009)',
           version: '1.0',
@@ -127,7 +129,7 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
           skuNumber: '',
         }),
   'Processors.hardware.talos.dev': ({ machine: { definition } }) =>
-    one('CPU-0', 'hardware.SystemInfoController', {
+    singleResource('CPU-0', 'hardware.SystemInfoController', {
       socket: 'CPU 0',
       manufacturer: definition.manufacturer ?? 'QEMU',
       productName: 'Virtual CPU',
@@ -139,7 +141,7 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       threadCount: definition.cores,
     }),
   'MemoryModules.hardware.talos.dev': ({ machine: { definition } }) =>
-    one('DIMM-0', 'hardware.SystemInfoController', {
+    singleResource('DIMM-0', 'hardware.SystemInfoController', {
       sizeMiB: Math.round(definition.memoryBytes / 2 ** 20),
       deviceLocator: 'DIMM 0',
       manufacturer: definition.manufacturer ?? 'QEMU',
@@ -148,14 +150,14 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'ImageFactorySchematics.runtime.talos.dev': ({ run }) =>
     run.image.schematic === undefined || !hasImageFactorySchematics(run.version)
       ? []
-      : one('image-factory-schematic', 'runtime.ImageFactorySchematicController', {
+      : singleResource('image-factory-schematic', 'runtime.ImageFactorySchematicController', {
           schematicId: run.image.schematic,
           flavor: 'metal',
           apiUrl: 'https://factory.talos.dev/',
         }),
   'MachineConfigs.config.talos.dev': machineConfigs,
   'Environments.runtime.talos.dev': () =>
-    one('machined', 'runtime.EnvironmentController', { variables: ['HOME=/', 'TERM=linux'] }),
+    singleResource('machined', 'runtime.EnvironmentController', { variables: ['HOME=/', 'TERM=linux'] }),
 };
 
 export function kernelCmdline({ run, machine }: RunningView): string {
@@ -274,7 +276,7 @@ function unattendedInstall({ run, machine }: RunningView): readonly ResourceDraf
   const desiredInstall = run.config?.facts.install;
   if (desiredInstall?.isUnattended !== true) return [];
   const { phase, error } = installPhase(machine, run);
-  return one('unattended-install', 'runtime.UnattendedInstallController', {
+  return singleResource('unattended-install', 'runtime.UnattendedInstallController', {
     image: desiredInstall.image,
     phase,
     error,
@@ -303,7 +305,7 @@ function diagnostics({ run, network }: RunningView): readonly ResourceDraft[] {
     (address) => address.source !== 'vip' && ranges.some((range) => contains(range, address.ip)),
   );
   if (hits.length === 0) return [];
-  return one('address-overlap', 'runtime.DiagnosticsController', {
+  return singleResource('address-overlap', 'runtime.DiagnosticsController', {
     message: 'host and Kubernetes pod/service CIDR addresses overlap',
     details: [
       `host routed addresses: ${JSON.stringify(network.addresses.map((address) => `${address.ip}/${address.prefix}`))}`,

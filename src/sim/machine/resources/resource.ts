@@ -30,6 +30,6 @@ export function isRunningView(view: MachineView): view is RunningView {
   return view.run !== undefined;
 }
 
-export function one(id: string, owner: string, spec: unknown): readonly ResourceDraft[] {
+export function singleResource(id: string, owner: string, spec: unknown): readonly ResourceDraft[] {
   return [{ id, owner, spec }];
 }

@@ -1,6 +1,6 @@
 /** The resources with a node's own certificates (siderolabs/talos controllers/secrets). Their keys are left out. */
 import { datedCertificate, DAY_MS, YEAR_MS } from '../own-certificates.ts';
-import { one, type Projection, type RunningView } from './resource.ts';
+import { singleResource, type Projection, type RunningView } from './resource.ts';
 
 function pair(view: RunningView, lifetimeMs: number, renewMs?: number): { readonly crt: string; readonly key: string } {
   return { crt: Buffer.from(datedCertificate(view, lifetimeMs, renewMs)).toString('base64'), key: '' };
@@ -13,26 +13,35 @@ function isControlPlane({ run }: RunningView): boolean {
 export const SECRET_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'ApiCertificates.secrets.talos.dev': (view) =>
     view.run.api.kind === 'secure'
-      ? one('api', 'secrets.APIController', { server: pair(view, DAY_MS, DAY_MS / 2) })
+      ? singleResource('api', 'secrets.APIController', { server: pair(view, DAY_MS, DAY_MS / 2) })
       : [],
   'TrustdCertificates.secrets.talos.dev': (view) =>
-    isControlPlane(view) ? one('trustd', 'secrets.TrustdController', { server: pair(view, DAY_MS, DAY_MS / 2) }) : [],
+    isControlPlane(view)
+      ? singleResource('trustd', 'secrets.TrustdController', { server: pair(view, DAY_MS, DAY_MS / 2) })
+      : [],
   'EtcdSecrets.secrets.talos.dev'(view) {
     const made = pair(view, 10 * YEAR_MS);
     return isControlPlane(view)
-      ? one('etcd', 'secrets.EtcdController', { etcd: made, etcdPeer: made, etcdAdmin: made, etcdAPIServer: made })
+      ? singleResource('etcd', 'secrets.EtcdController', {
+          etcd: made,
+          etcdPeer: made,
+          etcdAdmin: made,
+          etcdAPIServer: made,
+        })
       : [];
   },
   'KubernetesDynamicCerts.secrets.talos.dev'(view) {
     const made = pair(view, YEAR_MS, YEAR_MS / 2);
     const spec = { apiServer: made, apiServerKubeletClient: made, frontProxy: made };
-    return isControlPlane(view) ? one('k8s-dynamic-certs', 'secrets.KubernetesDynamicCertsController', spec) : [];
+    return isControlPlane(view)
+      ? singleResource('k8s-dynamic-certs', 'secrets.KubernetesDynamicCertsController', spec)
+      : [];
   },
   'KubernetesSecrets.secrets.talos.dev'(view) {
     const kubeconfig = JSON.stringify({
       users: [{ user: { 'client-certificate-data': pair(view, YEAR_MS, YEAR_MS / 2).crt } }],
     });
     const spec = { schedulerKubeconfig: kubeconfig, controllerManagerKubeconfig: kubeconfig };
-    return isControlPlane(view) ? one('k8s-certs', 'secrets.KubernetesController', spec) : [];
+    return isControlPlane(view) ? singleResource('k8s-certs', 'secrets.KubernetesController', spec) : [];
   },
 };

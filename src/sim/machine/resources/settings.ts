@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import type { ConfigFacts } from '../config.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from '../tree.ts';
 import { hasKubeSpan } from './kubespan.ts';
-import { one, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 interface Settings {
   readonly facts: ConfigFacts;
@@ -14,9 +14,11 @@ interface Settings {
 export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'OperatorSpecs.net.talos.dev': ({ network }) =>
     network.links.flatMap(({ name: linkName, runsDhcp, vips }) => [
-      ...(runsDhcp ? one(`dhcp4/${linkName}`, OPERATORS, { operator: 'dhcp4', linkName, requireUp: true }) : []),
+      ...(runsDhcp
+        ? singleResource(`dhcp4/${linkName}`, OPERATORS, { operator: 'dhcp4', linkName, requireUp: true })
+        : []),
       ...vips.flatMap((ip) =>
-        one(`vip/${linkName}/${ip}`, OPERATORS, {
+        singleResource(`vip/${linkName}/${ip}`, OPERATORS, {
           operator: 'vip',
           linkName,
           requireUp: true,
@@ -24,28 +26,28 @@ export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
         }),
       ),
     ]),
-  'DiscoveryConfigs.cluster.talos.dev': configured(({ facts }, { run }) =>
-    one('cluster', 'cluster.ConfigController', {
+  'DiscoveryConfigs.cluster.talos.dev': projectionFromConfig(({ facts }, { run }) =>
+    singleResource('cluster', 'cluster.ConfigController', {
       discoveryEnabled: facts.isDiscoveryOn && run.version.minor < 14,
       registryServiceEnabled: facts.isDiscoveryOn,
     }),
   ),
-  'KubeSpanConfigs.kubespan.talos.dev': configured((_, view) =>
-    one('kubespan', 'kubespan.ConfigController', { enabled: hasKubeSpan(view) }),
+  'KubeSpanConfigs.kubespan.talos.dev': projectionFromConfig((_, view) =>
+    singleResource('kubespan', 'kubespan.ConfigController', { enabled: hasKubeSpan(view) }),
   ),
-  'KubePrismConfigs.kubernetes.talos.dev': configured(({ machine, all }) => {
+  'KubePrismConfigs.kubernetes.talos.dev': projectionFromConfig(({ machine, all }) => {
     const older = at(machine, 'features', 'kubePrism');
     const prism = flagAt(older, 'enabled') === true ? older : all('KubePrismConfig')[0];
     const spec = { host: '127.0.0.1', port: numberAt(prism, 'port') || 7445 };
-    return prism === undefined ? [] : one('k8s-loadbalancer-config', 'k8s.KubePrismConfigController', spec);
+    return prism === undefined ? [] : singleResource('k8s-loadbalancer-config', 'k8s.KubePrismConfigController', spec);
   }),
-  'CertSANs.secrets.talos.dev': configured(({ facts }, view) => [
-    ...one('api', 'secrets.APICertSANsController', certifiedNames(facts.certSans, view)),
+  'CertSANs.secrets.talos.dev': projectionFromConfig(({ facts }, view) => [
+    ...singleResource('api', 'secrets.APICertSANsController', certificateSans(facts.certSans, view)),
     ...(facts.role === 'worker'
       ? []
-      : one('k8s', 'secrets.KubernetesCertSANsController', certifiedNames(facts.kubernetesCertSans, view))),
+      : singleResource('k8s', 'secrets.KubernetesCertSANsController', certificateSans(facts.kubernetesCertSans, view))),
   ]),
-  'RegistryConfigs.cri.talos.dev': configured(({ machine, all }) => {
+  'RegistryConfigs.cri.talos.dev': projectionFromConfig(({ machine, all }) => {
     const mirror = (urls: readonly unknown[]): Tree => ({ endpoints: urls.map((endpoint) => ({ endpoint })) });
     const mirrors = Object.fromEntries([
       ...Object.entries(treeAt(machine, 'registries', 'mirrors')).map(([name, value]) => [
@@ -57,28 +59,32 @@ export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
         mirror(listAt(document, 'endpoints').map((entry) => textAt(entry, 'url'))),
       ]),
     ]);
-    return one('registries', 'cri.RegistriesConfigController', { mirrors });
+    return singleResource('registries', 'cri.RegistriesConfigController', { mirrors });
   }),
-  'ExtensionServiceConfigs.runtime.talos.dev': configured(({ all }) =>
+  'ExtensionServiceConfigs.runtime.talos.dev': projectionFromConfig(({ all }) =>
     all('ExtensionServiceConfig').flatMap((document) =>
-      one(textAt(document, 'name') ?? '', 'runtime.ExtensionServiceConfigController', {
+      singleResource(textAt(document, 'name') ?? '', 'runtime.ExtensionServiceConfigController', {
         files: at(document, 'configFiles'),
         environment: at(document, 'environment'),
       }),
     ),
   ),
-  'KmsgLogConfigs.runtime.talos.dev': configured(({ all }) => {
+  'KmsgLogConfigs.runtime.talos.dev': projectionFromConfig(({ all }) => {
     const destinations = all('KmsgLogConfig').map((document) => {
       const [scheme, host] = (textAt(document, 'url') ?? '').split(/:\/\/|[/?]/);
       return { scheme, host };
     });
-    return destinations.length === 0 ? [] : one('kmsg-log', 'runtime.KmsgLogConfigController', { destinations });
+    return destinations.length === 0
+      ? []
+      : singleResource('kmsg-log', 'runtime.KmsgLogConfigController', { destinations });
   }),
 };
 
 const OPERATORS = 'network.OperatorMergeController';
 
-function configured(project: (settings: Settings, view: RunningView) => readonly ResourceDraft[]): Projection {
+function projectionFromConfig(
+  project: (settings: Settings, view: RunningView) => readonly ResourceDraft[],
+): Projection {
   return (view) => {
     const facts = view.run.config?.facts;
     if (facts?.isComplete !== true) return [];
@@ -87,7 +93,7 @@ function configured(project: (settings: Settings, view: RunningView) => readonly
   };
 }
 
-function certifiedNames(extra: readonly string[], { network }: RunningView): Tree {
+function certificateSans(extra: readonly string[], { network }: RunningView): Tree {
   const names = [...new Set([...network.addresses.map(({ ip }) => ip), network.hostname, ...extra])].toSorted();
   return { ips: names.filter((name) => isIP(name) !== 0), dnsNames: names.filter((name) => isIP(name) === 0) };
 }

@@ -56,8 +56,8 @@ export function dependsOnOthers(type: string): boolean {
 export class ResourceStore {
   readonly namespaces: ReadonlySet<string>;
   readonly #types: ReadonlyMap<string, ResourceType>;
-  readonly #known = new Map<string, Map<string, StoredResource>>();
-  readonly #steady = new Map<string, CachedList>();
+  readonly #storedResources = new Map<string, Map<string, StoredResource>>();
+  readonly #listCache = new Map<string, CachedList>();
 
   constructor(view: RunningView) {
     this.#types = resourceTypes(view.run.version);
@@ -74,16 +74,16 @@ export class ResourceStore {
     const definition = this.#types.get(type);
     const projection = PROJECTIONS[type];
     if (definition === undefined || projection === undefined || definition.namespace !== namespace) return [];
-    const last = this.#steady.get(type);
+    const last = this.#listCache.get(type);
     if (last !== undefined && isSameState(last.view, view)) return last.resources;
     const resources = this.#read(view, definition, projection);
-    if (!UNCACHEABLE_TYPES.has(type)) this.#steady.set(type, { view, resources });
+    if (!UNCACHEABLE_TYPES.has(type)) this.#listCache.set(type, { view, resources });
     return resources;
   }
 
   #read(view: RunningView, definition: ResourceType, projection: Projection): readonly StoredResource[] {
     const { type } = definition;
-    const before = this.#known.get(type) ?? new Map<string, StoredResource>();
+    const before = this.#storedResources.get(type) ?? new Map<string, StoredResource>();
     const after = new Map<string, StoredResource>();
     for (const draft of projection(view)) {
       const fingerprint = JSON.stringify([draft.spec, draft.labels, draft.version]);
@@ -93,7 +93,7 @@ export class ResourceStore {
         known?.fingerprint === fingerprint ? known : store(view, definition, draft, { known, fingerprint }),
       );
     }
-    this.#known.set(type, after);
+    this.#storedResources.set(type, after);
     return [...after.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
 }

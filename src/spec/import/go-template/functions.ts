@@ -11,18 +11,18 @@ const TEXT: Readonly<Record<string, TemplateFunction>> = {
   contains: (part, whole) => goText(whole).includes(goText(part)),
   hasPrefix: (prefix, text) => goText(text).startsWith(goText(prefix)),
   hasSuffix: (suffix, text) => goText(text).endsWith(goText(suffix)),
-  trimPrefix: (prefix, text) => without(goText(text), goText(prefix), 'startsWith'),
-  trimSuffix: (suffix, text) => without(goText(text), goText(suffix), 'endsWith'),
+  trimPrefix: (prefix, text) => trimAffix(goText(text), goText(prefix), 'startsWith'),
+  trimSuffix: (suffix, text) => trimAffix(goText(text), goText(suffix), 'endsWith'),
   trim: (text) => goText(text).trim(),
   lower: (text) => goText(text).toLowerCase(),
   upper: (text) => goText(text).toUpperCase(),
-  replace: (from, to, text) => joined(goText(text).split(goText(from)), goText(to)),
+  replace: (from, to, text) => joinWithinBudget(goText(text).split(goText(from)), goText(to)),
   quote: (...texts) =>
-    present(texts)
+    withoutNullish(texts)
       .map((text) => JSON.stringify(goText(text)))
       .join(' '),
   squote: (...texts) =>
-    present(texts)
+    withoutNullish(texts)
       .map((text) => `'${goText(text)}'`)
       .join(' '),
   indent: (width, text) => indented(width, text),
@@ -31,8 +31,9 @@ const TEXT: Readonly<Record<string, TemplateFunction>> = {
   b64dec: (text) => Buffer.from(goText(text), 'base64').toString(),
   toString: goText,
   toJson: (value) => goJson(value),
-  printf: (format, ...values) => formatted(goText(format), values),
-  join: (separator, list) => (Array.isArray(list) ? joined(list.map(goText), goText(separator)) : goText(list)),
+  printf: (format, ...values) => goSprintf(goText(format), values),
+  join: (separator, list) =>
+    Array.isArray(list) ? joinWithinBudget(list.map(goText), goText(separator)) : goText(list),
   print: (...values) =>
     values
       .map(
@@ -40,10 +41,12 @@ const TEXT: Readonly<Record<string, TemplateFunction>> = {
           (at > 0 && typeof value !== 'string' && typeof values[at - 1] !== 'string' ? ' ' : '') + goText(value),
       )
       .join(''),
-  cat: (...values) => present(values).map(goText).join(' '),
+  cat: (...values) => withoutNullish(values).map(goText).join(' '),
   title: (text) => goText(text).replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase()),
-  trunc: (count, text) => (whole(count) < 0 ? goText(text).slice(whole(count)) : goText(text).slice(0, whole(count))),
-  substr: (start, end, text) => goText(text).slice(Math.max(whole(start), 0), whole(end) < 0 ? undefined : whole(end)),
+  trunc: (count, text) =>
+    toInteger(count) < 0 ? goText(text).slice(toInteger(count)) : goText(text).slice(0, toInteger(count)),
+  substr: (start, end, text) =>
+    goText(text).slice(Math.max(toInteger(start), 0), toInteger(end) < 0 ? undefined : toInteger(end)),
   split: (separator, text) => {
     const parts = goText(text).split(goText(separator));
     requireSteps(parts.length);
@@ -59,24 +62,24 @@ const LOGIC: Readonly<Record<string, TemplateFunction>> = {
   ternary: (yes, no, test) => (test === true ? yes : no),
   eq: (left, ...others) => others.some((other) => jsonText(other) === jsonText(left)),
   ne: (left, right) => jsonText(left) !== jsonText(right),
-  lt: (left, right) => order(left, right) < 0,
-  le: (left, right) => order(left, right) <= 0,
-  gt: (left, right) => order(left, right) > 0,
-  ge: (left, right) => order(left, right) >= 0,
+  lt: (left, right) => compareValues(left, right) < 0,
+  le: (left, right) => compareValues(left, right) <= 0,
+  gt: (left, right) => compareValues(left, right) > 0,
+  ge: (left, right) => compareValues(left, right) >= 0,
   not: (value) => !isTrue(value),
   and: (...values) => values.at(values.findIndex((value) => !isTrue(value))),
   or: (...values) => values.at(values.findIndex(isTrue)),
-  add: (...values) => values.map(whole).reduce((sum, value) => sum + value, 0),
-  sub: (left, right) => whole(left) - whole(right),
-  add1: (value) => whole(value) + 1,
-  mul: (...values) => values.map(whole).reduce((product, value) => product * value, 1),
-  div: (left, right) => Math.trunc(whole(left) / divisor(right)),
-  mod: (left, right) => whole(left) % divisor(right),
-  min: (...values) => Math.min(...values.map(whole)),
-  max: (...values) => Math.max(...values.map(whole)),
-  int64: (value) => whole(value),
-  int: (value) => whole(value),
-  atoi: (value) => whole(value),
+  add: (...values) => values.map(toInteger).reduce((sum, value) => sum + value, 0),
+  sub: (left, right) => toInteger(left) - toInteger(right),
+  add1: (value) => toInteger(value) + 1,
+  mul: (...values) => values.map(toInteger).reduce((product, value) => product * value, 1),
+  div: (left, right) => Math.trunc(toInteger(left) / divisor(right)),
+  mod: (left, right) => toInteger(left) % divisor(right),
+  min: (...values) => Math.min(...values.map(toInteger)),
+  max: (...values) => Math.max(...values.map(toInteger)),
+  int64: (value) => toInteger(value),
+  int: (value) => toInteger(value),
+  atoi: (value) => toInteger(value),
   semverCompare: (constraint, version) => satisfies(goText(version), goText(constraint)),
   fail: (message) => {
     throw new IchorError('invalid-input', goText(message));
@@ -105,8 +108,8 @@ const COLLECTIONS: Readonly<Record<string, TemplateFunction>> = {
   concat: (...lists) => lists.flatMap(listOf),
   without: (list, ...items) => listOf(list).filter((item) => !items.includes(item)),
   until: (count) => {
-    requireSteps(Math.abs(whole(count)));
-    return Array.from({ length: Math.abs(whole(count)) }, (_, index) => index * Math.sign(whole(count)));
+    requireSteps(Math.abs(toInteger(count)));
+    return Array.from({ length: Math.abs(toInteger(count)) }, (_, index) => index * Math.sign(toInteger(count)));
   },
   list: (...items) => items,
   dict: (...items) =>
@@ -132,21 +135,21 @@ export function goText(value: unknown): string {
     .join(' ')}]`;
 }
 
-function present(values: readonly unknown[]): readonly unknown[] {
+function withoutNullish(values: readonly unknown[]): readonly unknown[] {
   return values.filter((value) => value !== undefined && value !== null);
 }
 
-function without(text: string, part: string, test: 'startsWith' | 'endsWith'): string {
+function trimAffix(text: string, part: string, test: 'startsWith' | 'endsWith'): string {
   if (part === '' || !text[test](part)) return text;
   return test === 'startsWith' ? text.slice(part.length) : text.slice(0, -part.length);
 }
 
 function indented(width: unknown, text: unknown): string {
-  const margin = ' '.repeat(Math.min(Math.max(whole(width), 0), 1_000));
-  return margin + joined(goText(text).split('\n'), `\n${margin}`);
+  const margin = ' '.repeat(Math.min(Math.max(toInteger(width), 0), 1_000));
+  return margin + joinWithinBudget(goText(text).split('\n'), `\n${margin}`);
 }
 
-function joined(parts: readonly string[], separator: string): string {
+function joinWithinBudget(parts: readonly string[], separator: string): string {
   requireLength(parts.length * separator.length);
   return parts.join(separator);
 }
@@ -156,8 +159,8 @@ function listOf(value: unknown): readonly unknown[] {
 }
 
 function divisor(value: unknown): number {
-  if (whole(value) === 0) throw new IchorError('invalid-input', 'division by zero');
-  return whole(value);
+  if (toInteger(value) === 0) throw new IchorError('invalid-input', 'division by zero');
+  return toInteger(value);
 }
 
 /** Matches Go's `encoding/json`: sorted keys and escaped HTML characters. */
@@ -171,7 +174,7 @@ function goJson(value: unknown): string {
   return jsonText(value ?? null).replaceAll(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
 }
 
-function formatted(format: string, values: readonly unknown[]): string {
+function goSprintf(format: string, values: readonly unknown[]): string {
   const rest = values.values();
   return format.replaceAll(/%(0?)(\d{0,3})([^]?)/g, (verb, zero: string, width: string, letter: string) => {
     if (letter === '%') return '%';
@@ -181,12 +184,12 @@ function formatted(format: string, values: readonly unknown[]): string {
   });
 }
 
-function whole(value: unknown): number {
+function toInteger(value: unknown): number {
   const number = Math.trunc(Number(value));
   return Number.isNaN(number) ? 0 : number;
 }
 
-function order(left: unknown, right: unknown): number {
+function compareValues(left: unknown, right: unknown): number {
   if (typeof left === 'number' && typeof right === 'number') return left - right;
   if (typeof left !== 'string' || typeof right !== 'string')
     throw new IchorError('invalid-input', 'these values cannot be compared');

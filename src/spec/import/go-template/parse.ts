@@ -49,7 +49,7 @@ export class TemplateError extends IchorError {
 }
 
 export function parseTemplate(template: string): readonly TemplateNode[] {
-  const pieces = piecesOf(template).values();
+  const pieces = splitTemplate(template).values();
   const { nodes, end } = parseNodes(pieces, 0);
   if (end !== undefined) throw new TemplateError(end, 'there is no matching if, with or range');
   return nodes;
@@ -59,10 +59,10 @@ type Piece = string | Action;
 
 const ACTION = /\{\{(-\s)?(\s*\/\*[^]*?\*\/\s*?|(?:"(?:\\.|[^"\\\n])*"|`[^`]*`|[^"`])*?)(\s-)?\}\}/y;
 /** The maximum length of a `{{ … }}` action. It bounds the search for the closing braces. */
-const LONGEST_ACTION = 65_536;
+const MAX_ACTION_LENGTH = 65_536;
 
 /** Splits a template into text and actions. `{{-` and `-}}` trim adjacent whitespace. */
-function piecesOf(template: string): readonly Piece[] {
+function splitTemplate(template: string): readonly Piece[] {
   const pieces: Piece[] = [];
   let at = 0;
   let isTrimmed = false;
@@ -71,7 +71,7 @@ function piecesOf(template: string): readonly Piece[] {
   for (let start = template.indexOf('{{'); start >= 0; start = template.indexOf('{{', at)) {
     requireSteps(pieces.length);
     line += template.slice(at, start).split('\n').length - 1;
-    const match = new RegExp(ACTION).exec(template.slice(start, start + LONGEST_ACTION));
+    const match = new RegExp(ACTION).exec(template.slice(start, start + MAX_ACTION_LENGTH));
     if (match === null) throw new TemplateError({ text: '…', line }, 'the action is not closed within 64 KiB');
     const text = textTo(start);
     pieces.push(match[1] === undefined ? text : text.trimEnd(), { text: (match[2] ?? '').trim(), line });
@@ -126,25 +126,26 @@ function pipelineOf(text: string, action: Action): Pipeline {
   const tokens = [...(text.match(TOKEN) ?? [])];
   const assignmentIndex = tokens.findIndex((token) => token === ':=' || token === '=');
   const head = tokens.splice(0, assignmentIndex + 1);
-  const commands = commandsFrom(tokens, action, 0);
+  const commands = parseCommands(tokens, action, 0);
   if (tokens.length > 0) throw new TemplateError(action, 'a closing bracket has no opening bracket');
   return { variables: head.filter((token) => token.startsWith('$')), isAssignment: head.at(-1) === '=', commands };
 }
 
-function commandsFrom(tokens: string[], action: Action, depth: number): Pipeline['commands'] {
+function parseCommands(tokens: string[], action: Action, depth: number): Pipeline['commands'] {
   const commands: Operand[][] = [[]];
   for (let token = tokens[0]; token !== undefined && !token.startsWith(')'); token = tokens[0]) {
     tokens.shift();
     if (token === '|') commands.push([]);
-    else commands.at(-1)?.push(token === '(' ? bracketFrom(tokens, action, depth + 1) : operandOf(token, action));
+    else
+      commands.at(-1)?.push(token === '(' ? parseParenthesised(tokens, action, depth + 1) : operandOf(token, action));
   }
   if (commands.some((command) => command.length === 0)) throw new TemplateError(action, 'a value is missing');
   return commands;
 }
 
-function bracketFrom(tokens: string[], action: Action, depth: number): Operand {
+function parseParenthesised(tokens: string[], action: Action, depth: number): Operand {
   if (depth > MAX_NESTING) throw new TemplateError(action, 'the nesting is too deep');
-  const commands = commandsFrom(tokens, action, depth);
+  const commands = parseCommands(tokens, action, depth);
   const closing = tokens.shift();
   if (closing === undefined) throw new TemplateError(action, 'a bracket is not closed');
   return { kind: 'fields', of: { variables: [], isAssignment: false, commands }, names: closing.split('.').slice(1) };

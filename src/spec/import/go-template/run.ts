@@ -13,7 +13,7 @@ import {
 } from './parse.ts';
 import { Budget } from './budget.ts';
 
-export interface TemplateUse {
+export interface TemplateRunOptions {
   readonly data: unknown;
   /** The file or key that contains the template. `hint` is the advice to print if Ichor cannot run the template. */
   readonly place: string;
@@ -29,9 +29,9 @@ export interface RunTemplate {
   readonly comments: readonly string[];
 }
 
-export function runTemplate(template: string, use: TemplateUse): RunTemplate {
+export function runTemplate(template: string, use: TemplateRunOptions): RunTemplate {
   try {
-    const run = new Run(use);
+    const run = new TemplateEvaluator(use);
     run.nodes(parseTemplate(template), { dot: use.data, variables: new Map([['$', { value: use.data }]]) });
     return { text: run.output.join(''), comments: [...run.comments] };
   } catch (reason) {
@@ -60,14 +60,14 @@ interface Scope {
 /** A pending `break` or `continue`. */
 type Jump = 'break' | 'continue' | undefined;
 
-class Run {
+class TemplateEvaluator {
   readonly output: string[] = [];
   readonly comments = new Set<string>();
-  readonly #use: TemplateUse;
+  readonly #use: TemplateRunOptions;
   readonly #functions: ReadonlyMap<string, TemplateFunction>;
   readonly #budget = new Budget();
 
-  constructor(use: TemplateUse) {
+  constructor(use: TemplateRunOptions) {
     this.#use = use;
     this.#functions = new Map(Object.entries({ ...FUNCTIONS, ...use.functions }));
   }

@@ -13,7 +13,7 @@ export function linesOf({ above, beside, below }: FileComment): Omit<Remark, 'pa
   return { above, below, ...(beside !== undefined && { beside }) };
 }
 
-interface Subject {
+interface CommentTarget {
   readonly line: number;
   readonly column: number;
   readonly path: readonly string[];
@@ -29,9 +29,9 @@ interface CommentLine {
 
 export function commentsOf(text: string): readonly FileComment[] {
   const comments = commentLines(text);
-  const subjects = subjectsOf(text);
+  const subjects = findCommentTargets(text);
   const found = new Map<string, FileComment>();
-  const add = (subject: Subject | undefined, part: Partial<Remark>): void => {
+  const add = (subject: CommentTarget | undefined, part: Partial<Remark>): void => {
     const { path, place } = subject ?? { path: [], place: '' };
     const before = found.get(place) ?? { path, place, above: [], below: [] };
     found.set(place, {
@@ -58,7 +58,7 @@ export function commentsOf(text: string): readonly FileComment[] {
 }
 
 /** The preceding key or item in the comment's column, unless a less indented one lies between them. */
-function siblingOf(before: readonly Subject[], column: number): Subject | undefined {
+function siblingOf(before: readonly CommentTarget[], column: number): CommentTarget | undefined {
   const last = before.findLast((subject) => subject.column <= column);
   return last?.column === column ? last : undefined;
 }
@@ -85,10 +85,10 @@ function commentLines(text: string): readonly CommentLine[] {
 }
 
 /** All keys and list items in text order. On a shared line, the outermost comes first. */
-function subjectsOf(text: string): readonly Subject[] {
+function findCommentTargets(text: string): readonly CommentTarget[] {
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { schema: 'failsafe', lineCounter, uniqueKeys: false, prettyErrors: false });
-  const found: Subject[] = [];
+  const found: CommentTarget[] = [];
   const add = (offset: number, path: readonly string[], steps: readonly (string | number)[]): void => {
     const { line, col } = lineCounter.linePos(offset);
     found.push({ line, column: col, path, place: pathText(steps) });

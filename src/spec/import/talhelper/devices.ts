@@ -64,11 +64,11 @@ export function linkDocuments(devices: readonly Device[]): readonly PlainMap[] {
 }
 
 export function document(kind: string, body: PlainMap): PlainMap {
-  return { apiVersion: 'v1alpha1', kind, ...without(body) };
+  return { apiVersion: 'v1alpha1', kind, ...withoutUnsetKeys(body) };
 }
 
 /** Leaves out keys without a value. */
-export function without(map: PlainMap): PlainMap {
+export function withoutUnsetKeys(map: PlainMap): PlainMap {
   return Object.fromEntries(Object.entries(map).filter(([, value]) => value !== undefined));
 }
 
@@ -182,7 +182,7 @@ function wireguardDocuments({ name, value }: Device): readonly PlainMap[] {
   const wireguard = value['wireguard'];
   if (!isRecord(wireguard)) return [];
   const peers = recordList(wireguard['peers']).map((peer) =>
-    without({
+    withoutUnsetKeys({
       publicKey: peer['publicKey'],
       endpoint: peer['endpoint'],
       persistentKeepaliveInterval: peer['persistentKeepaliveInterval'],
@@ -242,7 +242,7 @@ export function isDefaultRoute(route: PlainMap): boolean {
 /** A default route has no destination; the gateway determines its IP family. */
 export function documentRoute(route: PlainMap): PlainMap {
   const { gateway, source, metric, mtu } = route;
-  return without({
+  return withoutUnsetKeys({
     destination: isDefaultRoute(route) ? undefined : route['network'],
     gateway,
     source,

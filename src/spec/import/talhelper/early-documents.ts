@@ -13,7 +13,7 @@ import { document } from './devices.ts';
 import { patchYaml } from './links.ts';
 
 /** Document kinds added after Talos 1.14.0-alpha.2. */
-const LATER = ['SecurityProfileConfig', 'KubeCoreDNSConfig'];
+const KINDS_ADDED_LATER = ['SecurityProfileConfig', 'KubeCoreDNSConfig'];
 const ENCRYPTION = 'KubeEtcdEncryptionConfig';
 const EARLY_KEY = 'key1';
 
@@ -22,7 +22,7 @@ export function asPrereleaseDocuments(documents: readonly Document[]): readonly 
   return documents.flatMap((one) => {
     const { kind = '', name, value } = one;
     if (kind === 'KubeNodeConfig' && value['labels'] === undefined) return [];
-    if (LATER.includes(kind) || (kind === 'VolumeConfig' && name === 'EPHEMERAL')) return [];
+    if (KINDS_ADDED_LATER.includes(kind) || (kind === 'VolumeConfig' && name === 'EPHEMERAL')) return [];
     return kind === ENCRYPTION ? [documentOf(withEarlyKey(value))] : [one];
   });
 }
@@ -32,7 +32,7 @@ function withEarlyKey(value: PlainObject): PlainObject {
 }
 
 /** Migrates a config to the Talos 1.14 document format, for comparison. */
-export function inDocuments(documents: readonly Document[], talos: string): readonly Document[] {
+export function migrateToDocuments(documents: readonly Document[], talos: string): readonly Document[] {
   if (!hasKubernetesDocuments(parseContract(talos))) return documents;
   const { text } = migrateConfig(encodeDocumentsFor(documents, talos), { from: 'v1.11.0', to: talos });
   return (configValues(text) ?? []).filter(isPlainObject).map(documentOf);

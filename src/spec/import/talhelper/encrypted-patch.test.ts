@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { referringPatch } from './encrypted-patch.ts';
+import { patchWithReferences } from './encrypted-patch.ts';
 
 const PATCH = `machine:
   registries: { config: { ghcr.io: { auth: { username: robot, password: hunter2 } } } }
@@ -15,7 +15,7 @@ function encrypted(text: string): string {
 const free = (): boolean => false;
 
 test('each encrypted string becomes a reference into the file, while keys and numbers are kept', () => {
-  const patch = referringPatch({ file: 'a.sops.yaml', text: PATCH, encrypted: encrypted(PATCH) }, free);
+  const patch = patchWithReferences({ file: 'a.sops.yaml', text: PATCH, encrypted: encrypted(PATCH) }, free);
 
   expect(patch?.text).toContain('password: "${PASSWORD}"');
   expect(patch?.text).toContain('net.core.somaxconn: "${NET_CORE_SOMAXCONN}"');
@@ -31,7 +31,7 @@ test('each encrypted string becomes a reference into the file, while keys and nu
 test('a variable name that is already in use is prefixed with its parent key', () => {
   const file = { file: 'a.sops.yaml', text: PATCH, encrypted: encrypted(PATCH) };
 
-  const patch = referringPatch(file, (name) => name === 'PASSWORD');
+  const patch = patchWithReferences(file, (name) => name === 'PASSWORD');
 
   expect(patch?.variables.map(({ name }) => name)).toContain('AUTH_PASSWORD');
 });
@@ -44,5 +44,5 @@ test.each([
 ])('a value in %s cannot be referenced', (_, text) => {
   const cipher = encrypted(text).replaceAll(/(?<=- )[\w.]+$/gm, 'ENC[AES256_GCM,data:AA==]');
 
-  expect(referringPatch({ file: 'a.sops.yaml', text, encrypted: cipher }, free)).toBeUndefined();
+  expect(patchWithReferences({ file: 'a.sops.yaml', text, encrypted: cipher }, free)).toBeUndefined();
 });

@@ -13,7 +13,7 @@ export interface EncryptedFile {
   readonly encrypted: string;
 }
 
-export interface ReferringPatch {
+export interface PatchWithReferences {
   /** The patch with `${NAME}` in place of each encrypted value. */
   readonly text: string;
   readonly variables: readonly SecretVariable[];
@@ -23,10 +23,10 @@ export interface ReferringPatch {
  * Returns undefined if a value cannot be referenced: it is in a multi-item list or a multi-document file. Also returns undefined if the file
  * has talhelper templates or variables, which cannot be told apart from its values.
  */
-export function referringPatch(
+export function patchWithReferences(
   { file, text, encrypted }: EncryptedFile,
   isTaken: (name: string) => boolean,
-): ReferringPatch | undefined {
+): PatchWithReferences | undefined {
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
   const [document] = 'empty' in documents ? [] : documents;
   if (document === undefined || documents.length > 1 || document.errors.length > 0 || /\$\{?\w|\{\{/.test(text))
@@ -40,7 +40,7 @@ export function referringPatch(
     Scalar(role, scalar, ancestors) {
       // Numbers and document names are not secrets, and references to them would obscure the patch.
       if (role === 'key' || typeof scalar.value !== 'string') return;
-      const place = placeOf(ancestors, scalar);
+      const place = valuePositionOf(ancestors, scalar);
       // SOPS may leave some values unencrypted.
       if (cipher.getIn(place.path) === scalar.value) return;
       if (place.path.length === 1 && HEADER.includes(String(place.path[0]))) return;
@@ -75,7 +75,7 @@ interface ValuePosition {
   readonly isAlone: boolean;
 }
 
-function placeOf(ancestors: readonly unknown[], scalar: Node): ValuePosition {
+function valuePositionOf(ancestors: readonly unknown[], scalar: Node): ValuePosition {
   const path: (string | number)[] = [];
   let isAlone = true;
   for (const [index, ancestor] of ancestors.entries()) {

@@ -8,7 +8,7 @@ import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import { asText, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { holdsSecret } from '../secret-texts.ts';
-import { without } from './devices.ts';
+import { withoutUnsetKeys } from './devices.ts';
 import { factoryOf, machineSpecOf, schematicOf } from './installer.ts';
 import type { Project, ProjectNode } from './project.ts';
 
@@ -38,19 +38,26 @@ export function imageDraft(
 ): ImageDraft {
   const { mode, arch, secureboot } = machineSpecOf(node);
   const cpu = arch === 'arm64' ? { arch } : {};
-  const common = without({ factory: factoryAddress(project), secureboot: secureboot ? true : undefined, ...cpu });
+  const common = withoutUnsetKeys({
+    factory: factoryAddress(project),
+    secureboot: secureboot ? true : undefined,
+    ...cpu,
+  });
   const named = candidatesFor(node)
     .map((image) => ({ ...common, ...image }))
     .find((image) => installerOf({ talos: project.talos, platform: mode, image }) === installer);
   if (named !== undefined)
-    return { ...withoutEmptyFields({ ...(mode !== 'metal' && { platform: mode }), image: named }), ...guestOf(named) };
+    return {
+      ...withoutEmptyFields({ ...(mode !== 'metal' && { platform: mode }), image: named }),
+      ...guestHardwareFor(named),
+    };
   // A patched installer may be for a different platform, since `machineSpec` affects only talhelper's own installer.
   const platform = /\/[a-z0-9-]+-installer(-secureboot)?\//.test(installer) ? undefined : mode;
   return imageOf({ talos: project.talos, installer, platform, arch, kernelArgs: [] });
 }
 
 /** A machine with the guest agent is a VM. `hardware` sorts the extensions, which may change the schematic id but causes no upgrade. */
-function guestOf(image: PlainMap): ImageDraft {
+function guestHardwareFor(image: PlainMap): ImageDraft {
   return textList(image['extensions']).includes('qemu-guest-agent') ? { hardware: ['qemu'] } : {};
 }
 
@@ -69,7 +76,7 @@ function candidatesFor(node: ProjectNode): readonly PlainMap[] {
   const kernelArgs = textList(valueAt(customization, 'extraKernelArgs'));
   const overlay = valueAt(schematic, 'overlay');
   const imageKeysFor = (names: readonly string[]): PlainMap =>
-    without({
+    withoutUnsetKeys({
       overlay: isRecord(overlay) ? overlay : undefined,
       extensions: names.length > 0 ? names : undefined,
       kernelArgs: kernelArgs.length > 0 ? kernelArgs : undefined,

@@ -11,18 +11,18 @@ import {
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import { DNS_NAME, parseIp } from '../../ip.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
-import { adviceOn } from '../advice.ts';
+import { manualStepNotes } from '../advice.ts';
 import { clusterNameOf } from '../cluster-name.ts';
 import { configDifferences } from '../differences.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
 import { importedEndpoint } from '../endpoint-key.ts';
-import { factored } from '../factored.ts';
+import { factorOutSharedValues } from '../factored.ts';
 import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import type { ImportNote } from '../note.ts';
 import { asText, plainDocuments, recordList, textList, type PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
 import {
-  revealedNotes,
+  exposedSecretNotes,
   containsVariableValue,
   variableNotes,
   withReferences,
@@ -30,7 +30,7 @@ import {
 } from '../secret-variables.ts';
 import { sharedSubnet, withoutPrefix } from '../subnet.ts';
 import { specText } from '../write-spec.ts';
-import { document, without } from './devices.ts';
+import { document, withoutUnsetKeys } from './devices.ts';
 import { encryptionPatches, encryptionVariable } from './early-documents.ts';
 import { imageDraft, type ImageDraft, type InstallerOf } from './image.ts';
 import { installerImage } from './installer.ts';
@@ -77,7 +77,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   const leading = leadingPatches(project, tools.bundle);
   const last = project.patches.flatMap((patch, index) => (leading.includes(patch) ? [] : [index]));
   const [first = project.talos, ...others] = installersOf(project, tools.bundle).map((installer) =>
-    talosOf(project, installer),
+    installedTalosVersion(project, installer),
   );
   const talos = others.every((other) => other === first) ? first : project.talos;
   const drafts = nodes.map((node) => nodeDraft({ project, tools, vip, last, talos }, node));
@@ -110,7 +110,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     nonSecret: project.variables.nonSecret,
   });
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
-  const spec = factored(draft);
+  const spec = factorOutSharedValues(draft);
   const text = specText(spec);
   return {
     text,
@@ -118,14 +118,14 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     variables,
     notes: [
       ...remainingNotes(project, secrets, text),
-      ...revealedNotes(
+      ...exposedSecretNotes(
         text,
         secrets.filter(({ isOwn }) => isOwn === true),
       ),
       ...nodeNotes(project, nodes),
       ...versionNotes(project, tools.bundle),
       ...variableNotes(variables),
-      ...adviceOn(draft, spec),
+      ...manualStepNotes(draft, spec),
     ],
     files: [...new Set(patches.flatMap(({ reference }) => (reference === undefined ? [] : [reference.slice(1)])))],
   };
@@ -205,7 +205,7 @@ function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: Nam
   const network = networkDraft(project, source, node.address, vip);
   const settings = nodeSettings(project, source, tools.bundle);
   const installer = finalInstaller(project, node.source, tools.bundle);
-  const own = talosOf(project, installer);
+  const own = installedTalosVersion(project, installer);
   const image = imageDraft({ ...project, talos: own }, source, {
     installer,
     installerOf: tools.installerOf,
@@ -219,7 +219,7 @@ function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: Nam
     ({ isControlPlane, patches }) => isControlPlane !== source.isControlPlane || patches.length === 0,
   );
   const manifests = source.extraManifests.map((patch) => draftPatch(patch, tools));
-  const values = without({
+  const values = withoutUnsetKeys({
     talos: own === talos ? undefined : own,
     ...network.values,
     ...(DNS_NAME.test(node.address) && { dnsName: node.address }),
@@ -276,7 +276,7 @@ export function installersOf(project: Project, bundle: SecretsBundle): readonly 
  * A node runs its installer's version, even if `talosVersion` was raised since. A different minor is ignored, because it would change the
  * config format.
  */
-function talosOf(project: Project, installer: string): string {
+function installedTalosVersion(project: Project, installer: string): string {
   const tag = /:(v\d+\.\d+\.\d+)$/.exec(installer)?.[1];
   return tag !== undefined && minorOf(tag) === minorOf(project.talos) ? tag : project.talos;
 }
@@ -289,7 +289,7 @@ function versionNotes(project: Project, bundle: SecretsBundle): readonly ImportN
       kind: 'check',
       place: `${project.file}: talosVersion`,
       what: `${project.talos}, but a patch installs ${tag.slice(1)}`,
-      reason: `the cluster file has ${talosOf(project, tag)} for these nodes; \`ichor status\` shows what they run`,
+      reason: `the cluster file has ${installedTalosVersion(project, tag)} for these nodes; \`ichor status\` shows what they run`,
     }));
 }
 
@@ -316,14 +316,14 @@ function draftPatch({ text, referring, reference, asWritten, remarks }: PatchSou
     ...(referring !== undefined && { hasOwnVariables: true }),
     ...(remarks !== undefined && { remarks }),
   };
-  if (isSplit(text)) return patch;
+  if (needsSplitting(text)) return patch;
   if (asWritten !== undefined)
     return { ...patch, asWritten: { ...asWritten, reference: `@${tools.relocated(asWritten.reference.slice(1))}` } };
   return { ...patch, ...(reference !== undefined && { reference: `@${tools.relocated(reference.slice(1))}` }) };
 }
 
 /** Talos before 1.14 allows one v1alpha1 document per patch. talhelper's newer library allowed several, so such a patch is split. */
-function isSplit(text: string): boolean {
+function needsSplitting(text: string): boolean {
   if (text.includes('{{') || !/^---/m.test(text)) return false;
   return plainDocuments(text).filter((part) => isRecord(part) && part['kind'] === undefined).length > 1;
 }
@@ -338,7 +338,7 @@ interface ClusterFacts {
 
 function clusterValues(project: Project, facts: ClusterFacts): PlainMap {
   const { values } = project;
-  const network = without({
+  const network = withoutUnsetKeys({
     subnet: facts.subnet,
     vip: facts.vip,
     pods: ranges(values['clusterPodNets']),
@@ -346,7 +346,7 @@ function clusterValues(project: Project, facts: ClusterFacts): PlainMap {
     domain: asText(values['domain']),
     cni: importedCni(project),
   });
-  return without({
+  return withoutUnsetKeys({
     ichor: 1,
     name: clusterName(project),
     endpoint: endpointOf(project, facts),
@@ -404,7 +404,7 @@ function clusterPatches(project: Project): readonly DraftPatch[] {
   const manifests = recordList(inlineManifests);
   const isFlannel = isRecord(cniConfig) && importedCni(project) === undefined && Object.keys(cniConfig).length > 1;
   const flannel = isDocumented
-    ? document('KubeFlannelCNIConfig', without({ extraArgs: valueAt(cniConfig, 'flannel', 'extraArgs') }))
+    ? document('KubeFlannelCNIConfig', withoutUnsetKeys({ extraArgs: valueAt(cniConfig, 'flannel', 'extraArgs') }))
     : { cluster: { network: { cni: cniConfig } } };
   return [
     ...(written === clusterName(project) || isDocumented

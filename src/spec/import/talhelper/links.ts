@@ -22,7 +22,7 @@ import {
   namedDevices,
   linkDocuments,
   withPrefix,
-  without,
+  withoutUnsetKeys,
 } from './devices.ts';
 import type { Device } from './devices.ts';
 import type { Project, ProjectNode } from './project.ts';
@@ -41,7 +41,7 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
   const devices = isDocumented
     ? namedDevices(node.values['networkInterfaces'])
     : legacyDevices(node.values['networkInterfaces']);
-  const primary = primaryOf(devices, address);
+  const primary = findPrimaryDevice(devices, address);
   const reserved = isIp ? { reserved: address } : 'dhcp';
   if (primary === undefined) {
     // The node has no physical link configured, but any WireGuard tunnels must still be imported.
@@ -69,13 +69,13 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
     .find((text) => text.split('/')[0] === address);
   const mac = exactMac(primary.selector);
   const isReachable = form.isDocumented || primary.name !== '' || own !== undefined || isMacOnly(primary);
-  const vip = asText(valueAt(holderOf(primary, address)['vip'], 'ip')) ?? '';
+  const vip = asText(valueAt(deviceOrVlanWithAddress(primary, address)['vip'], 'ip')) ?? '';
   if (!isReachable) return legacyAsPatch(node, reserved);
   const links = devices.flatMap((device) => linkOf(device, form));
   const isOnVlan = isOnVlanOf(primary, address);
   const gateway = own === undefined || isOnVlan ? undefined : plainGateway(primary);
   return {
-    values: without({
+    values: withoutUnsetKeys({
       address: own ?? reserved,
       mac,
       // Omit the `link` key if the primary link is selected only by MAC, because the MAC already identifies its entry.
@@ -102,7 +102,7 @@ interface LinkContext {
 }
 
 /** Picks, in order of preference: the device with the node's address, the parent of a VLAN with it, the first DHCP device, the first device. */
-function primaryOf(devices: readonly Device[], address: string): Device | undefined {
+function findPrimaryDevice(devices: readonly Device[], address: string): Device | undefined {
   const real = devices.filter(({ value }) => value['wireguard'] === undefined);
   const carries = (value: PlainMap): boolean =>
     textList(value['addresses']).some((text) => text.split('/')[0] === address);
@@ -115,14 +115,14 @@ function primaryOf(devices: readonly Device[], address: string): Device | undefi
 }
 
 /** Returns the device's VLAN if that has the address, and otherwise the device. */
-function holderOf({ value }: Device, address: string): PlainMap {
+function deviceOrVlanWithAddress({ value }: Device, address: string): PlainMap {
   const carries = (vlan: PlainMap): boolean =>
     textList(vlan['addresses']).some((text) => text.split('/')[0] === address);
   return recordList(value['vlans']).find(carries) ?? value;
 }
 
 function isOnVlanOf(device: Device, address: string): boolean {
-  return holderOf(device, address) !== device.value;
+  return deviceOrVlanWithAddress(device, address) !== device.value;
 }
 
 function isMacOnly({ selector }: Device): boolean {
@@ -145,9 +145,9 @@ function linkOf(device: Device, form: LinkContext): readonly PlainMap[] {
   const { value, name, selector } = device;
   if (form.isDocumented && value['wireguard'] !== undefined) return [];
   const isPrimary = device === form.primary;
-  const body = without({
+  const body = withoutUnsetKeys({
     ...linkBody(device, form),
-    ...(form.isDocumented ? {} : legacyRest(value)),
+    ...(form.isDocumented ? {} : legacyPassThroughKeys(value)),
   });
   const isAlias = form.isDocumented && selector !== undefined;
   const isSimple = isPrimary && form.isAlone && !isAlias && Object.keys(body).length === 0;
@@ -155,7 +155,7 @@ function linkOf(device: Device, form: LinkContext): readonly PlainMap[] {
   if (isSimple && canBeImplied) return [];
   const linkIdentity = name === '' ? (isMacOnly(device) ? { mac: exactMac(selector) } : { selector }) : { name };
   const found = form.isDocumented ? { selector: importedSelector(device, isPrimary) } : {};
-  return [without({ ...linkIdentity, ...found, ...body })];
+  return [withoutUnsetKeys({ ...linkIdentity, ...found, ...body })];
 }
 
 /** The selector of talhelper's `LinkAliasConfig`. The primary card uses the `mac` placeholder, so that a class can share the entry. */
@@ -182,9 +182,11 @@ function linkBody(device: Device, form: LinkContext): PlainMap {
   const routes = recordList(value['routes']);
   const gateway = isPrimary && isStatic ? plainGateway(device) : undefined;
   const vip = asText(valueAt(value['vip'], 'ip')) ?? '';
-  const holder = holderOf(device, form.address);
+  const holder = deviceOrVlanWithAddress(device, form.address);
   const vlans = recordList(value['vlans']).map((vlan) =>
-    vlan === holder && valueAt(vlan['vip'], 'ip') === form.clusterVip ? without({ ...vlan, vip: undefined }) : vlan,
+    vlan === holder && valueAt(vlan['vip'], 'ip') === form.clusterVip
+      ? withoutUnsetKeys({ ...vlan, vip: undefined })
+      : vlan,
   );
   return {
     dhcp,
@@ -224,7 +226,7 @@ function plainGateway({ value }: Device): string | undefined {
 function documentVlan(parent: string, vlan: PlainMap): PlainMap {
   const name = parent.length > 10 ? `${parent}.${String(vlan['vlanId'])}` : undefined;
   const { dhcpOptions: _, addresses, routes, dhcp, ...rest } = vlan;
-  return without({
+  return withoutUnsetKeys({
     name,
     ...rest,
     dhcp: dhcp === true ? true : undefined,
@@ -234,7 +236,7 @@ function documentVlan(parent: string, vlan: PlainMap): PlainMap {
 }
 
 /** v1alpha1 keys that are passed through unchanged before Talos 1.12. */
-function legacyRest(value: PlainMap): PlainMap {
+function legacyPassThroughKeys(value: PlainMap): PlainMap {
   const { dhcpOptions, wireguard, dummy, ignore } = value;
   return { dhcpOptions, wireguard, dummy, ignore };
 }

@@ -16,7 +16,7 @@ import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import { asText, plainDocuments, recordList, textList, textMap } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
-import { document, linkDocuments, namedDevices, without } from './devices.ts';
+import { document, linkDocuments, namedDevices, withoutUnsetKeys } from './devices.ts';
 import { asPrereleaseDocuments } from './early-documents.ts';
 import { installerImage } from './installer.ts';
 import type { PatchSource } from './patch-reader.ts';
@@ -24,7 +24,7 @@ import type { Project, ProjectNode } from './project.ts';
 import { renderGoTemplate } from './template.ts';
 
 /** talhelper 3.1.16 uses the Talos 1.14 library, with the version contract of the node. */
-const LIBRARY = 'v1.14.1';
+const TALOS_LIBRARY_VERSION = 'v1.14.1';
 
 export interface TalhelperRenderOptions {
   /** Cluster patches to apply before group and node patches, as a cluster file does. Empty for talhelper's own order. */
@@ -39,19 +39,19 @@ export function renderAsTalhelper(
 ): readonly Document[] {
   const last = project.patches.filter((patch) => !options.first.includes(patch));
   const rounds = [[...options.first], [...node.groupPatches, ...node.patches], last];
-  let result = unpatched(project, node, bundle);
+  let result = configBeforePatches(project, node, bundle);
   for (const round of rounds) result = withPatches(result, round);
   return withManifests(result, node.extraManifests);
 }
 
-function unpatched(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly Document[] {
-  const generated = withoutReplaced(generatedFor(project, node, bundle), node);
-  const machine = patched(generated, [
+function configBeforePatches(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly Document[] {
+  const generated = withoutOverwrittenMaps(generateBaseConfig(project, node, bundle), node);
+  const machine = applyFragments(generated, [
     machineFragment(project, node, bundle),
     ...nodeFields(project, node, node.values),
   ]);
-  const own = patched(machine, templatedLabels(project, node, machine));
-  return patched(withoutCni(project, own), [...nodeDocuments(project, node)]);
+  const own = applyFragments(machine, templatedLabels(project, node, machine));
+  return applyFragments(withoutCni(project, own), [...nodeDocuments(project, node)]);
 }
 
 /** Evaluates the templates in the node's and the cluster's patches. Each round sees the config that the previous round produced. */
@@ -62,11 +62,13 @@ export function evaluatedPatches(
 ): { readonly node: ProjectNode; readonly last: readonly PatchSource[] } {
   const all = [...node.groupPatches, ...node.patches, ...project.patches];
   if (!all.some(({ text }) => isTemplate(text))) return { node, last: project.patches };
-  const first = unpatched(project, node, bundle);
+  const first = configBeforePatches(project, node, bundle);
   const second = withPatches(first, [...node.groupPatches, ...node.patches]);
   const evaluated = (patches: readonly PatchSource[], documents: readonly Document[]): readonly PatchSource[] =>
     patches.map((patch) =>
-      isTemplate(patch.text) ? { text: templated(patch, legacyOf(documents)), place: patch.place } : patch,
+      isTemplate(patch.text)
+        ? { text: evaluatePatchTemplate(patch, legacyDocumentOf(documents)), place: patch.place }
+        : patch,
     );
   return {
     node: { ...node, groupPatches: evaluated(node.groupPatches, first), patches: evaluated(node.patches, first) },
@@ -74,20 +76,20 @@ export function evaluatedPatches(
   };
 }
 
-function legacyOf(documents: readonly Document[]): PlainMap {
+function legacyDocumentOf(documents: readonly Document[]): PlainMap {
   return documents.find(({ kind }) => kind === undefined)?.value ?? {};
 }
 
 /** Appends extra manifests verbatim. They are not patches, so Talos does not normalise their values. */
 function withManifests(documents: readonly Document[], manifests: readonly PatchSource[]): readonly Document[] {
-  const legacy = legacyOf(documents);
+  const legacy = legacyDocumentOf(documents);
   const added = manifests.flatMap((manifest) =>
-    plainDocuments(templated({ ...manifest, text: manifest.written ?? manifest.text }, legacy)),
+    plainDocuments(evaluatePatchTemplate({ ...manifest, text: manifest.written ?? manifest.text }, legacy)),
   );
   return [...documents, ...added.filter(isRecord).map((value) => documentOf(JSON.parse(patchText(value))))];
 }
 
-function generatedFor(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly Document[] {
+function generateBaseConfig(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly Document[] {
   const { values } = project;
   const isDocumented = hasKubernetesDocuments(parseContract(project.talos));
   const pods = textList(values['clusterPodNets']);
@@ -97,7 +99,7 @@ function generatedFor(project: Project, node: ProjectNode, bundle: SecretsBundle
       clusterName: asText(values['clusterName']) ?? '',
       endpoint: asText(values['endpoint']) ?? '',
       bundle,
-      talos: LIBRARY,
+      talos: TALOS_LIBRARY_VERSION,
       contract: project.talos,
       kubernetes: project.kubernetes,
       options: {
@@ -125,10 +127,10 @@ function machineFragment(project: Project, node: ProjectNode, bundle: SecretsBun
   const certSANs = [...textList(project.values['additionalMachineCertSans']), ...textList(values['certSANs'])];
   const isLegacyNetwork = !hasNetworkDocuments(contract);
   return {
-    machine: without({
+    machine: withoutUnsetKeys({
       certSANs: certSANs.length > 0 ? certSANs : undefined,
       network: isLegacyNetwork ? legacyNetwork(node) : undefined,
-      install: without({
+      install: withoutUnsetKeys({
         disk: asText(values['installDisk']),
         diskSelector: values['installDiskSelector'] ?? undefined,
         image: installerImage(project, node),
@@ -152,11 +154,11 @@ function nodeFields(project: Project, node: ProjectNode, values: PlainMap): read
   const taints = isRecord(nodeTaints) ? textMap(nodeTaints) : undefined;
   if (labels === undefined && annotations === undefined && taints === undefined) return [];
   if (!hasKubernetesDocuments(parseContract(project.talos)))
-    return [{ machine: without({ nodeLabels: labels, nodeAnnotations: annotations, nodeTaints: taints }) }];
+    return [{ machine: withoutUnsetKeys({ nodeLabels: labels, nodeAnnotations: annotations, nodeTaints: taints }) }];
   // Delete the balancer label only on the first pass; it is already gone when templated labels are applied.
   const isGone = values === node.values && labels !== undefined && node.isControlPlane && !(BALANCER_LABEL in labels);
   const own = isGone ? { ...labels, [BALANCER_LABEL]: { $patch: 'delete' } } : labels;
-  return [document('KubeNodeConfig', without({ labels: own, annotations, taints }))];
+  return [document('KubeNodeConfig', withoutUnsetKeys({ labels: own, annotations, taints }))];
 }
 
 /** Talos adds this label to control planes. */
@@ -168,7 +170,7 @@ function clusterFragment(project: Project, node: ProjectNode, bundle: SecretsBun
   const { cniConfig } = project.values;
   const isDocumented = hasKubernetesDocuments(contract);
   const aescbc = bundle.secrets.aescbcencryptionsecret ?? '';
-  return without({
+  return withoutUnsetKeys({
     // Data encrypted with an older key must stay readable (talhelper issue 81).
     aescbcEncryptionSecret: !isDocumented && aescbc !== '' ? aescbc : undefined,
     apiServer: node.isControlPlane && !isDocumented && names.length > 0 ? { certSANs: names } : undefined,
@@ -181,7 +183,7 @@ function clusterFragment(project: Project, node: ProjectNode, bundle: SecretsBun
 
 function legacyNetwork(node: ProjectNode): PlainMap | undefined {
   const { values, hostname } = node;
-  const network = without({
+  const network = withoutUnsetKeys({
     hostname: values['ignoreHostname'] === true ? undefined : hostname,
     nameservers: nonEmpty(values['nameservers']),
     disableSearchDomain: values['disableSearchDomain'] === true ? true : undefined,
@@ -209,10 +211,10 @@ function plainEntries(map: PlainMap): Readonly<Record<string, string>> {
 }
 
 /** talhelper overwrites these maps, which drops generated entries such as the label that keeps control planes off load balancers. */
-const REPLACED = ['nodeLabels', 'nodeAnnotations', 'nodeTaints'];
+const OVERWRITTEN_MAPS = ['nodeLabels', 'nodeAnnotations', 'nodeTaints'];
 
-function withoutReplaced(documents: readonly Document[], node: ProjectNode): readonly Document[] {
-  const keys = REPLACED.filter((key) => isRecord(node.values[key]));
+function withoutOverwrittenMaps(documents: readonly Document[], node: ProjectNode): readonly Document[] {
+  const keys = OVERWRITTEN_MAPS.filter((key) => isRecord(node.values[key]));
   return documents.map((generated) => {
     const { machine } = generated.value;
     if (generated.kind !== undefined || !isRecord(machine)) return generated;
@@ -227,9 +229,10 @@ export function templateData(project: Project, node: ProjectNode, bundle: Secret
     Object.values(textMap(node.values[key])).some(isTemplate),
   );
   if (!isNeeded) return {};
-  const generated = withoutReplaced(generatedFor(project, node, bundle), node);
+  const generated = withoutOverwrittenMaps(generateBaseConfig(project, node, bundle), node);
   return (
-    patched(generated, [machineFragment(project, node, bundle)]).find(({ kind }) => kind === undefined)?.value ?? {}
+    applyFragments(generated, [machineFragment(project, node, bundle)]).find(({ kind }) => kind === undefined)?.value ??
+    {}
   );
 }
 
@@ -246,7 +249,7 @@ export function evaluatedMap(
 }
 
 function templatedLabels(project: Project, node: ProjectNode, documents: readonly Document[]): readonly PlainMap[] {
-  const legacy = legacyOf(documents);
+  const legacy = legacyDocumentOf(documents);
   const values = Object.fromEntries(
     (['nodeLabels', 'nodeAnnotations'] as const)
       .filter((key) => Object.values(textMap(node.values[key])).some(isTemplate))
@@ -268,7 +271,7 @@ function withoutCni(project: Project, documents: readonly Document[]): readonly 
     extraArgs: valueAt(flannel, 'extraArgs'),
     kubeNetworkPoliciesEnabled: valueAt(flannel, 'kubeNetworkPoliciesEnabled'),
   };
-  return patched(kept, [document('KubeFlannelCNIConfig', without(body))]);
+  return applyFragments(kept, [document('KubeFlannelCNIConfig', withoutUnsetKeys(body))]);
 }
 
 /** The node's documents other than v1alpha1. */
@@ -319,24 +322,26 @@ export function volumeDocuments(values: PlainMap): readonly PlainMap[] {
   ];
 }
 
-function patched(documents: readonly Document[], fragments: readonly PlainMap[]): readonly Document[] {
+function applyFragments(documents: readonly Document[], fragments: readonly PlainMap[]): readonly Document[] {
   const texts = fragments.filter((fragment) => Object.keys(fragment).length > 0).map((fragment) => patchText(fragment));
-  return texts.length === 0 ? documents : applyPatches(documents, [texts.join('\n---\n')], LIBRARY).documents;
+  return texts.length === 0
+    ? documents
+    : applyPatches(documents, [texts.join('\n---\n')], TALOS_LIBRARY_VERSION).documents;
 }
 
 function withPatches(documents: readonly Document[], patches: readonly PatchSource[]): readonly Document[] {
   if (patches.length === 0) return documents;
-  const legacy = legacyOf(documents);
-  const texts = patches.map((patch) => templated(patch, legacy));
+  const legacy = legacyDocumentOf(documents);
+  const texts = patches.map((patch) => evaluatePatchTemplate(patch, legacy));
   try {
-    return applyPatches(documents, texts, LIBRARY).documents;
+    return applyPatches(documents, texts, TALOS_LIBRARY_VERSION).documents;
   } catch (reason) {
-    throw withPlace(reason, patches);
+    throw withPatchLocation(reason, patches);
   }
 }
 
 /** Replaces the patch number in a Talos error with the patch's file or its path in talconfig.yaml. */
-function withPlace(reason: unknown, patches: readonly PatchSource[]): unknown {
+function withPatchLocation(reason: unknown, patches: readonly PatchSource[]): unknown {
   const [counted, number] = (reason instanceof IchorError && /^patch (\d+)/.exec(reason.message)) || [];
   const place = patches[Number(number) - 1]?.place;
   if (!(reason instanceof IchorError) || counted === undefined || place === undefined) return reason;
@@ -345,7 +350,7 @@ function withPlace(reason: unknown, patches: readonly PatchSource[]): unknown {
   return new IchorError(code, `${place}${reason.message.slice(counted.length)}`, options);
 }
 
-function templated(patch: PatchSource, legacy: PlainMap): string {
+function evaluatePatchTemplate(patch: PatchSource, legacy: PlainMap): string {
   return isTemplate(patch.text) ? renderGoTemplate(patch.text, legacy, patch.place) : patch.text;
 }
 

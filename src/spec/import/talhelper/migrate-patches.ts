@@ -11,23 +11,25 @@ import type { PatchSource } from './patch-reader.ts';
 import type { Project, ProjectNode } from './project.ts';
 
 /** The first Talos minor whose generated configs use documents throughout. */
-const SINCE = '1.14';
+const FIRST_DOCUMENT_MINOR = '1.14';
 /** The oldest config format that can be migrated. */
-const FROM = 'v1.11.0';
+const OLDEST_CONFIG_FORMAT = 'v1.11.0';
 
 export function migratePatchForTalos(text: string, talos: string): string {
-  return isAtLeastMinor(talos, SINCE) ? migrateConfig(text, { from: FROM, to: talos }).text : text;
+  return isAtLeastMinor(talos, FIRST_DOCUMENT_MINOR)
+    ? migrateConfig(text, { from: OLDEST_CONFIG_FORMAT, to: talos }).text
+    : text;
 }
 
 export function migrateProjectPatches(project: Project): Project {
-  if (!isAtLeastMinor(project.talos, SINCE)) return project;
+  if (!isAtLeastMinor(project.talos, FIRST_DOCUMENT_MINOR)) return project;
   const migrator = new PatchMigrator(project);
   const shared = project.patches.map((patch) => migrator.splitByRole(patch));
   const forControlPlanes = shared.flatMap(({ controlPlanes }) => controlPlanes ?? []);
   const hasOwn = project.nodes.some(({ isControlPlane, patches }) => isControlPlane && patches.length > 0);
   const nodes = project.nodes.map((node): ProjectNode => {
-    const patches = migrator.ofNode(node, node.patches);
-    const groupPatches = migrator.ofNode(node, node.groupPatches);
+    const patches = migrator.migrateForNode(node, node.patches);
+    const groupPatches = migrator.migrateForNode(node, node.groupPatches);
     if (!node.isControlPlane) return { ...node, groupPatches, patches };
     // Cluster patches are applied after group and node patches.
     return hasOwn
@@ -38,7 +40,7 @@ export function migrateProjectPatches(project: Project): Project {
   return { ...project, nodes, patches, notes: [...project.notes, ...migrator.notes()] };
 }
 
-interface DividedSource {
+interface PatchSplitByRole {
   readonly all?: PatchSource;
   readonly controlPlanes?: PatchSource;
 }
@@ -56,7 +58,7 @@ class PatchMigrator {
    * Migrates a node's patches, and strips control plane settings from workers. Workers used to ignore those settings, but reject them since
    * 1.14.
    */
-  ofNode(node: ProjectNode, patches: readonly PatchSource[]): readonly PatchSource[] {
+  migrateForNode(node: ProjectNode, patches: readonly PatchSource[]): readonly PatchSource[] {
     return patches.flatMap((patch) => {
       if (!node.isControlPlane) return this.splitByRole(patch).all ?? [];
       const migrated = this.#migrated(patch);
@@ -64,7 +66,7 @@ class PatchMigrator {
     });
   }
 
-  splitByRole(patch: PatchSource): DividedSource {
+  splitByRole(patch: PatchSource): PatchSplitByRole {
     const migrated = this.#migrated(patch);
     // A patch with only obsolete settings migrates to nothing.
     if (migrated.text.trim() === '') return {};
@@ -78,7 +80,7 @@ class PatchMigrator {
 
   notes(): readonly ImportNote[] {
     if (this.#changed.size === 0) return [];
-    const reason = `Talos ${SINCE} rejects legacy fields that conflict with its generated documents, so these patches were converted to documents`;
+    const reason = `Talos ${FIRST_DOCUMENT_MINOR} rejects legacy fields that conflict with its generated documents, so these patches were converted to documents`;
     const places = [...this.#changed];
     const more = places.length > 3 ? ` and ${places.length - 3} more` : '';
     return [
@@ -89,7 +91,7 @@ class PatchMigrator {
 
   #migrated(patch: PatchSource): PatchSource {
     if (isTemplate(patch.text)) return patch;
-    const versions = { from: FROM, to: this.#project.talos };
+    const versions = { from: OLDEST_CONFIG_FORMAT, to: this.#project.talos };
     const { text, notices } = migrateConfig(patch.text, versions);
     if (text === patch.text) return patch;
     this.#changed.add(patch.place);

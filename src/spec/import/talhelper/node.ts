@@ -13,7 +13,7 @@ import { isRecord } from '../../patch-facts.ts';
 import type { DraftPatch } from '../draft.ts';
 import { asText, recordList, textList, textMap } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
-import { document, without } from './devices.ts';
+import { document, withoutUnsetKeys } from './devices.ts';
 import { patchYaml } from './links.ts';
 import { BALANCER_LABEL, evaluatedMap, extensionDocuments, firewallDocuments, templateData } from './made.ts';
 import { importedBoot } from './installer.ts';
@@ -38,7 +38,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
   const legacy = templateData(project, node, bundle);
   const install = installDraft(values);
   return {
-    values: without({
+    values: withoutUnsetKeys({
       install: install.installValues,
       nameservers: nameservers.length > 0 ? nameservers : undefined,
       labels: nonEmptyMap(evaluatedMap(node, 'nodeLabels', legacy)),

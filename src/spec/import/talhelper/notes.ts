@@ -46,7 +46,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
   return notes;
 }
 
-const UNNAMED =
+const UNMANAGED_HOSTNAME_REASON =
   'a patch lets DHCP or Talos keep choosing the host name; Ichor finds the Node of such a machine by its address';
 const MEDIA_KEYS = ['imageSuffix', 'useUKI'];
 
@@ -65,7 +65,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       `${name} at ${address}`,
       'one config for several machines became one node per machine, each with its own name',
     );
-  if (values['ignoreHostname'] === true) add('ignoreHostname', 'check', name, UNNAMED);
+  if (values['ignoreHostname'] === true) add('ignoreHostname', 'check', name, UNMANAGED_HOSTNAME_REASON);
   if (parseIp(address) === undefined)
     add(
       'ipAddress',

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { mergeOfOperations } from './operations.ts';
+import { jsonPatchToMerge } from './operations.ts';
 
 test('JSON patch operations become a strategic merge if a merge can express them', () => {
-  const merge = mergeOfOperations(`
+  const merge = jsonPatchToMerge(`
 - { op: remove, path: /cluster/apiServer/admissionControl }
 - { op: add, path: /machine/sysctls/net.ipv4.conf.all~1x, value: "1" }
 - { op: replace, path: /machine/kubelet/registerWithFQDN, value: false }
@@ -33,5 +33,5 @@ test.each([
   ['already a merge', 'machine: {}'],
   ['a template', '[{ op: add, path: /machine/env/A, value: "{{ .A }}" }]'],
 ])('a patch is not converted: %s', (_, text) => {
-  expect(mergeOfOperations(text)).toBeUndefined();
+  expect(jsonPatchToMerge(text)).toBeUndefined();
 });

@@ -7,16 +7,19 @@ import { isRecord } from '../../patch-facts.ts';
 import { plainDocuments } from '../plain-yaml.ts';
 
 /** Returns undefined if the text is not a JSON patch or a merge cannot express it (list indices, tests, moves, empty values). */
-export function mergeOfOperations(text: string): string | undefined {
+export function jsonPatchToMerge(text: string): string | undefined {
   if (text.includes('{{')) return undefined;
   const [operations, ...others] = plainDocuments(text);
   if (!Array.isArray(operations) || operations.length === 0 || others.length > 0) return undefined;
   const merge: Record<string, unknown> = {};
-  for (const operation of operations) if (!isRecord(operation) || !put(merge, operation)) return undefined;
+  for (const operation of operations) if (!isRecord(operation) || !tryAddOperation(merge, operation)) return undefined;
   return stringify(merge, { compat: 'yaml-1.1', lineWidth: 0 });
 }
 
-function put(merge: Record<string, unknown>, { op, path, value }: Readonly<Record<string, unknown>>): boolean {
+function tryAddOperation(
+  merge: Record<string, unknown>,
+  { op, path, value }: Readonly<Record<string, unknown>>,
+): boolean {
   if (typeof path !== 'string' || !path.startsWith('/')) return false;
   const steps = path
     .slice(1)
@@ -40,9 +43,9 @@ function trySetAtPath(merge: Record<string, unknown>, steps: readonly string[], 
   }
   merge[step] ??= {};
   const inner = merge[step];
-  return isOpen(inner) && trySetAtPath(inner, rest, value);
+  return isMergeableMap(inner) && trySetAtPath(inner, rest, value);
 }
 
-function isOpen(value: unknown): value is Record<string, unknown> {
+function isMergeableMap(value: unknown): value is Record<string, unknown> {
   return isRecord(value) && !Object.hasOwn(value, '$patch');
 }

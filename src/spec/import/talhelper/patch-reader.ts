@@ -6,8 +6,8 @@ import { asText, plainDocuments, recordList, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
 import { linesOf, type FileComment } from './comments.ts';
-import { mergeOfOperations } from './operations.ts';
-import { closedBlock, valueAtPlace, sameValues } from './patch-text.ts';
+import { jsonPatchToMerge } from './operations.ts';
+import { chompFinalBlockScalar, valueAtPlace, sameValues } from './patch-text.ts';
 import type { ProjectFile, ProjectSource } from './project.ts';
 import type { ProjectVariables } from './project-variables.ts';
 import { withoutComments } from './substitute.ts';
@@ -113,9 +113,9 @@ export class PatchReader {
 
   /** Converts a JSON patch to an equivalent strategic merge, which works on any config. */
   #asStrategicMerge(patch: PatchSource, place: string): PatchSource {
-    const text = mergeOfOperations(patch.text);
+    const text = jsonPatchToMerge(patch.text);
     if (text === undefined) return patch;
-    const referring = patch.referring === undefined ? undefined : mergeOfOperations(patch.referring);
+    const referring = patch.referring === undefined ? undefined : jsonPatchToMerge(patch.referring);
     this.#deps.notes.push({
       kind: 'changed',
       place: `${this.#deps.source.file}: ${place}`,
@@ -131,9 +131,9 @@ export class PatchReader {
     const isPath = /^[^\s:{}[\]]+$/.test(written.trim());
     const file = isPath ? await this.#deps.source.read(written.trim()) : undefined;
     if (file === undefined) {
-      const text = closedBlock(written);
+      const text = chompFinalBlockScalar(written);
       const referring = this.#deps.referring === undefined ? text : asText(valueAtPlace(this.#deps.referring, place));
-      return { text, place: `${this.#deps.source.file}: ${place}`, ...this.#referringTo(text, referring) };
+      return { text, place: `${this.#deps.source.file}: ${place}`, ...this.#textWithReferences(text, referring) };
     }
     if (file.isSecret) return this.#encryptedPatch(file, written.trim(), place);
     return { text: file.text, place: written.trim(), reference: `@${written.trim()}` };
@@ -145,7 +145,7 @@ export class PatchReader {
       ? this.#deps.variables.filled(withoutComments(file.text, path), path)
       : file.text;
     if (file.isSecret) return this.#encryptedPatch({ ...file, text }, path, place);
-    const closed = closedBlock(text);
+    const closed = chompFinalBlockScalar(text);
     const isUsableVerbatim = !text.includes('{{') && (closed === file.text || sameValues(closed, file.text));
     if (isUsableVerbatim) return { text: file.text, place: path, reference: `@${path}` };
     const isPlain = !text.includes('{{');
@@ -153,7 +153,7 @@ export class PatchReader {
     return {
       text: closed,
       place: path,
-      ...this.#referringTo(closed, referring),
+      ...this.#textWithReferences(closed, referring),
       ...(isPlain && { asWritten: { reference: `@${path}`, text: file.text } }),
     };
   }
@@ -161,13 +161,13 @@ export class PatchReader {
   #encryptedPatch(file: ProjectFile, path: string, place: string): PatchSource {
     const referring = this.#deps.variables.referringToFile(path, file);
     if (referring === undefined) this.#deps.variables.noteSecret(place, path);
-    return { text: closedBlock(file.text), place: path, ...(referring !== undefined && { referring }) };
+    return { text: chompFinalBlockScalar(file.text), place: path, ...(referring !== undefined && { referring }) };
   }
 
   /** Keeps the `${NAME}` form only if filling it in gives the same patch. A multi-line value may have added YAML structure. */
-  #referringTo(text: string, written: string | undefined): Pick<PatchSource, 'referring'> {
+  #textWithReferences(text: string, written: string | undefined): Pick<PatchSource, 'referring'> {
     if (written === undefined || text.includes('{{')) return {};
-    const referring = closedBlock(written);
+    const referring = chompFinalBlockScalar(written);
     const isSame = referring === text || sameValues(filledPatch(referring, this.#deps.variables.values()), text);
     return isSame ? { referring } : {};
   }

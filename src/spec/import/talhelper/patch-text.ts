@@ -7,7 +7,7 @@ import { plainDocuments } from '../plain-yaml.ts';
  * If a file ends in a block scalar without a final newline, the value has no trailing newline (YAML 1.2 §8.1.1.2). Adds the `-` chomping
  * indicator, so that the value stays the same when more text follows.
  */
-export function closedBlock(text: string): string {
+export function chompFinalBlockScalar(text: string): string {
   if (text === '' || text.endsWith('\n')) return text;
   const lines = text.split('\n');
   const indent = (line: string): number =>
@@ -43,9 +43,9 @@ export function valueAtPlace(root: unknown, place: string): unknown {
 }
 
 export function sameValues(left: string, right: string): boolean {
-  return JSON.stringify(plainDocuments(left), bigAsText) === JSON.stringify(plainDocuments(right), bigAsText);
+  return JSON.stringify(plainDocuments(left), bigintReplacer) === JSON.stringify(plainDocuments(right), bigintReplacer);
 }
 
-function bigAsText(_: string, value: unknown): unknown {
+function bigintReplacer(_: string, value: unknown): unknown {
   return typeof value === 'bigint' ? String(value) : value;
 }

@@ -2,7 +2,7 @@
 import { IchorError } from '../../../base/errors.ts';
 import type { ImportNote } from '../note.ts';
 import type { SecretVariable } from '../secret-variables.ts';
-import { referringPatch } from './encrypted-patch.ts';
+import { patchWithReferences } from './encrypted-patch.ts';
 import type { ProjectFile, ProjectSource } from './project.ts';
 import { parseVariables, substitute } from './substitute.ts';
 
@@ -12,16 +12,16 @@ export class ProjectVariables {
   readonly #notes: ImportNote[];
   readonly #values = new Map<string, string>();
   /** Maps each secret variable to its encrypted file. */
-  readonly #secret = new Map<string, string>();
+  readonly #fileBySecretName = new Map<string, string>();
   /** Variables from the process environment, which must never be written to a file. */
-  readonly #ofEnvironment = new Set<string>();
+  readonly #environmentNames = new Set<string>();
   readonly #used = new Set<string>();
   /** Variables created for the values in encrypted patches. */
-  readonly #ofPatches = new Map<string, SecretVariable>();
+  readonly #patchVariables = new Map<string, SecretVariable>();
   /** Maps each unset variable to the location that uses it. */
-  readonly #missing = new Map<string, string>();
+  readonly #unsetVariables = new Map<string, string>();
   /** Files that cannot be decrypted with the available keys. */
-  readonly #locked: string[] = [];
+  readonly #undecryptableFiles: string[] = [];
 
   private constructor(notes: ImportNote[]) {
     this.#notes = notes;
@@ -32,15 +32,15 @@ export class ProjectVariables {
     for (const [name, value] of Object.entries(source.env)) {
       if (value === undefined) continue;
       variables.#values.set(name, value);
-      variables.#ofEnvironment.add(name);
+      variables.#environmentNames.add(name);
     }
     for (const file of source.envFiles ?? ENV_FILES) {
       const found = await source.read(file, true);
       for (const [name, value] of parseVariables(found?.text ?? '')) {
-        if (found?.isSecret === true) variables.#secret.set(name, file);
+        if (found?.isSecret === true) variables.#fileBySecretName.set(name, file);
         if (found?.lockedBy !== undefined) continue;
         variables.#values.set(name, value);
-        variables.#ofEnvironment.delete(name);
+        variables.#environmentNames.delete(name);
       }
       if (found?.lockedBy !== undefined) variables.#noteLocked(file);
     }
@@ -50,16 +50,16 @@ export class ProjectVariables {
   /** Substitutes the variables in a text. */
   filled(text: string, place: string): string {
     const result = substitute(text, this.#values);
-    for (const name of result.missing) this.#missing.set(name, place);
+    for (const name of result.missing) this.#unsetVariables.set(name, place);
     for (const name of result.used) this.#used.add(name);
-    for (const name of result.used) if (this.#secret.has(name)) this.noteSecret(place, `variable ${name}`);
+    for (const name of result.used) if (this.#fileBySecretName.has(name)) this.noteSecret(place, `variable ${name}`);
     return result.text;
   }
 
   /** Substitutes variables from plaintext files, and leaves the rest as `${NAME}`. Returns undefined if no variable would remain. */
   referring(text: string): string | undefined {
     const isOpen = (name: string): boolean =>
-      this.#values.has(name) && !this.#secret.has(name) && !this.#ofEnvironment.has(name);
+      this.#values.has(name) && !this.#fileBySecretName.has(name) && !this.#environmentNames.has(name);
     const { text: result, used, missing } = substitute(text, this.#values, { has: (name) => !isOpen(name) });
     return [...used, ...missing].every(isOpen) ? undefined : result;
   }
@@ -71,40 +71,42 @@ export class ProjectVariables {
   /** Variables from plaintext files. Their names are reused if a value turns out to be a secret. */
   plaintextVariables(): readonly SecretVariable[] {
     return [...this.#values].flatMap(([name, value]) =>
-      this.#secret.has(name) || this.#ofEnvironment.has(name) ? [] : [{ name, value }],
+      this.#fileBySecretName.has(name) || this.#environmentNames.has(name) ? [] : [{ name, value }],
     );
   }
 
   /** The variables from encrypted files, plus the environment variables that the project uses. */
   secrets(): readonly SecretVariable[] {
-    const ofFiles = [...this.#secret].map(([name, file]) => {
+    const ofFiles = [...this.#fileBySecretName].map(([name, file]) => {
       const value = this.#values.get(name);
       return { name, file, ...(value !== undefined && { value }) };
     });
-    const ofEnvironment = [...this.#ofEnvironment]
-      .filter((name) => this.#used.has(name) && !this.#secret.has(name))
+    const ofEnvironment = [...this.#environmentNames]
+      .filter((name) => this.#used.has(name) && !this.#fileBySecretName.has(name))
       .map((name) => ({ name, value: this.#values.get(name) ?? '' }));
     // talhelper requires these variables, so they must be set in the environment when it runs.
-    const unset = [...this.#missing.keys()].filter((name) => !this.#secret.has(name)).map((name) => ({ name }));
-    return [...ofFiles, ...ofEnvironment, ...unset, ...this.#ofPatches.values()];
+    const unset = [...this.#unsetVariables.keys()]
+      .filter((name) => !this.#fileBySecretName.has(name))
+      .map((name) => ({ name }));
+    return [...ofFiles, ...ofEnvironment, ...unset, ...this.#patchVariables.values()];
   }
 
   /** Returns the patch with its encrypted values replaced by references, or undefined if that is impossible. */
   referringToFile(file: string, { text, encrypted = '' }: ProjectFile): string | undefined {
-    const known = [...this.#ofPatches.values()].filter((variable) => variable.file === file);
+    const known = [...this.#patchVariables.values()].filter((variable) => variable.file === file);
     // Reuse a file's variables if several nodes refer to the same file.
     const isTaken = (name: string): boolean =>
-      this.#values.has(name) || (this.#ofPatches.has(name) && !known.some((variable) => variable.name === name));
-    const patch = referringPatch({ file, text, encrypted }, isTaken);
-    for (const variable of patch?.variables ?? []) this.#ofPatches.set(variable.name, variable);
+      this.#values.has(name) || (this.#patchVariables.has(name) && !known.some((variable) => variable.name === name));
+    const patch = patchWithReferences({ file, text, encrypted }, isTaken);
+    for (const variable of patch?.variables ?? []) this.#patchVariables.set(variable.name, variable);
     return patch?.text;
   }
 
   /** One error that lists all unset variables, or undefined if there are none. */
   unfilled(): IchorError | undefined {
-    if (this.#missing.size === 0) return undefined;
-    const names = [...this.#missing].map(([name, place]) => `${name} (${place})`).join(', ');
-    const [locked] = this.#locked;
+    if (this.#unsetVariables.size === 0) return undefined;
+    const names = [...this.#unsetVariables].map(([name, place]) => `${name} (${place})`).join(', ');
+    const [locked] = this.#undecryptableFiles;
     return new IchorError('invalid-input', `these variables have no value: ${names}`, {
       hint:
         locked === undefined
@@ -114,8 +116,8 @@ export class ProjectVariables {
   }
 
   noteUnfilled(): void {
-    for (const [name, place] of this.#missing)
-      if (!this.#secret.has(name))
+    for (const [name, place] of this.#unsetVariables)
+      if (!this.#fileBySecretName.has(name))
         this.#notes.push({
           kind: 'check',
           place,
@@ -136,7 +138,7 @@ export class ProjectVariables {
   }
 
   #noteLocked(file: string): void {
-    this.#locked.push(file);
+    this.#undecryptableFiles.push(file);
     this.#notes.push({
       kind: 'check',
       place: file,

@@ -85,13 +85,17 @@ export async function readProject(source: ProjectSource): Promise<Project> {
   const notes: ImportNote[] = [];
   const variables = await ProjectVariables.read(source, notes);
   try {
-    return migrateProjectPatches(await readWith(source, variables, notes));
+    return migrateProjectPatches(await readProjectWithVariables(source, variables, notes));
   } catch (reason) {
     throw variables.unfilled() ?? reason;
   }
 }
 
-async function readWith(source: ProjectSource, variables: ProjectVariables, notes: ImportNote[]): Promise<Project> {
+async function readProjectWithVariables(
+  source: ProjectSource,
+  variables: ProjectVariables,
+  notes: ImportNote[],
+): Promise<Project> {
   const talconfig = await readTalconfig(source, variables);
   const patchReader = new PatchReader({ source, variables, notes, ...talconfig });
   const projectReader = new ProjectReader(source, patchReader, notes);
@@ -112,12 +116,12 @@ async function readWith(source: ProjectSource, variables: ProjectVariables, note
   const manifests = await patchReader.contents(root['inlineManifests'], 'inlineManifests', 'contents');
   const secrets = await projectReader.secretsFile();
   variables.noteUnfilled();
-  const talos = withV(asText(root['talosVersion']) ?? DEFAULT_TALOS);
+  const talos = withVPrefix(asText(root['talosVersion']) ?? DEFAULT_TALOS);
   return {
     file: source.file,
     values: { ...root, inlineManifests: manifests },
     talos,
-    kubernetes: withV(asText(root['kubernetesVersion']) ?? projectReader.defaultKubernetes(talos)),
+    kubernetes: withVPrefix(asText(root['kubernetesVersion']) ?? projectReader.defaultKubernetes(talos)),
     nodes,
     patches,
     secrets,
@@ -154,7 +158,7 @@ function recordOf(value: unknown): PlainMap {
   return isRecord(value) ? value : {};
 }
 
-function withV(version: string): string {
+function withVPrefix(version: string): string {
   return version.startsWith('v') ? version : `v${version}`;
 }
 

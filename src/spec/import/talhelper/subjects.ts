@@ -51,7 +51,7 @@ export function clusterRemarks({ comments, nodes }: Project): readonly Remark[] 
       const path = hasNodeOfRole ? ['classes', GROUPS[head]] : [];
       return isWhole || !hasNodeOfRole ? [{ ...linesOf(comment), path }] : [];
     }
-    if (isListed(comment) || (head === 'nodes' && rest.length > 0) || head in NODE_KEY_PATHS) return [];
+    if (isOnPatchOrManifest(comment) || (head === 'nodes' && rest.length > 0) || head in NODE_KEY_PATHS) return [];
     return [{ ...linesOf(comment), path: [...(CLUSTER_KEY_PATHS[head] ?? []), ...rest] }];
   });
 }
@@ -66,14 +66,14 @@ export function nodeRemarks({ comments }: Project, node: ProjectNode, values: Pl
     const isOwn = place === own || place.startsWith(`${own}.`);
     const isOfGroup = path[0] === group && path.length > 1 && path[1] !== 'patches' && !ownKeys.has(path[1] ?? '');
     const isOfCluster = (path[0] ?? '') in NODE_KEY_PATHS;
-    if (isListed(comment) || !(isOwn || isOfGroup || isOfCluster)) return [];
+    if (isOnPatchOrManifest(comment) || !(isOwn || isOfGroup || isOfCluster)) return [];
     const rest = path.slice(isOwn ? 2 : isOfGroup ? 1 : 0);
     return [{ ...linesOf(comment), path: pathInNode(rest, values) }];
   });
 }
 
 /** True for a comment on a patch or extra manifest. Such a comment is imported together with that item. */
-function isListed({ place }: FileComment): boolean {
+function isOnPatchOrManifest({ place }: FileComment): boolean {
   return /(^|\.)(patches|extraManifests)\[\d+\]$/.test(place);
 }
 

@@ -9,7 +9,7 @@ import { describeYamlError } from '../../../base/yaml-mistakes.ts';
 export type Variables = ReadonlyMap<string, string>;
 
 /** The result of a substitution. The used variables are tracked so that encrypted values are never written out unnoticed. */
-export interface Substituted {
+export interface SubstitutionResult {
   readonly text: string;
   readonly used: ReadonlySet<string>;
   readonly missing: ReadonlySet<string>;
@@ -35,12 +35,12 @@ export function parseVariables(text: string): Variables {
         },
       );
     const value = unquoted(written);
-    variables.set(name, written.startsWith("'") ? value : referred(value, variables));
+    variables.set(name, written.startsWith("'") ? value : expandEarlierVariables(value, variables));
   }
   return variables;
 }
 
-function referred(value: string, above: Variables): string {
+function expandEarlierVariables(value: string, above: Variables): string {
   return value.replaceAll(/(\\)?\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g, (whole, escape, braced, plain) =>
     escape === undefined ? (above.get(String(braced ?? plain)) ?? '') : whole.slice(1),
   );
@@ -79,7 +79,7 @@ export function substitute(
   text: string,
   variables: Variables,
   kept: Pick<ReadonlySet<string>, 'has'> = new Set<string>(),
-): Substituted {
+): SubstitutionResult {
   const used = new Set<string>();
   const missing = new Set<string>();
   const result = text.replace(VARIABLE, (...match: readonly (string | undefined)[]) => {

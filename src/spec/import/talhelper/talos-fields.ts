@@ -25,12 +25,12 @@ export function foreignFields(map: PlainMap): readonly Path[] {
       ? value.map((item, index) => [item, [key, index]] as const)
       : [[value, [key]] as const];
     return items.flatMap(([item, path]) =>
-      isRecord(item) ? unknownIn(item, type).map((inner) => [...path, ...inner]) : [],
+      isRecord(item) ? unknownKeyPaths(item, type).map((inner) => [...path, ...inner]) : [],
     );
   });
 }
 
-function unknownIn(value: PlainMap, type: string): readonly Path[] {
+function unknownKeyPaths(value: PlainMap, type: string): readonly Path[] {
   const [node] = parseDocuments(patchText(value), NEWEST.minor);
   return node === undefined ? [] : unknownKeys(documentTable(NEWEST.minor), type, node).map(({ path }) => path);
 }

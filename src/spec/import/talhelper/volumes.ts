@@ -3,7 +3,7 @@ import { isRecord, valueAt } from '../../patch-facts.ts';
 import { isRelativeSize, parseSize } from '../../size.ts';
 import { asText, recordList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
-import { without } from './devices.ts';
+import { withoutUnsetKeys } from './devices.ts';
 import { volumeDocuments } from './made.ts';
 
 export interface VolumesDraft {
@@ -42,14 +42,14 @@ function nativeVolume(volume: PlainMap, isSystem: boolean): PlainMap | undefined
     (isSystem || match !== undefined) &&
     // A volume with a passphrase must stay a patch, because only patches can replace the passphrase with a secret reference.
     !JSON.stringify(encryption ?? null).includes('"passphrase"') &&
-    isSize(minSize) &&
-    (isSize(maxSize) || isRelativeSize(asText(maxSize) ?? '')) &&
+    isCanonicalSize(minSize) &&
+    (isCanonicalSize(maxSize) || isRelativeSize(asText(maxSize) ?? '')) &&
     grow !== false &&
     (filesystem === undefined ||
       (isRecord(filesystem) && Object.keys(filesystem).join() === 'type' && (type === 'xfs' || type === 'ext4')));
   if (!isKnown) return undefined;
   const isExact = minSize !== undefined && minSize === maxSize;
-  return without({
+  return withoutUnsetKeys({
     disk: match === undefined ? undefined : match === 'system_disk' ? 'system' : { match },
     size: isExact ? minSize : undefined,
     minSize: isExact ? undefined : minSize,
@@ -70,7 +70,7 @@ const UNITS = [
 ] as const;
 
 /** True if rendering would write the size the same way: in the largest unit that divides it. */
-function isSize(written: unknown): boolean {
+function isCanonicalSize(written: unknown): boolean {
   if (written === undefined) return true;
   const bytes = parseSize(asText(written) ?? '');
   if (bytes === undefined || bytes <= 0n) return false;

@@ -85,7 +85,7 @@ function nodeConfig(
     folder,
     patches: (source.patches.get(folder) ?? []).map((file) => evaluatedPatch(file, input)),
   }));
-  const documents = generated(source, node, {
+  const documents = generatePatchedConfig(source, node, {
     talos,
     installer: installerOf(project, node, { schematic: id, talos }),
     patches: folders.flatMap(({ patches }) => patches),
@@ -108,7 +108,7 @@ function nodeConfig(
     ...(nodeNameOf(config.hostname ?? host, config.role) === host ? (['node'] as const) : []),
     ...(address === undefined ? [] : (['address'] as const)),
   ];
-  const { kept, notes } = keptOf(project, node, folders, (file, keys) =>
+  const { kept, notes } = patchesToKeep(project, node, folders, (file, keys) =>
     templateParts((given) => keptPatch(evaluatedPatch(file, inputFor(given)), keys)?.text ?? '', real, placeholders),
   );
   return { config: { ...config, facts, kept }, notes, ...(text !== undefined && { schematic: text }) };
@@ -153,17 +153,17 @@ function schematicOf(
   return { id: schematicId(text).id, text };
 }
 
-interface Generation {
+interface GenerationInput {
   readonly talos: string;
   readonly installer: string;
   readonly patches: readonly EvaluatedPatch[];
 }
 
 /** Generates a default Talos config, sets the installer, and then applies each patch document separately. */
-function generated(
+function generatePatchedConfig(
   { project, bundle }: TopfSource,
   node: TopfNode,
-  { talos, installer, patches }: Generation,
+  { talos, installer, patches }: GenerationInput,
 ): readonly Document[] {
   const input = {
     clusterName: project.clusterName,
@@ -198,7 +198,7 @@ function generated(
 /** Machine-specific settings, which a new node should set with these keys. */
 const OWN_KEYS: readonly Key[] = ['links', 'hostname', 'install'];
 
-function keptOf(
+function patchesToKeep(
   project: TopfProject,
   node: TopfNode,
   folders: readonly { readonly folder: string; readonly patches: readonly EvaluatedPatch[] }[],

@@ -8,7 +8,7 @@ import type { DraftPatch } from '../draft.ts';
 import { goText } from '../go-template/functions.ts';
 import { runTemplate } from '../go-template/run.ts';
 import { plainDocuments } from '../plain-yaml.ts';
-import { isOfKey, type Key } from '../settings.ts';
+import { isControlledByKey, type Key } from '../settings.ts';
 import type { TopfSecrets } from './secrets.ts';
 
 export interface TopfFile {
@@ -97,7 +97,7 @@ export function keptPatch(
   const written = referring ?? open;
   const text = withoutSettings(written, (document, path) =>
     isTemplate(file)
-      ? keys.some((key) => isOfKey(key, { document, path })) || isInstaller(document, path)
+      ? keys.some((key) => isControlledByKey(key, { document, path })) || isInstaller(document, path)
       : isInstaller(document, path),
   );
   if (plainDocuments(text).length === 0) return undefined;

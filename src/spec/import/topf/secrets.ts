@@ -11,7 +11,7 @@ const VALS = /^ref\+[a-z0-9]+:\/\//;
 
 export class TopfSecrets {
   /** The secret variables, keyed by the marker string that replaces each secret in a template run. */
-  readonly #known = new Map<string, SecretVariable>();
+  readonly #variablesByMarker = new Map<string, SecretVariable>();
   readonly #file: string | undefined;
 
   /** `file` is the encrypted file that will store the values. Without it, they come from the environment. */
@@ -22,12 +22,12 @@ export class TopfSecrets {
   /** A copy whose new variables do not reach the cluster file. */
   copy(): TopfSecrets {
     const copy = new TopfSecrets(this.#file);
-    for (const [marker, variable] of this.#known) copy.#known.set(marker, variable);
+    for (const [marker, variable] of this.#variablesByMarker) copy.#variablesByMarker.set(marker, variable);
     return copy;
   }
 
   variables(): readonly SecretVariable[] {
-    return [...this.#known.values()];
+    return [...this.#variablesByMarker.values()];
   }
 
   /**
@@ -74,9 +74,12 @@ export class TopfSecrets {
       const [own, other] = [String(scalar.value), String(markers[index]?.scalar.value)];
       if (own === other) continue;
       const filled = (part: (variable: SecretVariable) => string): string =>
-        other.replaceAll(/ichorsecret\d+x/g, (marker) => part(this.#known.get(marker) ?? { name: marker }));
+        other.replaceAll(/ichorsecret\d+x/g, (marker) => part(this.#variablesByMarker.get(marker) ?? { name: marker }));
       const isPlain = filled((variable) => this.#valueAndMarker(variable).open) === own;
-      put(scalar, isPlain ? filled(({ name }) => `\${${name}}`) : `\${${this.#variableFor(own, keys).name}}`);
+      setScalarValue(
+        scalar,
+        isPlain ? filled(({ name }) => `\${${name}}`) : `\${${this.#variableFor(own, keys).name}}`,
+      );
     }
     return textOf(documents);
   }
@@ -96,8 +99,9 @@ export class TopfSecrets {
         continue;
       if (!VALS.test(value) && inTheClear.has(JSON.stringify([keys, value]))) continue;
       const variable = this.#variableFor(value, keys);
-      put(scalar, `\${${variable.name}}`);
-      if (variable.value === undefined) put(plaintextScalars[index]?.scalar, standIn(variable.name));
+      setScalarValue(scalar, `\${${variable.name}}`);
+      if (variable.value === undefined)
+        setScalarValue(plaintextScalars[index]?.scalar, secretPlaceholder(variable.name));
     }
     // SOPS encrypts comments, too.
     return {
@@ -117,13 +121,13 @@ export class TopfSecrets {
   }
 
   #add(variable: SecretVariable): SecretVariable {
-    this.#known.set(`ichorsecret${this.#known.size}x`, variable);
+    this.#variablesByMarker.set(`ichorsecret${this.#variablesByMarker.size}x`, variable);
     return variable;
   }
 
   #valueAndMarker(variable: SecretVariable): { readonly open: string; readonly marked: string } {
-    const [marker = ''] = [...this.#known].find(([, one]) => one === variable) ?? [];
-    return { open: variable.value ?? standIn(variable.name), marked: marker };
+    const [marker = ''] = [...this.#variablesByMarker].find(([, one]) => one === variable) ?? [];
+    return { open: variable.value ?? secretPlaceholder(variable.name), marked: marker };
   }
 
   /** Names a variable after the last key (`data.registry.token` → `TOKEN`), adding parent keys if that name is taken. */
@@ -144,7 +148,7 @@ export class TopfSecrets {
 }
 
 /** A placeholder for a secret whose value is unknown. `${NAME}` would not be valid everywhere in a template. */
-export function standIn(name: string): string {
+export function secretPlaceholder(name: string): string {
   return `unknown${name.replaceAll('_', '')}value`;
 }
 
@@ -181,7 +185,7 @@ function scalarsOf(documents: readonly Document[]): readonly FoundScalar[] {
 }
 
 /** Quotes strings, so that an all-digit secret is not read as a number. */
-function put(scalar: Scalar | undefined, value: string): void {
+function setScalarValue(scalar: Scalar | undefined, value: string): void {
   if (scalar === undefined) return;
   if (typeof scalar.value === 'string' && scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';
   scalar.value = value;

@@ -48,7 +48,7 @@ export function templateParts(
     put: (name: Placeholder) => string,
   ): string | undefined => {
     try {
-      return replaced(
+      return replaceInScalars(
         run(inputs),
         names.map((name) => [textOf(inputs, name), put(name)]),
       );
@@ -73,7 +73,7 @@ export function templateParts(
     image: { schematic: 'f'.repeat(64) },
   };
   return {
-    parts: byScope(text, {
+    parts: splitByScope(text, {
       node: outputs(
         { node: probes.node },
         { address: probes.address },
@@ -105,19 +105,20 @@ function textOf(inputs: Inputs, name: Placeholder): string {
 function otherData(data: Inputs['data']): readonly Inputs['data'][] {
   const other = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(other);
-    if (isRecord(value)) return mapped(value, other);
+    if (isRecord(value)) return mapValues(value, other);
     return typeof value === 'boolean' ? !value : typeof value === 'number' ? value + 1 : `${String(value)}1`;
   };
-  const empty = (value: unknown): unknown => (Array.isArray(value) ? [] : isRecord(value) ? mapped(value, empty) : '');
-  return [mapped(data, other), mapped(data, empty), {}];
+  const empty = (value: unknown): unknown =>
+    Array.isArray(value) ? [] : isRecord(value) ? mapValues(value, empty) : '';
+  return [mapValues(data, other), mapValues(data, empty), {}];
 }
 
-function mapped(map: Readonly<Inputs['data']>, change: (value: unknown) => unknown): Inputs['data'] {
+function mapValues(map: Readonly<Inputs['data']>, change: (value: unknown) => unknown): Inputs['data'] {
   return Object.fromEntries(Object.entries(map).map(([key, value]) => [key, change(value)]));
 }
 
 /** Replaces inside scalars, so that a placeholder gets the quotes that it needs. */
-function replaced(text: string, pairs: readonly (readonly [string, string])[]): string {
+function replaceInScalars(text: string, pairs: readonly (readonly [string, string])[]): string {
   const put = (value: string): string => pairs.reduce((result, [from, to]) => result.replaceAll(from, to), value);
   const documents = [...parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten })];
   if (documents.some(({ errors }) => errors.length > 0)) return put(text);
@@ -134,7 +135,7 @@ function replaced(text: string, pairs: readonly (readonly [string, string])[]): 
 type Documents = readonly unknown[];
 
 /** Splits a patch by scope. Lists and named documents are never split, because a fragment would be invalid. */
-function byScope(
+function splitByScope(
   text: string,
   others: Readonly<Record<'node' | 'role', readonly Documents[]>>,
 ): TemplateParts['parts'] {

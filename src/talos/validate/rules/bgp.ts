@@ -6,9 +6,9 @@ import { all } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
 import { isMasked, overlap, prefixOf } from '../subnet.ts';
 import type { Subnet } from '../subnet.ts';
-import { named } from './links.ts';
+import { requireName } from './links.ts';
 
-export const bgpRules: DocumentRules = { BGPInstanceConfig: all(named, instance, neighbors, importRoutes) };
+export const bgpRules: DocumentRules = { BGPInstanceConfig: all(requireName, instance, neighbors, importRoutes) };
 
 function instance(document: Field, context: RuleContext): void {
   if (integer(at(document, 'localASN')) === 0) context.error(at(document, 'localASN'), 'localASN is required');
@@ -40,7 +40,7 @@ function behaviour(neighbor: Field, vrf: string, context: RuleContext): void {
   }
 }
 
-interface Selected {
+interface ImportedPrefix {
   readonly route: number;
   readonly subnet: Subnet;
 }
@@ -48,7 +48,7 @@ interface Selected {
 function importRoutes(document: Field, context: RuleContext): void {
   const own = text(at(document, 'name'));
   const sources = new Set<string>();
-  const selected: Selected[] = [];
+  const selected: ImportedPrefix[] = [];
   for (const [index, route] of items(at(document, 'importRoutes')).entries()) {
     const source = at(route, 'bgpInstance');
     if (text(source) === '') context.error(source, 'bgpInstance is required');
@@ -60,7 +60,7 @@ function importRoutes(document: Field, context: RuleContext): void {
   }
 }
 
-function prefixes(list: Field, route: number, selected: Selected[], context: RuleContext): void {
+function prefixes(list: Field, route: number, selected: ImportedPrefix[], context: RuleContext): void {
   if (items(list).length === 0) context.error(list, 'at least one prefix is required');
   for (const field of items(list)) {
     const subnet = prefixOf(text(field));

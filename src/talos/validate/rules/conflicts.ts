@@ -9,20 +9,20 @@ import { since } from '../rule.ts';
 import type { RuleContext } from '../rule.ts';
 import { isZeroHostDns } from './network.ts';
 
-type Use = (field: Field) => boolean;
+type UsageTest = (field: Field) => boolean;
 
 interface Conflict {
   readonly path: readonly string[];
-  readonly isUsed: Use;
+  readonly isUsed: UsageTest;
 }
 
-const isText: Use = (field) => text(field) !== '';
-const hasEntries: Use = (field) => entries(field).length > 0;
-const hasItems: Use = (field) => items(field).length > 0;
-const isNumber: Use = (field) => integer(field) !== 0;
-const hasAddress: Use = (field) => items(field).some((item) => canonicalAddress(text(item)) !== undefined);
+const isText: UsageTest = (field) => text(field) !== '';
+const hasEntries: UsageTest = (field) => entries(field).length > 0;
+const hasItems: UsageTest = (field) => items(field).length > 0;
+const isNumber: UsageTest = (field) => integer(field) !== 0;
+const hasAddress: UsageTest = (field) => items(field).some((item) => canonicalAddress(text(item)) !== undefined);
 
-function conflict(path: string, isUsed: Use = isSet): Conflict {
+function conflict(path: string, isUsed: UsageTest = isSet): Conflict {
   return { path: path.split('.'), isUsed };
 }
 

@@ -7,7 +7,7 @@ import { nodeAnnotations, nodeLabels, nodeTaints, podResources } from './kuberne
 import { all } from '../rule.ts';
 import type { DocumentRule, DocumentRules, RuleContext } from '../rule.ts';
 import { kubeNetwork } from './kubernetes-network.ts';
-import { named } from './links.ts';
+import { requireName } from './links.ts';
 import { isCertificate, isPrivateKey, pairProblems } from './registries.ts';
 
 export const kubernetesRules: DocumentRules = {
@@ -18,7 +18,7 @@ export const kubernetesRules: DocumentRules = {
   KubeletConfig: all(image, (document, context) => protectedFields(at(document, 'config'), context)),
   KubeAPIServerCAConfig: all(issuingCa(false), acceptedCas),
   KubeAggregatorCAConfig: all(issuingCa(true), acceptedCas),
-  KubeAdmissionControlConfig: named,
+  KubeAdmissionControlConfig: requireName,
   KubeAuthorizerConfig: authorizer,
   KubeClusterConfig: cluster,
   KubeEtcdEncryptionConfig: (document, context) => notEmpty(at(document, 'config'), context),
@@ -126,7 +126,7 @@ function acceptedCas(document: Field, context: RuleContext): void {
 const AUTHORIZERS = ['Node', 'RBAC', 'Webhook'];
 
 function authorizer(document: Field, context: RuleContext): void {
-  named(document, context);
+  requireName(document, context);
   const type = at(document, 'type');
   if (!AUTHORIZERS.includes(text(type)))
     context.error(type, `the type must be one of ${AUTHORIZERS.join(', ')}, not ${quote(text(type))}`);
@@ -193,13 +193,13 @@ function serviceAccount(document: Field, context: RuleContext): void {
 
 export const TALOS_ROLES = ['os:admin', 'os:operator', 'os:reader', 'os:etcd:backup', 'os:impersonator'];
 /** Roles added in Talos 1.13. */
-export const LATER_ROLES = ['os:image:verifier', 'os:meta:writer'];
+export const ROLES_SINCE_1_13 = ['os:image:verifier', 'os:meta:writer'];
 
 function apiAccess(document: Field, context: RuleContext): void {
   const roles = items(at(document, 'allowedRoles'));
   if (roles.length === 0) context.warning(at(document, 'allowedRoles'), 'no role is allowed, so access is blocked');
   for (const role of roles) {
-    if (![...TALOS_ROLES, ...LATER_ROLES].includes(text(role)))
+    if (![...TALOS_ROLES, ...ROLES_SINCE_1_13].includes(text(role)))
       context.error(role, `${quote(text(role))} is not a Talos role`);
   }
 }

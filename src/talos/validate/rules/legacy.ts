@@ -9,7 +9,7 @@ import type { Field } from '../field.ts';
 import { since } from '../rule.ts';
 import type { RuleContext } from '../rule.ts';
 import { nodeAnnotations, nodeLabels, nodeTaints } from './kubernetes-shared.ts';
-import { LATER_ROLES, protectedFields, TALOS_ROLES } from './kubernetes.ts';
+import { ROLES_SINCE_1_13, protectedFields, TALOS_ROLES } from './kubernetes.ts';
 import { clusterSection, cniSection } from './legacy-cluster.ts';
 import { networkDevices } from './legacy-network.ts';
 import { isControlPlane, isWorker } from './machine-type.ts';
@@ -21,7 +21,7 @@ export function legacyRule(document: Field, context: RuleContext): void {
     context.error(machine, 'the section machine is required');
     return;
   }
-  deprecated(machine, context);
+  checkDeprecatedFields(machine, context);
   clusterSection(document, context);
   install(machine, context);
   hostDns(machine, context);
@@ -37,10 +37,10 @@ export function legacyRule(document: Field, context: RuleContext): void {
   nodeAnnotations(at(machine, 'nodeAnnotations'), context);
   nodeTaints(at(machine, 'nodeTaints'), context);
   apiAccess(machine, context);
-  remaining(document, context);
+  checkOtherFields(document, context);
 }
 
-function deprecated(machine: Field, context: RuleContext): void {
+function checkDeprecatedFields(machine: Field, context: RuleContext): void {
   if (!since(context, '1.14')) return;
   const [files, spec] = [at(machine, 'files'), at(machine, 'baseRuntimeSpecOverrides')];
   if (items(files).length > 0)
@@ -138,7 +138,7 @@ function kubeSpan(document: Field, context: RuleContext): void {
   if (!isTrue(at(field, 'enabled'))) return;
   const mtu = at(field, 'mtu');
   if (integer(mtu) !== 0 && integer(mtu) < 1280) context.error(mtu, 'the MTU of KubeSpan must be at least 1280');
-  if (!since(context, '1.14')) kubeSpanNeeds(document, context);
+  if (!since(context, '1.14')) checkKubeSpanPrerequisites(document, context);
   for (const filter of items(at(field, 'filters', 'endpoints'))) {
     if (!isSubnetFilter(text(filter))) context.error(filter, `${quote(text(filter))} is not a subnet or address`);
   }
@@ -149,7 +149,7 @@ function kubeSpan(document: Field, context: RuleContext): void {
   }
 }
 
-function kubeSpanNeeds(document: Field, context: RuleContext): void {
+function checkKubeSpanPrerequisites(document: Field, context: RuleContext): void {
   const cluster = at(document, 'cluster');
   if (!isTrue(at(cluster, 'discovery', 'enabled')))
     context.error(at(cluster, 'discovery'), 'KubeSpan needs .cluster.discovery to be enabled');
@@ -211,14 +211,14 @@ function apiAccess(machine: Field, context: RuleContext): void {
     context.error(field, 'kubernetesTalosAPIAccess needs .machine.features.rbac');
   if (!isControlPlane(text(at(machine, 'type'))))
     context.error(field, 'kubernetesTalosAPIAccess is for control planes only');
-  const known = since(context, '1.13') ? [...TALOS_ROLES, ...LATER_ROLES] : TALOS_ROLES;
+  const known = since(context, '1.13') ? [...TALOS_ROLES, ...ROLES_SINCE_1_13] : TALOS_ROLES;
   for (const role of items(at(field, 'allowedRoles'))) {
     if (!known.includes(text(role)))
       context.error(role, `${quote(text(role))} is not a role of Talos ${context.minor}`);
   }
 }
 
-function remaining(document: Field, context: RuleContext): void {
+function checkOtherFields(document: Field, context: RuleContext): void {
   const machine = at(document, 'machine');
   const algorithm = at(machine, 'features', 'nodeAddressSortAlgorithm');
   if (!['', 'v1', 'v2'].includes(text(algorithm).toLowerCase()))

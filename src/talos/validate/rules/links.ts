@@ -6,17 +6,17 @@ import { all } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
 
 export const linkRules: DocumentRules = {
-  LinkConfig: all(named, addressing),
-  DummyLinkConfig: all(named, addressing),
-  BridgeConfig: all(named, addressing),
-  BondConfig: all(named, bond, addressing),
-  VLANConfig: all(named, vlan, addressing),
-  VRFConfig: all(named, vrf, addressing),
-  WireguardConfig: all(named, wireguard, addressing),
+  LinkConfig: all(requireName, addressing),
+  DummyLinkConfig: all(requireName, addressing),
+  BridgeConfig: all(requireName, addressing),
+  BondConfig: all(requireName, bond, addressing),
+  VLANConfig: all(requireName, vlan, addressing),
+  VRFConfig: all(requireName, vrf, addressing),
+  WireguardConfig: all(requireName, wireguard, addressing),
   VethConfig: all(veth, addressing),
 };
 
-export function named(document: Field, context: RuleContext): void {
+export function requireName(document: Field, context: RuleContext): void {
   if (text(at(document, 'name')) === '') context.error(at(document, 'name'), 'a name is required');
 }
 

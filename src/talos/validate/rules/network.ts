@@ -7,13 +7,13 @@ import { at, integer, isSet, isTrue, isZero, items, text, url } from '../field.t
 import type { Field } from '../field.ts';
 import { all, since } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
-import { named } from './links.ts';
+import { requireName } from './links.ts';
 
 export const networkRules: DocumentRules = {
   BlackholeRouteConfig: blackhole,
-  DHCPv4Config: all(named, dhcp),
-  DHCPv6Config: all(named, dhcp),
-  EthernetConfig: named,
+  DHCPv4Config: all(requireName, dhcp),
+  DHCPv6Config: all(requireName, dhcp),
+  EthernetConfig: requireName,
   Layer2VIPConfig: virtualIp,
   HCloudVIPConfig: all(virtualIp, hcloud),
   HostnameConfig: hostname,
@@ -23,8 +23,8 @@ export const networkRules: DocumentRules = {
   RoutingRuleConfig: routingRule,
   NetworkRuleConfig: firewallRule,
   StaticHostConfig: staticHost,
-  TCPProbeConfig: all(named, tcpProbe, probe),
-  HTTPProbeConfig: all(named, httpProbe, probe),
+  TCPProbeConfig: all(requireName, tcpProbe, probe),
+  HTTPProbeConfig: all(requireName, httpProbe, probe),
   TimeSyncConfig: timeSync,
 };
 
@@ -154,7 +154,7 @@ function routingRule(document: Field, context: RuleContext): void {
 }
 
 function firewallRule(document: Field, context: RuleContext): void {
-  named(document, context);
+  requireName(document, context);
   const ports = at(document, 'portSelector', 'ports');
   if (items(ports).length === 0) context.error(ports, 'portSelector.ports is required');
   portRanges(items(ports), context);

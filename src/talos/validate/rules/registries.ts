@@ -8,17 +8,17 @@ import { at, isSet, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
 import { all, since } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
-import { named } from './links.ts';
+import { requireName } from './links.ts';
 import { baseRuntimeSpec } from './runtime-spec.ts';
 
 export const registryRules: DocumentRules = {
-  RegistryAuthConfig: all(named, auth),
-  RegistryMirrorConfig: all(named, mirror),
-  RegistryTLSConfig: all(named, tls),
+  RegistryAuthConfig: all(requireName, auth),
+  RegistryMirrorConfig: all(requireName, mirror),
+  RegistryTLSConfig: all(requireName, tls),
   CRICustomizationConfig: customization,
   CRIBaseRuntimeSpecConfig: (document, context) => baseRuntimeSpec(at(document, 'overrides'), context),
   DiscoveryIdentityConfig: identity,
-  DiscoveryServiceConfig: all(named, service),
+  DiscoveryServiceConfig: all(requireName, service),
 };
 
 function auth(document: Field, context: RuleContext): void {
@@ -50,11 +50,11 @@ function tls(document: Field, context: RuleContext): void {
   }
   // Before 1.14 the certificate and key are base64-encoded, and Talos parses both.
   const [crt, key] = [at(identityField, 'crt'), at(identityField, 'key')];
-  if (!isCertificate(decoded(crt))) context.error(crt, 'the client certificate cannot be read');
-  if (!isPrivateKey(decoded(key))) context.error(key, 'the client key cannot be read');
+  if (!isCertificate(decodeBase64(crt))) context.error(crt, 'the client certificate cannot be read');
+  if (!isPrivateKey(decodeBase64(key))) context.error(key, 'the client key cannot be read');
 }
 
-function decoded(field: Field): string {
+function decodeBase64(field: Field): string {
   return Buffer.from(text(field), 'base64').toString();
 }
 

@@ -75,7 +75,7 @@ function fitsScalar(name: string, value: GoValue): boolean {
   if (name === 'bytes')
     return typeof value === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0;
   if (name === 'float64') return typeof value === 'bigint' || isFloat(value);
-  const whole = typeof value === 'bigint' ? value : wholeOf(value);
+  const whole = typeof value === 'bigint' ? value : floatAsInteger(value);
   if (whole === undefined) return false;
   const bits = BigInt(/[0-9]+$/.exec(name)?.[0] ?? '64');
   return name.startsWith('u')
@@ -84,7 +84,7 @@ function fitsScalar(name: string, value: GoValue): boolean {
 }
 
 /** Converts a float to an integer if JSON would write it without a fraction or exponent. */
-function wholeOf(value: GoValue): bigint | undefined {
+function floatAsInteger(value: GoValue): bigint | undefined {
   if (!isFloat(value) || !Number.isInteger(value.value) || Math.abs(value.value) >= 1e21) return undefined;
   return BigInt(value.value);
 }

@@ -5,14 +5,14 @@ import { at, entries, integer, isSet, isTrue, items, text, url } from '../field.
 import type { Field } from '../field.ts';
 import { since } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
-import { named } from './links.ts';
+import { requireName } from './links.ts';
 
 export const runtimeRules: DocumentRules = {
   EnvironmentConfig: environment,
   EtcFileConfig: etcFile,
   EventSinkConfig: eventSink,
   ExtensionServiceConfig: extensionService,
-  KernelModuleConfig: named,
+  KernelModuleConfig: requireName,
   KmsgLogConfig: kmsgLog,
   OOMConfig: oom,
   SysctlConfig: parameters,
@@ -86,7 +86,7 @@ function eventSink(document: Field, context: RuleContext): void {
 }
 
 function extensionService(document: Field, context: RuleContext): void {
-  named(document, context);
+  requireName(document, context);
   const files = items(at(document, 'configFiles'));
   if (files.length === 0 && items(at(document, 'environment')).length === 0)
     context.error(document, 'configFiles or environment is required');
@@ -98,7 +98,7 @@ function extensionService(document: Field, context: RuleContext): void {
 }
 
 function kmsgLog(document: Field, context: RuleContext): void {
-  named(document, context);
+  requireName(document, context);
   const field = at(document, 'url');
   const parsed = url(field);
   if (parsed === undefined) context.error(field, 'a URL is required');
@@ -109,7 +109,7 @@ function kmsgLog(document: Field, context: RuleContext): void {
 }
 
 /** The pressure variables per QoS class were added in Talos 1.12.2. */
-function tooNew(expression: string, { minor, patch }: RuleContext): string | undefined {
+function unsupportedNameProblem(expression: string, { minor, patch }: RuleContext): string | undefined {
   const word = /\b(?:d_)?qos_memory_\w+|\bmultiply_qos_vectors\b/.exec(expression)?.[0];
   return word === undefined || minor !== '1.12' || patch >= 2 ? undefined : `Talos knows ${word} from 1.12.2 on`;
 }
@@ -121,7 +121,9 @@ function oom(document: Field, context: RuleContext): void {
   ] as const) {
     const field = at(document, key);
     const problem =
-      text(field) === '' ? undefined : (tooNew(text(field), context) ?? celProblem(text(field), kind, context.minor));
+      text(field) === ''
+        ? undefined
+        : (unsupportedNameProblem(text(field), context) ?? celProblem(text(field), kind, context.minor));
     if (problem !== undefined) context.error(field, `the expression is not valid: ${problem}`);
   }
   if (integer(at(document, 'sampleInterval')) < 0)

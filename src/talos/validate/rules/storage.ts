@@ -14,11 +14,11 @@ export const storageRules: DocumentRules = {
   RAIDArrayConfig: all(arrayName(32), members),
 };
 
-function arrayName(longest: number): DocumentRule {
+function arrayName(maxLength: number): DocumentRule {
   return (document, context) => {
     const name = at(document, 'name');
     if (text(name) === '') context.error(name, 'a name is required');
-    else if (byteLength(text(name)) > longest) context.error(name, `the name is longer than ${longest} characters`);
+    else if (byteLength(text(name)) > maxLength) context.error(name, `the name is longer than ${maxLength} characters`);
     if (!/^[A-Za-z0-9_-]*$/.test(text(name)))
       context.error(name, 'the name may hold only letters, digits, hyphens and underscores');
   };
@@ -36,8 +36,8 @@ function members(document: Field, context: RuleContext): void {
 
 function layout(document: Field, context: RuleContext): void {
   const type = text(at(document, 'type')) || 'linear';
-  countOf(at(document, 'mirrors'), { type, kinds: ['raid1', 'raid10'], least: 1 }, context);
-  countOf(at(document, 'stripes'), { type, kinds: ['raid0', 'raid10'], least: 2 }, context);
+  checkCount(at(document, 'mirrors'), { type, kinds: ['raid1', 'raid10'], least: 1 }, context);
+  checkCount(at(document, 'stripes'), { type, kinds: ['raid0', 'raid10'], least: 2 }, context);
 }
 
 interface CountRule {
@@ -46,7 +46,7 @@ interface CountRule {
   readonly least: number;
 }
 
-function countOf(field: Field, rule: CountRule, context: RuleContext): void {
+function checkCount(field: Field, rule: CountRule, context: RuleContext): void {
   if (!isSet(field)) return;
   if (!rule.kinds.includes(rule.type))
     context.error(field, `it is only for ${rule.kinds.join(' and ')}, not for ${quote(rule.type)}`);
@@ -61,9 +61,10 @@ function sizes(document: Field, context: RuleContext): void {
   if (isZero(most)) context.error(most, 'provisioning.maxSize is required');
   if (sizeText(most).startsWith('-')) context.error(most, 'provisioning.maxSize cannot be negative');
   if (isZero(least) || sizeText(most).includes('%')) return;
-  if (amount(least) > amount(most)) context.error(least, 'provisioning.minSize is greater than provisioning.maxSize');
+  if (absoluteBytes(least) > absoluteBytes(most))
+    context.error(least, 'provisioning.minSize is greater than provisioning.maxSize');
 }
 
-function amount(size: Field): bigint {
+function absoluteBytes(size: Field): bigint {
   return parseByteSize(sizeText(size).replace(/^-/, '')) ?? 0n;
 }

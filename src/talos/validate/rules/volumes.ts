@@ -20,12 +20,12 @@ export const volumeRules: DocumentRules = {
 };
 
 /** Checks a volume's name. A GPT label is 36 characters, of which a prefix such as `u-` takes two. */
-function volumeName(longest?: number): DocumentRule {
+function volumeName(maxLength?: number): DocumentRule {
   return (document, context) => {
     const name = at(document, 'name');
     if (text(name) === '') context.error(name, 'a name is required');
-    else if (longest !== undefined && byteLength(text(name)) > longest)
-      context.error(name, `the name is longer than ${longest} characters`);
+    else if (maxLength !== undefined && byteLength(text(name)) > maxLength)
+      context.error(name, `the name is longer than ${maxLength} characters`);
     if (!/^[A-Za-z0-9-]*$/.test(text(name))) context.error(name, 'the name may hold only letters, digits and hyphens');
   };
 }
@@ -135,25 +135,26 @@ function provisioning(field: Field, context: RuleContext, needs: ProvisioningNee
   const match = at(field, 'diskSelector', 'match');
   if (text(match) !== '') selector(match, 'disk', context);
   else if (needs.isRequired) context.error(match, 'a disk selector is required');
-  const least = at(field, 'minSize');
-  const most = at(field, 'maxSize');
+  const minField = at(field, 'minSize');
+  const maxField = at(field, 'maxSize');
   if (!needs.hasSizes) {
-    const given = [least, most].find((size) => !isZero(size)) ?? [at(field, 'grow')].find(isSet);
+    const given = [minField, maxField].find((size) => !isZero(size)) ?? [at(field, 'grow')].find(isSet);
     if (given !== undefined)
       context.error(given, 'minSize, maxSize and grow are not allowed here: the whole disk is used');
     return;
   }
-  if (isZero(least) && isZero(most)) {
+  if (isZero(minField) && isZero(maxField)) {
     if (needs.isRequired) context.error(field, 'minSize or maxSize is required');
     return;
   }
-  if (isGreater(least, most)) context.error(least, 'minSize is greater than maxSize');
-  if (sizeText(least).startsWith('-') && since(context, '1.13')) context.error(least, 'minSize cannot be negative');
+  if (isGreater(minField, maxField)) context.error(minField, 'minSize is greater than maxSize');
+  if (sizeText(minField).startsWith('-') && since(context, '1.13'))
+    context.error(minField, 'minSize cannot be negative');
 }
 
 /** Percentages and negative sizes depend on the disk, so they are not compared. */
-function isGreater(least: Field, most: Field): boolean {
-  const [low, high] = [sizeText(least), sizeText(most)];
+function isGreater(minField: Field, maxField: Field): boolean {
+  const [low, high] = [sizeText(minField), sizeText(maxField)];
   if (low === '' || high === '' || high.includes('%') || high.startsWith('-')) return false;
   return (parseByteSize(low.replace(/^-/, '')) ?? 0n) > (parseByteSize(high) ?? 0n);
 }
