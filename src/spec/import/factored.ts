@@ -143,7 +143,8 @@ function extractSharedValues(
       values: Object.fromEntries(Object.entries(node.values).filter(([key]) => !(key in values))),
       patches: node.patches.filter((patch) => !shared.includes(patchKey(patch))),
       remarks: node.remarks.filter((remark) => !isLifted(remark)),
-      ofRole: node.patches.slice(0, node.rolePatchCount).filter((patch) => !shared.includes(patchKey(patch))).length,
+      rolePatchCount: node.patches.slice(0, node.rolePatchCount).filter((patch) => !shared.includes(patchKey(patch)))
+        .length,
     })),
   };
 }
