@@ -120,7 +120,7 @@ export function parseLatencies(value: unknown): Partial<Latencies> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new Error('the value is not a JSON object');
   for (const [name, ms] of Object.entries(value)) {
-    if (!(name in DEFAULT_LATENCIES)) throw new Error(`there is no latency named ${name}`);
+    if (!Object.hasOwn(DEFAULT_LATENCIES, name)) throw new Error(`there is no latency named ${name}`);
     if (typeof ms !== 'number' || !Number.isFinite(ms) || ms < 0)
       throw new Error(`${name} is not a number of milliseconds`);
   }
