@@ -21,13 +21,13 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
     case 'overruled':
       return {
         ...at,
-        message: `${subject} is ${valueText(drift.present)} on the Node and ${valueText(drift.wanted)} in its config${writerText(drift)}; Talos does not overwrite values set by others`,
+        message: `${subject} ${comparisonText(drift, 'its config')}${writerText(drift)}; Talos does not overwrite values set by others`,
         hint: `\`${kubectlCommandFor(what)} ${node.name} ${key}-\` removes the ${what}, and Talos then sets the configured value. Or put the Node's value into the cluster file${place}.`,
       };
     case 'not-brought':
       return {
         ...at,
-        message: `${subject} is ${presentValueText(drift)} on the Node and ${wantedValueText(drift)} in the file${writerText(drift)}; Talos will not update it`,
+        message: `${subject} ${comparisonText(drift, 'the file')}${writerText(drift)}; Talos will not update it`,
         hint: `\`ichor apply\` ${drift.what === 'taint' && drift.wanted === undefined ? 'removes it from' : 'writes it to'} the Node.`,
       };
     case 'unwritten':
@@ -45,16 +45,15 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
   }
 }
 
-function presentValueText(drift: NodeDrift): string {
-  return drift.present === undefined && drift.what !== 'annotation' ? 'not there' : valueText(drift.present);
-}
-
-function wantedValueText(drift: NodeDrift): string {
-  return drift.wanted === undefined && drift.what !== 'annotation' ? 'not there' : valueText(drift.wanted);
+/** Annotation values are never shown, because they may hold secrets. */
+function comparisonText({ what, present, wanted }: NodeDrift, source: string): string {
+  return what === 'annotation'
+    ? `differs between the Node and ${source}`
+    : `is ${valueText(present)} on the Node and ${valueText(wanted)} in ${source}`;
 }
 
 function valueText(value: string | undefined): string {
-  return value === undefined ? 'another one' : JSON.stringify(value);
+  return value === undefined ? 'not there' : JSON.stringify(value);
 }
 
 function writerText({ writer }: NodeDrift): string {
