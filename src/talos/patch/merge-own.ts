@@ -56,7 +56,7 @@ function mergeSize(left: GoValue, right: GoValue, place: MergePosition): GoValue
 function mergeUrl(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (right === null) return left;
   if (!isUrl(left) || !isUrl(right)) return right;
-  if (left.user !== null && right.user !== null) throw notMergeable(place, 'a user into a URL');
+  if (left.user !== null && right.user !== null) throw notMergeable(place, 'a URL with a user name');
   return {
     kind: 'url',
     scheme: right.scheme || left.scheme,
