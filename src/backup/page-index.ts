@@ -60,8 +60,10 @@ interface LeafTable {
 
 export class PageIndex {
   readonly meta: Meta;
-  /** Nearly all pages are leaves without buckets and summaries. They are stored compactly here. */
+  /** Nearly all pages are leaves without buckets. They are stored compactly here. */
   readonly #leaves: LeafTable;
+  /** The entry summaries of those leaves, by page id. Most leaves have none. */
+  readonly #summaries = new Map<number, readonly EntrySummary[]>();
   readonly #others = new Map<number, Page>();
   /** Multi-page spans that are not yet fully read. They can overlap: a freed page keeps its header while its overflow pages are reused. */
   #open: OpenPage[] = [];
@@ -107,17 +109,19 @@ export class PageIndex {
       last,
       holdsRevisions: leaves.holdsRevisions[id] === 1,
       buckets: [],
-      summaries: [],
+      summaries: this.#summaries.get(id) ?? [],
     };
   }
 
   #keep(open: OpenPage, bytes: Buffer): void {
     const page = decode(open.header, bytes, this.#summarize);
-    if (page?.kind === 'leaf' && page.buckets.length + page.summaries.length === 0) {
+    if (page?.kind === 'leaf' && page.buckets.length === 0) {
       this.#leaves.span[open.id] = page.span;
       this.#leaves.first[open.id] = page.first;
       this.#leaves.last[open.id] = page.last;
       this.#leaves.holdsRevisions[open.id] = Number(page.holdsRevisions);
+      // The copy drops the array's spare capacity, which is larger than a summary.
+      if (page.summaries.length > 0) this.#summaries.set(open.id, page.summaries.slice());
     } else if (page !== undefined) this.#others.set(open.id, page);
   }
 }
