@@ -58,12 +58,15 @@ describe('obstacles between here and the machines', () => {
         node('w-4', 'worker', 115) +
         node('w-5', 'worker', 116),
     );
-    writeFileSync(sandbox.path('there.yaml'), HEAD + node('cp-1', 'controlplane', 111) + node('w-1', 'worker', 112));
+    writeFileSync(
+      sandbox.path('there.yaml'),
+      `${HEAD}${node('cp-1', 'controlplane', 111)}${node('w-1', 'worker', 112)}secrets: there-secrets.yaml\n`,
+    );
   });
   afterAll(() => sandbox.remove());
 
   /** Runs in a namespace where cp-1 and w-1 are on, w-3 has its address and no Talos, nothing leads to w-4, and nobody has the address of w-5. */
-  function inside(command: string, firewall: string) {
+  function inside(command: string, firewall: string, setup: readonly string[] = []) {
     const ichor = `${process.execPath} ${PROGRAM}`;
     const script = `set -e
 ip link set lo up
@@ -71,19 +74,17 @@ for last in 1 111 112 114; do ip addr add 10.0.4.$last/32 dev lo; done
 ip route add unreachable 10.0.4.116
 # A connection to an address of this host could get 50000 as its own port, and would then answer itself.
 echo 50000 >/proc/sys/net/ipv4/ip_local_reserved_ports
-nft '${firewall}'
 rm -f w.json
 ${ichor} sim there.yaml --real-addresses --speed 50 --world w.json >/dev/null 2>sim.log &
 sim=$!
+trap 'kill $sim; wait $sim || true' EXIT
 for try in $(seq 300); do
   grep -qs 10.0.4.111:50000 w.json && grep -qs 10.0.4.112:50000 w.json && break
   sleep 0.05
 done
-set +e
-${ichor} ${command}
-code=$?
-kill $sim; wait $sim
-exit $code`;
+${setup.map((words) => `${ichor} ${words} >&2`).join('\n')}
+nft '${firewall}'
+${ichor} ${command}`;
     return spawnSync('unshare', ['-rn', 'bash', '-c', script], {
       cwd: sandbox.folder,
       env: sandbox.env,
@@ -127,6 +128,24 @@ exit $code`;
       'w-3',
       'w-4',
       'w-5',
+    ]);
+  });
+
+  it.runIf(canFilter)('names port 6443 in the hint if a firewall lets only the Talos API through', () => {
+    const result = inside(
+      'check --live --file there.yaml --output json',
+      `${FIREWALL}; add rule inet t in tcp dport 6443 drop`,
+      ['apply --file there.yaml --world w.json --yes --plaintext'],
+    );
+
+    expect(result.stdout, result.stderr).not.toBe('');
+    const { findings }: Answer = JSON.parse(result.stdout);
+    expect(findings.filter(({ rule }) => rule === 'kubernetes-port-closed')).toMatchObject([
+      {
+        node: 'cp-1',
+        message: expect.stringContaining('10.0.4.111:6443 times out'),
+        hint: expect.stringContaining('TCP port 6443'),
+      },
     ]);
   });
 });
