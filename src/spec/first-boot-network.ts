@@ -35,7 +35,7 @@ export function staticAddressText(node: NodeSpec, network: ClusterNetwork): stri
   const [, parent, vlan] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   const own = links.find((link) => link.name === (parent ?? name));
   if ((own?.bond ?? own?.bridge ?? own?.selector) !== undefined)
-    return { why: `has its address on ${name}, a link that does not exist until the machine config is applied` };
+    return { why: `has its address on ${name}, a link that only the machine config defines` };
   const gateway = node.gateway ?? network.gateway;
   const [hostname = '', ...domain] = node.name.split('.');
   return renderPlatformNetwork(

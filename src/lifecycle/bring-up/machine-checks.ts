@@ -138,7 +138,7 @@ function installDiskFindings({ node, observed, config }: InstallingNode): readon
     case 'ambiguous':
       return [
         findingAboutNode(node, {
-          // Only warn if Talos is already installed, since the machine then boots from its existing disk.
+          // This is a warning instead of an error if Talos is already installed, since the machine then boots from its existing disk.
           severity: valueOf(observed.facts.systemDisk) == null ? 'error' : 'warning',
           rule: 'install-disk-ambiguous',
           message: `${node.name}: \`install.disk\` matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${describeChoices(chosen.disks, observed.facts.disks.value)}`,

@@ -258,7 +258,7 @@ class ConfigServerCore {
     }
     const delivery = this.#deliveries.get(node);
     if (by === 'window' && delivery !== undefined && !isGivenTo(delivery, machine))
-      return this.#reject(machine.address, `another machine already received the config of ${node}`);
+      return this.#reject(machine.address, `another machine has already claimed the config of ${node}`);
     return {
       ...answer,
       settled: async (isSent) => {

@@ -12,7 +12,7 @@ import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
 
 export type PowerRequest =
-  /** `isPowerCycle` forces a reboot through the firmware. Otherwise the node's configured reboot mode applies. */
+  /** `isPowerCycle` forces a reboot through the firmware. Otherwise `--reboot-mode` applies, or else the node's mode. */
   | { readonly kind: 'reboot'; readonly isPowerCycle?: boolean }
   | { readonly kind: 'shutdown' }
   | { readonly kind: 'reset'; readonly reset: ResetRequest };

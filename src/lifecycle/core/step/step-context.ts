@@ -42,7 +42,7 @@ export interface StepTools {
   readonly confirmed: Confirmed;
   /** `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;
-  /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. Absent for an existing cluster. */
+  /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. Absent if the secrets already exist. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
   readonly powerOf?: PowerLookup | undefined;
