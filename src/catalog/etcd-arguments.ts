@@ -71,7 +71,7 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
   return [...(image === undefined || etcd === undefined ? [] : imageProblems(etcd, talos)), ...argumentProblems];
 }
 
-/** Talos passes `--experimental-…` arguments up to 1.13, and their successors from 1.14 on. */
+/** Talos 1.13 and earlier start etcd with `--experimental-…` flags, which etcd 3.7 lacks. The flags of later Talos versions need etcd 3.6. */
 function imageProblems(etcd: string, talos: string): readonly EtcdProblem[] {
   const fits = isAtLeastMinor(talos, '1.14') ? isAtLeastMinor(etcd, '3.6') : !isAtLeastMinor(etcd, '3.7');
   if (fits) return [];

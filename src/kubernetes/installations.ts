@@ -40,7 +40,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
   const all = (await Promise.all(KINDS.map(([group, plural]) => list(group, plural)))).flat();
   const repositories = await list('source.toolkit.fluxcd.io', 'gitrepositories');
   const parentOf = (object: LiveObject): LiveObject | undefined => deployerOf(object, all);
-  // A top-level installation may be deployed by itself, directly or through one of its children, so allow for cycles.
+  // A top-level installation may deploy itself, directly or through one of its children, so allow for cycles.
   const isRoot = (object: LiveObject): boolean => {
     const ancestors = new Set<LiveObject>();
     for (let next = parentOf(object); next !== undefined && !ancestors.has(next); next = parentOf(next))
@@ -78,7 +78,7 @@ export function resolveFluxReference(
   return candidates.find((one) => one.kind === reference['kind'] && namespacedName(one) === place);
 }
 
-/** `Helm release web/shop`, `Deployment web/shop`. The objects of one release or add-on share a name. */
+/** Returns a display name, such as `Helm release web/shop`. It is the same for all objects of one release or add-on. */
 export function installationName({ object, owner }: Installation): string {
   if (owner.kind === 'helm') return `Helm release ${owner.release}`;
   return owner.kind === 'ichor' ? `add-on ${owner.addon}` : objectName(object);

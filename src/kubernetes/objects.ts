@@ -24,7 +24,7 @@ export function parseVersion(body: string): string {
 }
 
 /** Milliseconds since the epoch. */
-export function parseCreation(body: string): number {
+export function parseCreationTimestamp(body: string): number {
   const created = Date.parse(text(map(parse(body), 'metadata'), 'creationTimestamp') ?? '');
   if (Number.isNaN(created))
     throw new IchorError('failed', 'the Kubernetes API did not say when the object was created');

@@ -13,7 +13,7 @@ import {
   nodeOf,
   parseAllowed,
   parseConfigMap,
-  parseCreation,
+  parseCreationTimestamp,
   parseVersion,
   podOf,
   runtimeClassOf,
@@ -51,7 +51,7 @@ function createSession(clock: Clock, target: KubernetesTarget, transport: Kubern
     target,
     version: (options) => get('/version', parseVersion, options),
     ready: (options) => get('/readyz', () => undefined, options),
-    bornAt: (options) => get('/api/v1/namespaces/kube-system', parseCreation, options),
+    bornAt: (options) => get('/api/v1/namespaces/kube-system', parseCreationTimestamp, options),
     nodes: (options) => list('/api/v1/nodes', nodeOf, options),
     isAllowed: (spec, options) =>
       send(

@@ -14,7 +14,7 @@ import { manifestsObservationPass, missingObjectsPass } from '../observe/observe
 import { bundlePass } from '../observe/observer/bundle.ts';
 import { createObserver, type LiveObserver } from '../observe/observer/cluster-observer.ts';
 import { cniInGitPass, createCniReader, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
-import { endpointPass } from '../observe/observer/existing-etcd.ts';
+import { endpointObservationPass } from '../observe/observer/existing-etcd.ts';
 import { formerSettingsPass } from '../observe/observer/former-settings.ts';
 import { withPasses } from '../observe/observer/passes.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
@@ -215,7 +215,7 @@ function openObserver(
   return withPasses(createObserver(deps), [
     bundlePass(deps),
     powerObservationPass(deps),
-    endpointPass(deps),
+    endpointObservationPass(deps),
     otherMachinesPass(deps),
     separateEtcdsPass(deps),
     platformPass({ ...deps, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),

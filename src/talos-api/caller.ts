@@ -72,8 +72,8 @@ export class Caller {
   }
 
   /**
-   * Collects a short stream into a list. Bypasses the generated client, which would add four async generators to most calls of a node
-   * observation.
+   * Collects a short stream into a list. Most calls that observe a node come through here, so this bypasses the generated client, which
+   * costs four async generators per call.
    */
   async list<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,

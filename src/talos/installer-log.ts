@@ -6,7 +6,7 @@
 export type InstallerEvent =
   | { readonly kind: 'writing'; readonly installer: string }
   | { readonly kind: 'written' }
-  /** The last announced installer never ran, for example because the caller disconnected. */
+  /** The installer of the last `writing` event never ran, for example because the caller disconnected. */
   | { readonly kind: 'not-started' }
   /** The next kernel is loaded from disk, bypassing the firmware and any boot server. */
   | { readonly kind: 'kexec' }

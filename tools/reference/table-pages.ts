@@ -77,7 +77,7 @@ An **error** stops the command. A **warning** says that the cluster may not work
     fenced('yaml', [
       'accept:',
       '  - rule: even-control-planes',
-      '    reason: a third control plane is ordered',
+      '    reason: a third control plane arrives next month',
       '  - rule: no-identity',
       '    nodes: [w-1]',
       '    reason: its only NIC is a USB adapter that we swap',

@@ -13,6 +13,7 @@ import type { ServerHost } from './host.ts';
 export interface LeaseOptions {
   /** The value of `--addresses`, such as `10.0.4.50-10.0.4.99`. */
   readonly range: string;
+  /** The network interface that the boot server listens on. */
   readonly own: Interface;
   readonly clock: Clock;
   cluster(): Cluster;

@@ -11,7 +11,7 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { digestOfSpec } from './spec-digest.ts';
 import type { ClusterState, PollResult } from './state.ts';
 
-/** The name of the actor behind `--apply`. */
+/** The name of the background task that applies changes in `ichor watch --apply`. */
 export const APPLIER = 'apply';
 
 /**

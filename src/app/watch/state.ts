@@ -60,7 +60,7 @@ export interface PollResult {
   readonly spec: Cluster;
   readonly observation: Observation;
   readonly inventory: Inventory;
-  /** The plan that `ichor apply` would make without consents. */
+  /** The plan that `ichor apply` would make if run without `--confirm`. */
   readonly plan: Plan;
   readonly conditions: readonly Condition[];
   readonly evidence: Evidence;

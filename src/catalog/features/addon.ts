@@ -24,6 +24,7 @@ export interface FeatureAddon {
   readonly objects?: readonly FeatureDocument[];
   /** Secrets to create in the add-on's namespace. */
   readonly secrets?: readonly FeatureSecretObject[];
+  /** The smoke test that shows that the installed add-on works. */
   readonly proof: FeatureProof;
 }
 

@@ -37,7 +37,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
       : { name, fields: nodeFieldsFromFlags(flags, mac) };
   const before = readTextFile(resolve(this.cwd, cluster.file), cluster.file);
   const after = addNode(before, node);
-  await refuseInvalidResult(this, cluster, { node, after });
+  await validateEditedFiles(this, cluster, { node, after });
   const isWritten = !flags.dryRun;
   if (isWritten) await replaceFile(resolve(this.cwd, cluster.file), after);
   if (flags.output === 'json') return printJson(this, { file: cluster.file, node: node.name, written: isWritten });
@@ -105,7 +105,7 @@ function parseDiskFlag(text: string): string | Readonly<Record<string, string>> 
 }
 
 /** Throws if the edited cluster file would have an error. */
-async function refuseInvalidResult(
+async function validateEditedFiles(
   context: IchorContext,
   { file }: Cluster,
   { node, after }: { readonly node: NewNode; readonly after: string },

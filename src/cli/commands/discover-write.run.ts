@@ -32,7 +32,7 @@ export async function planLeases(
 ): Promise<LeaseUpdate> {
   const changes = cluster.nodes.flatMap((node) => planAddressChange(node, machines));
   const edits = groupEditsByFile(context, cluster, changes);
-  await refuseInvalidResult(context, cluster, { changes, edits });
+  await validateEditedFiles(context, cluster, { changes, edits });
   return { changes, edits };
 }
 
@@ -76,7 +76,7 @@ function groupEditsByFile(
 }
 
 /** Throws unless the edited files load without errors and have the discovered addresses. */
-async function refuseInvalidResult(
+async function validateEditedFiles(
   context: IchorContext,
   cluster: Cluster,
   { changes, edits }: LeaseUpdate,

@@ -92,7 +92,7 @@ export function renderNetbootSummary(summary: NetbootSummary): readonly string[]
       ? 'Other machines that boot from the network wait up to ten minutes and are listed (--unknown ignore leaves them alone).'
       : 'Other machines are ignored.';
   return [
-    `Boot server on ${summary.interface}, ${address} (DHCP${summary.range === undefined ? " beside the router's" : ''}, TFTP, ${http}). Ctrl-C stops it.`,
+    `Boot server on ${summary.interface}, ${address} (${summary.range === undefined ? 'proxyDHCP' : 'DHCP'}, TFTP, ${http}). Ctrl-C stops it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
     ...left.map((name) => `warning: ${name} has no mac, uuid or serial: its machine cannot be identified`),
     ...describeDhcpSetup(summary),

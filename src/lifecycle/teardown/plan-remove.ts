@@ -36,8 +36,8 @@ export function planRemove(draft: Draft, name: string, keepsDisk: boolean, delet
 }
 
 /**
- * `isStopped` means that Proxmox reports the VM as off and it is deleted next. `wipe` overrides options of the default reset, which powers the
- * machine off.
+ * `isStopped` means that Proxmox reports the VM as off; the next step deletes that VM. By default, the reset powers the machine off.
+ * `wipe` overrides the reset's options.
  */
 export function planLeaving(
   draft: Draft,
@@ -53,7 +53,7 @@ export function planLeaving(
   const isThere = isTarget(binding);
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
   if (hasOpenPort(seen) && registered?.ready === true)
-    throw new IchorError('refused', `${name} still runs, and only its Talos API does not answer`, {
+    throw new IchorError('refused', `${name} still runs, but its Talos API does not answer`, {
       hint: 'Nothing was changed. Restart the node so that it can leave the cluster by itself, or switch it off for good. Then run this again.',
     });
   const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;

@@ -73,7 +73,7 @@ function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
   const [binding, machine] = [draft.inventory.binding(node.name), ownVm(draft, node)];
   if (machine === undefined) return;
   if (machine.isRunning && 'why' in binding.seen.reached && binding.registered?.ready === true)
-    throw new IchorError('refused', `${node.name} still runs pods, and only its Talos API does not answer`, {
+    throw new IchorError('refused', `${node.name} still runs pods, but its Talos API does not answer`, {
       hint: 'Nothing was changed. Drain the node with kubectl and stop its VM, then run this again.',
     });
   planVmPreparation(draft, node.name, 'replace');

@@ -192,7 +192,7 @@ const STUCK_REASONS: Partial<Record<BootStep, Omit<StuckMachine, 'step'>>> = {
   asked: { why: 'it was told what to boot, but has fetched nothing', symptom: 'PXE-4' },
   'has-address': { why: 'it has an address, but has fetched nothing', symptom: 'PXE-4' },
   'has-ipxe': { why: 'it has loaded iPXE, but has not requested its boot script', symptom: 'PXE-9' },
-  'told-talos': { why: 'it was told to start Talos, but has not finished fetching it', symptom: 'PXE-10' },
+  'told-talos': { why: 'it was told to start Talos, but has not finished downloading the image', symptom: 'PXE-10' },
   'told-wipe': { why: 'it was told to wipe its disk, but has not finished fetching Talos', symptom: 'PXE-10' },
   'has-kernel': { why: 'it has the kernel, but not the initramfs', symptom: 'PXE-10' },
   'has-image': { why: 'it has fetched Talos, but does not answer on port 50000', symptom: 'PXE-14' },

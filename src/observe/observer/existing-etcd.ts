@@ -22,7 +22,7 @@ export interface EndpointDeps {
 /** A long timeout, used only if the port is open, so that a slow API server does not count as missing. */
 const ANSWER_MS = 10_000;
 
-export function endpointPass(deps: EndpointDeps): ObservationPass {
+export function endpointObservationPass(deps: EndpointDeps): ObservationPass {
   return async (seen, { request, signal }) => {
     return isFullObservation(request) && isWithoutEtcd(seen) ? observeEndpoint(deps, seen, signal) : seen;
   };

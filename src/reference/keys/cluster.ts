@@ -79,7 +79,7 @@ export const CLUSTER_KEYS: KeyEntries = {
   'accept[].reason': [
     'Why the warning is acceptable, for the next reader of the file.',
     'required',
-    'a third control plane is ordered',
+    'a third control plane arrives next month',
     'none',
   ],
   limits: [

@@ -1,4 +1,4 @@
-/** Serves all simulated BMCs and plugs on one loopback socket. Commands send JSON calls here instead of sending packets or running programs. */
+/** Serves all simulated BMCs and plugs on one loopback socket. In a simulation, Ichor sends its power requests here as JSON. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';

@@ -8,7 +8,7 @@ import { valueAt } from '../patch-facts.ts';
 import { findingAt, type LintRule, type Problem } from './rule.ts';
 
 export const gitOpsRules: readonly LintRule[] = [
-  { name: 'there is one GitOps tool', check: checkTools },
+  { name: 'only one GitOps tool is configured', check: checkTools },
   { name: 'Flux does not uninstall the CNI', check: checkFluxCniTakeover },
   { name: 'Flux has a version that fits Kubernetes', check: checkFluxVersion },
   { name: 'Flux can fetch the repository', check: checkFluxRepository },

@@ -40,7 +40,7 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
       problem(
         `kube-vip has no address to announce: the file has no \`network.${vip === undefined ? 'vip' : 'subnet'}\``,
         vip === undefined
-          ? 'Write `network: {vip: 10.0.4.100}`, a free address of the control planes’ network.'
+          ? 'Choose a free address in the control planes’ network, for example `network: {vip: 10.0.4.100}`.'
           : 'Write the network of the nodes as `network.subnet`: kubelet and etcd are bound to it, so that neither mistakes the VIP for its node’s address.',
       ),
     ];

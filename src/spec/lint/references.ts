@@ -163,7 +163,7 @@ function checkFeatures(cluster: LintedCluster): readonly Finding[] {
 function checkRole(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (node.role === 'controlplane') return [];
   return cluster.patchesOf(node).documents.flatMap((document) => {
-    // Cluster-wide patches reach workers too; only a patch of a worker or its class is a mistake.
+    // Control plane settings are normal in a cluster-wide patch. They are a mistake in a patch for a worker or its class.
     const { layer } = document.patch.origin;
     if (layer.kind !== 'node' && layer.kind !== 'class') return [];
     return ['etcd', 'apiServer', 'controllerManager', 'scheduler'].flatMap((key) => {

@@ -95,9 +95,9 @@ function pairLineRange(source: string, pair: FoundPair['pair']): readonly [start
   let start = source.lastIndexOf('\n', pair.key.range[0] - 1) + 1;
   const indent = source.slice(start, pair.key.range[0]);
   for (
-    let above = previousLine(source, start);
+    let above = previousLineStart(source, start);
     above !== undefined && source.startsWith(`${indent}#`, above);
-    above = previousLine(source, start)
+    above = previousLineStart(source, start)
   )
     start = above;
   return [start, lineEndAfter(source, endOf(source, pair), indent)];
@@ -121,6 +121,6 @@ function lineEndAfter(source: string, position: number, indent: string): number 
   return end === 0 ? source.length : end;
 }
 
-function previousLine(source: string, start: number): number | undefined {
+function previousLineStart(source: string, start: number): number | undefined {
   return start === 0 ? undefined : source.lastIndexOf('\n', start - 2) + 1;
 }
