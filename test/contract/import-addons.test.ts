@@ -143,7 +143,7 @@ test.each<[string, readonly Manifest[], unknown, string]>([
     'a release whose upgrade has failed',
     [...cilium(), release('kube-system/cilium', 'cilium 1.20.0', {}, { version: 2, status: 'failed' })],
     ciliumKeys(IPAM),
-    'is failed',
+    'has the status failed',
   ],
   [
     'a release with its CA',

@@ -175,7 +175,7 @@ test('a machine with two leases is one node, and a VM without the device gets no
 });
 
 test.each([
-  ['init --discover --subnet 10.0.4.0/24', 4, 'no terminal'],
+  ['init --discover --subnet 10.0.4.0/24', 4, 'without a terminal'],
   ['init --discover --subnet 10.0.4.0/24 --yes', 1, '--yes needs --machines'],
   ['init --discover --subnet 10.0.5.0/24 --yes --machines 2', 5, 'no machine is waiting'],
   [`${INIT} 1`, 4, 'found 2'],

@@ -113,7 +113,7 @@ test('--write changes only the versions, in the file that has each', async () =>
 
 test.each([
   ['talos', LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
-  ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer of cp pins the version'],
+  ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer image of cp pins the version'],
   ['cilium', 'network: { cni: cilium }', 0, 'the running version is unknown'],
   ['cillium', CILIUM, 1, 'The components are talos, kubernetes, cilium'],
 ])('--write leaves %s alone with %s', async (name, variation, exit, why) => {

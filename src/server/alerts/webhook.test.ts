@@ -29,7 +29,7 @@ describe('a webhook', () => {
     ['https://me:hunter2@example.test/', 'is a secret'],
     ['https://example.test/?key=hunter2', 'is a secret'],
     ['ftp://example.test/hunter2', 'not an http or https URL'],
-    ['teams=https://example.test/hunter2', 'no kind teams'],
+    ['teams=https://example.test/hunter2', 'unknown --webhook kind teams'],
     ['slack=env:BAD', 'not an http or https URL'],
     ['slack=env:UNSET', 'is empty'],
     ['slack=file:missing', 'cannot be read'],
