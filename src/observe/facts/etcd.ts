@@ -14,7 +14,7 @@ import { readPartitionLabels } from './disks.ts';
 /** Created by etcd's first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
 const ETCD_DATA = '/var/lib/etcd/member';
 
-/** Stands in for the Kubernetes facts while etcd has no leader, since every API request would time out. */
+/** While etcd has no leader, Kubernetes API requests would time out. The observer skips them and reports this value instead. */
 export const NO_QUORUM_FACT: Fact<never> = unread('etcd has lost quorum');
 
 export async function readEtcd(

@@ -87,10 +87,10 @@ export function planConfigReboots(draft: Draft): void {
     const differences = changesWithReboot(observed).filter(
       (difference) => !isPlannedChange(draft, node.name, difference),
     );
-    const mends = differences.some((difference) => mayRepair(observed, difference));
-    const isDue = mends || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
-    if (isDue && requestRebootConsent(draft, node.name, differences))
-      planNode(draft, { node, observed, differences, mends });
+    const isRepair = differences.some((difference) => mayRepair(observed, difference));
+    const shouldReboot = isRepair || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
+    if (shouldReboot && requestRebootConsent(draft, node.name, differences))
+      planNode(draft, { node, observed, differences, isRepair });
   }
 }
 
@@ -103,10 +103,10 @@ interface PendingReboot {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly differences: readonly ConfigDifference[];
-  readonly mends: boolean;
+  readonly isRepair: boolean;
 }
 
-function planNode(draft: Draft, { node, observed, differences, mends }: PendingReboot): void {
+function planNode(draft: Draft, { node, observed, differences, isRepair }: PendingReboot): void {
   rebootForConfig.add(draft, {
     node: node.name,
     args: {
@@ -116,7 +116,11 @@ function planNode(draft: Draft, { node, observed, differences, mends }: PendingR
         peerSubnets: effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcdSubnets,
       }),
       ...recoveryArguments(draft.input.cluster, node, observed),
-      ...(mends && { mends, wasVoter: isVoter(observed), drain: clusterAcceptsWrites(draft.input.observation) }),
+      ...(isRepair && {
+        mends: true,
+        wasVoter: isVoter(observed),
+        drain: clusterAcceptsWrites(draft.input.observation),
+      }),
     },
     because: 'its running config differs from the file, and only a reboot applies it',
     impact: 'reboot',
