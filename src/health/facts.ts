@@ -5,6 +5,7 @@ import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
 import { ipsOf, isUp, logOf, namesOf, nodeAt, controlPlaneEvidence } from './search.ts';
+import { provesQuorum } from '../observe/facts/node-state.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
@@ -19,6 +20,15 @@ export function membersOf(evidence: Evidence): readonly EtcdMember[] {
       facts.etcd?.kind === 'member' ? [facts.etcd.members] : [],
     )[0] ?? []
   );
+}
+
+/** The voters that have a leader. Empty if etcd has no quorum. */
+export function quorumHolders({ nodes }: Evidence): readonly string[] {
+  return namesOf(nodes.filter(({ facts }) => provesQuorum(facts.etcd)));
+}
+
+export function lacksLeader({ problems = [] }: NodeEvidence): boolean {
+  return problems.some(({ kind }) => kind === 'etcd-majority');
 }
 
 export function hasAlarm(evidence: Evidence, alarm: EtcdAlarmName): boolean {
@@ -103,7 +113,7 @@ export function powerOf({
   return by === undefined || miswired !== undefined ? undefined : { state, device: METHOD_TITLES[by] };
 }
 
-/** A sentence, with a leading space, on how this node's outage affects etcd quorum. Empty if etcd has members to spare. */
+/** A sentence, with a leading space, on how this node's outage affects etcd quorum. Empty unless etcd has exactly the voters that it needs. */
 export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
   const voters = membersOf(evidence).filter(({ learner }) => !learner);
   if (!voters.some(({ hostname }) => hostname === name)) return '';
@@ -111,7 +121,8 @@ export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
     ({ facts: { etcd } }) => etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner,
   );
   const spare = healthy.length - (Math.floor(voters.length / 2) + 1);
-  return spare < 0 ? ' etcd has lost its quorum.' : spare === 0 ? ' etcd cannot lose another member.' : '';
+  // A member has listed the voters, so etcd has quorum even if this computer reaches too few of them.
+  return spare === 0 ? ' etcd cannot lose another member.' : '';
 }
 
 /** True if the active Ichor run is known to disrupt this node. Only then does the run explain why the node is unreachable. */

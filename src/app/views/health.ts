@@ -3,7 +3,7 @@ import { counted } from '../../base/plural.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import { isHealthy } from '../../health/health.ts';
-import { etcdAlarms } from '../../observe/facts/node-state.ts';
+import { etcdAlarms, provesQuorum } from '../../observe/facts/node-state.ts';
 import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 
@@ -66,7 +66,7 @@ export function nodeRows(input: HealthViewInput, nodes: readonly NodeObservation
       marks: isUp ? marksOf(input, seen) : [],
       talos: isUp ? cell(facts.talos, (tag) => tag) : (valueOf(facts.talos) ?? '-'),
       kubernetes: (isUp ? valueOf(facts.kubernetesNode)?.kubelet : undefined) ?? '-',
-      etcd: isUp && planes.has(node) ? etcdCell(seen) : away,
+      etcd: isUp && planes.has(node) ? etcdCell(seen, input.observation) : away,
       address: 'address' in reached ? reached.address : '-',
       disk: isUp ? diskCell(seen) : '-',
     };
@@ -112,10 +112,13 @@ function marksOf({ cluster }: HealthViewInput, { facts }: NodeObservation): Node
   return [...(isCordoned ? (['cordoned'] as const) : []), ...(hasVip ? (['VIP'] as const) : [])];
 }
 
-function etcdCell(node: NodeObservation): string {
+function etcdCell(node: NodeObservation, { nodes }: Observation): string {
   return cell(node.facts.etcd, (etcd) => {
     if (etcd.kind === 'none') return 'none';
-    if (etcd.kind === 'silent') return etcd.isLeaderless === true ? 'no quorum' : 'silent';
+    if (etcd.kind === 'silent') {
+      if (etcd.isLeaderless !== true) return 'silent';
+      return nodes.some(({ facts }) => provesQuorum(valueOf(facts.etcd))) ? 'cut off' : 'no quorum';
+    }
     const { self, healthy } = etcd;
     const alarms = etcdAlarms({ nodes: [node] });
     return [self.learner ? 'learner' : 'voter', ...(healthy ? [] : ['unhealthy']), ...alarms].join(', ');

@@ -1,18 +1,26 @@
 /** Checks for problems that the nodes themselves report. These name the cause, while other conditions show only the effects. */
-import { failed, failedPermanently, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
-import { askEach } from '../every-node.ts';
+import {
+  failed,
+  failedPermanently,
+  succeeded,
+  waiting,
+  type HealthCheck,
+  type Verdict,
+  type HealthInput,
+  type OpenNode,
+} from '../check.ts';
+import { askEach, controlPlaneNodes } from '../every-node.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import { hintFor, type NodeProblem } from '../../observe/symptoms/problem.ts';
 import { undecided, unreachableNames } from '../combined-verdict.ts';
+import { explainMissingLeader, readMemberView } from '../../observe/symptoms/quorum.ts';
 
 export const noDiagnostics: HealthCheck = {
   name: 'no-diagnostics',
   title: 'no node reports a problem',
   stage: 'talos-api',
   async check(input) {
-    const answers = await askEach(input, input.nodes, ({ session }) =>
-      readNodeProblems(session, { signal: input.signal }),
-    );
+    const answers = await askEach(input, input.nodes, (node) => problemsOf(node, input));
     const found = answers.flatMap((answer) =>
       answer.kind === 'asked' ? answer.value.map((problem) => ({ node: answer.node.spec.name, problem })) : [],
     );
@@ -35,6 +43,18 @@ export const noDiagnostics: HealthCheck = {
       : verdictOf(first, found, evidence);
   },
 };
+
+async function problemsOf({ session }: OpenNode, input: HealthInput): Promise<readonly NodeProblem[]> {
+  const options = { signal: input.signal };
+  const problems = await readNodeProblems(session, options);
+  if (!problems.some(({ kind }) => kind === 'etcd-majority')) return problems;
+  const views = await Promise.all(
+    controlPlaneNodes(input).map((plane) =>
+      readMemberView(plane.spec.name, plane.kind === 'open' ? plane.session : undefined, options),
+    ),
+  );
+  return problems.map((one) => (one.kind === 'etcd-majority' ? { ...one, ...explainMissingLeader(views) } : one));
+}
 
 interface ReportedProblem {
   readonly node: string;

@@ -20,6 +20,7 @@ import { etcdCrashes } from './etcd/etcd-crashes.ts';
 import { etcdFull } from './etcd/etcd-full.ts';
 import { etcdLearnerStuck } from './etcd/etcd-learner-stuck.ts';
 import { etcdNearlyFull } from './etcd/etcd-nearly-full.ts';
+import { etcdMemberCutOff } from './etcd/etcd-member-cut-off.ts';
 import { etcdNoQuorum } from './etcd/etcd-no-quorum.ts';
 import { etcdNotBootstrapped } from './etcd/etcd-not-bootstrapped.ts';
 import { etcdOldData } from './etcd/etcd-old-data.ts';
@@ -208,6 +209,7 @@ export const RULES: readonly Rule[] = [
   bootstrapTooEarly,
   etcdOldData,
   etcdSplit,
+  etcdMemberCutOff,
   etcdNoQuorum,
   etcdLearnerStuck,
   etcdTooManyLearners,

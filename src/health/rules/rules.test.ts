@@ -45,6 +45,8 @@ const refuses = (id: string, text: string): Pair => both((said) => crash(id, sai
 const crashes = (id: string): Pair => both((one) => crash(one, 'exit code 137'), id, 'apid');
 const condition = (name: string, state: string, message: string): Change =>
   cluster({ conditions: [{ name, state, message, evidence: [message] }] });
+const noLeader = (name: string): Change =>
+  all(facts({ etcd: { kind: 'silent' } }, name), problem('etcd-majority', '', 'etcd', name));
 const backups = (listed: object): Change => cluster({ backups: { maxAgeMs: HOUR, listed } });
 const halfUpgraded = all(cluster({ kubernetesUpgrade: 'now' }), inside('facts.kubernetesNode', { kubelet: 'v1.35.0' }));
 const notUpgraded = all(cluster({ kubernetesUpgrade: 'now' }), inside('wanted', { kubernetes: 'v1.37.0' }));
@@ -147,15 +149,8 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'etcd-cannot-join': [noEtcd('cp-2'), planes(noEtcd)],
   'etcd-old-data': found('etcd-member-removed'),
   'etcd-split': found('separate-etcds'),
-  'etcd-no-quorum': both(
-    (healthy) =>
-      all(
-        problem('etcd-majority', '', 'etcd', 'cp-1'),
-        planes((name) => inside('facts.etcd', { healthy }, name)),
-      ),
-    false,
-    true,
-  ),
+  'etcd-no-quorum': [planes(noLeader), noLeader('cp-3')],
+  'etcd-member-cut-off': [noLeader('cp-3'), planes(noLeader)],
   'etcd-learner-stuck': both((ms) => inside('facts.etcd', { learnerSince: NOW - ms }, 'cp-3'), HOUR, 120_000),
   'etcd-too-many-learners': both(
     (name) =>

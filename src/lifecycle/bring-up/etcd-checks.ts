@@ -9,6 +9,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
+import { lostQuorumHint } from '../../observe/symptoms/quorum.ts';
 
 interface ObservedControlPlane {
   readonly node: NodeSpec;
@@ -40,7 +41,9 @@ function memberFindings(cluster: Cluster, observation: Observation): readonly Fi
       : [];
   // No advice is needed if a majority has its data and is still starting.
   if (empty.length * 2 >= planes.length) return silent.map((plane) => loneSurvivorFinding(plane, empty));
-  return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane));
+  const running = silent.filter(({ seen }) => valueOf(seen.facts.etcd)?.service === 'Running');
+  const hint = lostQuorumHint(running.length, planes.length);
+  return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane, hint));
 }
 
 /**
@@ -97,11 +100,11 @@ function loneSurvivorFinding({ node, seen }: ObservedControlPlane, empty: readon
   });
 }
 
-function leaderlessFinding({ node }: ObservedControlPlane): Finding {
+function leaderlessFinding({ node }: ObservedControlPlane, hint: string): Finding {
   return findingAboutNode(node, {
     ...byRule('etcd-without-majority'),
     message: `etcd on ${node.name} has no leader: most of its members are missing`,
-    hint: `Bring the other control planes back: etcd recovers by itself. Only if they are gone for good: ${RECOVERY_HINT}`,
+    hint,
   });
 }
 

@@ -53,7 +53,7 @@ async function askMember(
       return {
         kind: 'silent',
         service: service.state,
-        why: 'its etcd has no leader: most of the members are missing',
+        why: 'its etcd has no leader',
         isLeaderless: true,
       };
     // Ask the local member, or a member of another cluster with the same secrets could answer. A learner cannot answer locally.

@@ -38,6 +38,11 @@ export function isVoter(observed: NodeObservation): boolean {
   return etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner;
 }
 
+/** A voter that has a leader proves that etcd has quorum. */
+export function provesQuorum(etcd: EtcdObservation | undefined): boolean {
+  return etcd?.kind === 'member' && !etcd.self.learner;
+}
+
 export function hasLostLeader({ facts }: NodeObservation): boolean {
   const etcd = valueOf(facts.etcd);
   return etcd?.kind === 'silent' && etcd.isLeaderless === true;

@@ -366,7 +366,7 @@ export type EtcdObservation =
       readonly kind: 'silent';
       readonly service: string;
       readonly why: string;
-      /** The member answers, but has no leader because quorum is lost. */
+      /** The member answers, but has no leader: it is cut off, or quorum is lost. */
       readonly isLeaderless?: true;
     }
   | {

@@ -1,4 +1,4 @@
-/** Problems that a running etcd member reports: lost quorum, and alarms. */
+/** Problems that a running etcd member reports: no leader, and alarms. */
 import { alarmsIn, type EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import type { EtcdMemberStatus } from '../../talos-api/port.ts';
 import type { NodeProblem, ProblemSource } from './problem.ts';
@@ -14,8 +14,8 @@ export async function readEtcdProblems(source: ProblemSource): Promise<readonly 
       {
         kind: 'etcd-majority',
         service: 'etcd',
-        message: 'etcd has lost quorum, so Kubernetes does not work',
-        hint: 'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+        message: 'its etcd member has no leader',
+        hint: '`ichor etcd status` shows whether the other members have one.',
       },
     ];
   return alarmsIn(status).map((alarm) => ({ kind: 'etcd-alarm', service: 'etcd', ...describeAlarm(alarm) }));

@@ -1,5 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
+import { LOST_QUORUM_HINT, lostQuorumHint } from '../../../observe/symptoms/quorum.ts';
+import { lacksLeader, quorumHolders } from '../../facts.ts';
 
 export const etcdNoQuorum: Rule = {
   id: 'etcd-no-quorum',
@@ -9,16 +11,18 @@ export const etcdNoQuorum: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd has no quorum',
   why: 'Most of its members are down or cut off. Kubernetes and the VIP stop working, but existing pods keep running.',
-  remedy:
-    'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+  remedy: LOST_QUORUM_HINT,
   texts: { etcd: ['etcdserver: no leader'] },
-  find: onCluster(
-    (evidence) =>
-      !controlPlaneEvidence(evidence).some(({ facts }) => facts.etcd?.kind === 'member' && facts.etcd.healthy) && {
-        involves: namesOf(controlPlaneEvidence(evidence)),
-        evidence: controlPlaneEvidence(evidence).flatMap(({ name, problems = [] }) =>
-          problems.some(({ kind }) => kind === 'etcd-majority') ? `${name}: its member has no leader` : [],
-        ),
-      },
-  ),
+  find: onCluster((evidence) => {
+    if (quorumHolders(evidence).length > 0) return false;
+    const planes = controlPlaneEvidence(evidence);
+    const running = planes.filter(({ facts }) => facts.etcd?.service === 'Running');
+    // The members that were too slow to answer may have a leader.
+    if (running.filter((node) => !lacksLeader(node)).length > planes.length / 2) return false;
+    return {
+      involves: namesOf(planes),
+      evidence: planes.filter(lacksLeader).map(({ name }) => `${name}: its member has no leader`),
+      remedy: lostQuorumHint(running.length, planes.length),
+    };
+  }),
 };

@@ -12,6 +12,7 @@ import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import { explainMissingLeader, readMemberView, type MemberView } from '../../../observe/symptoms/quorum.ts';
 
 export interface WaitCause extends Pick<NodeProblem, 'kind' | 'message' | 'hint'> {
   /** True if the failure is permanent: a component that the step needs rejects its settings. */
@@ -30,6 +31,7 @@ export class WaitCauses {
   readonly #nodes: readonly string[];
   readonly #neededComponents: readonly string[];
   readonly #restartsAtOnce: boolean;
+  readonly #isPlannedOutage: boolean;
   /** True once the step has given its components their new settings. */
   #hasRestarted = false;
   #askedAt: number;
@@ -39,7 +41,8 @@ export class WaitCauses {
   /** For a cluster-wide step, the causes are read from the control planes. */
   constructor(tools: Tools, step: Step) {
     const { node } = step;
-    const { needsComponents = [], restartsService = false } = traitsOf(step);
+    const { needsComponents = [], restartsService = false, sharesOutage, givesUpQuorum } = traitsOf(step);
+    this.#isPlannedOutage = sharesOutage === true || givesUpQuorum === true;
     this.#neededComponents = needsComponents;
     this.#restartsAtOnce = restartsService;
     this.#tools = tools;
@@ -78,9 +81,12 @@ export class WaitCauses {
     try {
       const node = await openNode(name, { reach: this.#tools.reach, signal });
       if (node === undefined) return undefined;
-      const problems = await readNodeProblems(withReadCache(node.session), node.options);
+      const reported = await readNodeProblems(withReadCache(node.session), node.options);
+      const problems = this.#isPlannedOutage ? reported.filter((one) => !followsFromOutage(one)) : reported;
       const final = await this.#findFinal(node, problems);
-      const first = final ?? problems[0];
+      let first = final ?? problems[0];
+      if (first?.kind === 'etcd-majority')
+        first = { ...first, ...explainMissingLeader(await this.#readMembers(signal)) };
       return (
         first && {
           kind: first.kind,
@@ -93,6 +99,16 @@ export class WaitCauses {
       signal.throwIfAborted();
       return undefined;
     }
+  }
+
+  #readMembers(signal: AbortSignal): Promise<readonly MemberView[]> {
+    const { cluster, reach } = this.#tools;
+    return Promise.all(
+      controlPlanes(cluster).map(async ({ name }) => {
+        const node = await openNode(name, { reach, signal }).catch(() => undefined);
+        return readMemberView(name, node?.session, node?.options ?? { signal });
+      }),
+    );
   }
 
   /** Finds a permanent failure: a component that the step needs rejects a setting, and this run will not correct that setting. */
@@ -112,6 +128,11 @@ export class WaitCauses {
         isRefusedIn([running], problem) || (problem.service === 'kubelet' && problem.refused?.flag === undefined),
     );
   }
+}
+
+/** The last control planes to go down lose their etcd leader, and then their static pods crash. */
+function followsFromOutage({ kind, service = '', refused }: NodeProblem): boolean {
+  return kind === 'etcd-majority' || (kind === 'crash' && service.startsWith('kube-') && refused === undefined);
 }
 
 /** The error of a step whose cause `isFinal`. */

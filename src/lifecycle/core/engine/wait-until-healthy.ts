@@ -2,11 +2,9 @@
 import { checkHealth, isFinal } from '../../../health/health.ts';
 import type { HealthInput, HealthNode } from '../../../health/check.ts';
 import type { Condition } from '../../../health/condition.ts';
-import { isLeaderless, readEtcdStatus } from '../../../observe/symptoms/etcd.ts';
 import { askEach } from '../../../health/every-node.ts';
 import { readNodeProblems } from '../../../observe/symptoms/node-problems.ts';
 import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
-import type { TalosNodeSession } from '../../../talos-api/port.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { WantedImage } from '../../../images/drift.ts';
 import type { Cluster } from '../../../spec/model.ts';
@@ -16,6 +14,7 @@ import { isRefusedIn } from '../../../observe/machine-config/refused-config.ts';
 import type { LiveObserver } from '../../../observe/observer/cluster-observer.ts';
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { once } from '../../../base/once.ts';
+import { readMemberView } from '../../../observe/symptoms/quorum.ts';
 
 export interface VerifyDeps {
   readonly cluster: Cluster;
@@ -96,9 +95,9 @@ async function healthInput(deps: VerifyDeps, signal: AbortSignal): Promise<Healt
     }),
   );
   const planes = nodes.flatMap((node) => (node.kind === 'open' && node.spec.role === 'controlplane' ? node : []));
-  const leaderless = await Promise.all(planes.map(({ session }) => lacksLeader(session, signal)));
+  const views = await Promise.all(planes.map(({ spec, session }) => readMemberView(spec.name, session, { signal })));
   const answer =
-    planes.length > 0 && leaderless.every(Boolean)
+    planes.length > 0 && views.every(({ state }) => state === 'no-leader')
       ? NO_QUORUM_FACT
       : await observer.kubernetes.read(
           planes.map(({ address }) => address),
@@ -120,11 +119,4 @@ async function healthInput(deps: VerifyDeps, signal: AbortSignal): Promise<Healt
         : { kind: 'open', session: { ...session, nodes: once(() => session.nodes({ signal })) } },
     signal,
   };
-}
-
-async function lacksLeader(session: TalosNodeSession, signal: AbortSignal): Promise<boolean> {
-  const options = { signal };
-  const services = await session.serviceList(options).catch(() => []);
-  const status = await readEtcdStatus({ session, options, services });
-  return status !== undefined && isLeaderless(status);
 }
