@@ -69,10 +69,10 @@ export function missingForTalos({ network }: Cluster, values: Fields): readonly 
   ];
 }
 
-/** The default Cilium release for a Kubernetes version, chosen from the releases that upstream tests against that version. */
+/** The newest known patch release of a Cilium minor that upstream tests against this Kubernetes version. */
 export function defaultCiliumVersion(kubernetes: string): string {
-  if (isAtLeastMinor(kubernetes, '1.36')) return '1.20.0';
-  return isAtLeastMinor(kubernetes, '1.34') ? '1.19.6' : '1.18.12';
+  if (isAtLeastMinor(kubernetes, '1.36')) return '1.20.5';
+  return isAtLeastMinor(kubernetes, '1.34') ? '1.19.11' : '1.18.17';
 }
 
 function ciliumValues(

@@ -4,8 +4,8 @@
  */
 import { apiRemovedIn } from './kubernetes-apis.ts';
 import { argumentProblem, gateRemovedIn, type KubernetesComponent } from './kubernetes-arguments.ts';
-import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
-import { RELEASES } from './versions.ts';
+import { compareVersions, isAtLeastMinor, parseVersion, tagOf, tryParseVersion } from './version.ts';
+import { recommendedKubernetes } from './versions.ts';
 
 /** Kubernetes runs with kubelets that are up to three minors older (version skew policy). */
 export const KUBELET_SKEW = 3;
@@ -18,12 +18,7 @@ export function nextKubernetes(from: string, to: string): string | undefined {
   const [start, end] = [parseVersion(from), parseVersion(to)];
   const distance = end.minor - start.minor;
   if (start.major !== end.major || distance < 0 || compareVersions(start, end) === 0) return undefined;
-  return distance <= 1 ? tagOf(to) : newestPatch(`${start.major}.${start.minor + 1}`);
-}
-
-function newestPatch(minor: string): string {
-  const known = RELEASES.find(({ kubernetesDefault }) => minorOf(kubernetesDefault) === minor);
-  return known === undefined ? `v${minor}.0` : tagOf(known.kubernetesDefault);
+  return distance <= 1 ? tagOf(to) : recommendedKubernetes(`${start.major}.${start.minor + 1}`);
 }
 
 /** Extracts `v1.36.3` from `ghcr.io/siderolabs/kubelet:v1.36.3-slim@sha256:…`. Undefined if the tag is not a version. */

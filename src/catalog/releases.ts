@@ -13,6 +13,7 @@ export interface TalosRelease {
   readonly hasTables?: true;
   /** The release from which the catalogue's extension list was taken, if it is older than `patch`. */
   readonly extensionsReadAt?: string;
+  /** The version that Talos' own generator writes at `patch`. */
   readonly kubernetesDefault: string;
   readonly kubernetesOldest: string;
   readonly kubernetesNewest: string;
@@ -106,3 +107,16 @@ export const RELEASE_ROWS = [
     upgradesFrom: '1.13',
   },
 ] as const satisfies readonly TalosRelease[];
+
+/** The newest known patch release of each Kubernetes minor, oldest first. New clusters and the intermediate stages of an upgrade use them. */
+export const KUBERNETES_RELEASES: readonly string[] = [
+  '1.29.15',
+  '1.30.14',
+  '1.31.14',
+  '1.32.13',
+  '1.33.13',
+  '1.34.13',
+  '1.35.12',
+  '1.36.8',
+  '1.37.3',
+];

@@ -5,7 +5,7 @@
 import { IchorError } from '../base/errors.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { CatalogFinding } from './finding.ts';
-import { RELEASE_ROWS, type TalosRelease } from './releases.ts';
+import { KUBERNETES_RELEASES, RELEASE_ROWS, type TalosRelease } from './releases.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
 
 export const RELEASES: readonly TalosRelease[] = RELEASE_ROWS;
@@ -62,6 +62,12 @@ export function earlierReleases(talos: string): readonly string[] {
 export function recommendedRelease(minor: string = NEWEST.minor): string {
   const { patch = `${minorOf(minor)}.0`, latest = patch } = releaseOf(minor) ?? {};
   return tagOf(compareVersions(latest, patch) > 0 ? latest : patch);
+}
+
+/** The newest known patch release of this version's Kubernetes minor. */
+export function recommendedKubernetes(version: string): string {
+  const minor = minorOf(version);
+  return tagOf(KUBERNETES_RELEASES.find((release) => minorOf(release) === minor) ?? `${minor}.0`);
 }
 
 export interface KubernetesRange {
@@ -200,15 +206,14 @@ export function versionAdvice(
 
 /**
  * The versions to upgrade through, ending with the target. Talos tests only upgrades between adjacent minors, so each minor in between is
- * visited at its catalogue patch release. A downgrade is a single hop, which `lintUpgrade` checks.
+ * visited at its newest known patch release. A downgrade is a single hop, which `lintUpgrade` checks.
  */
 export function upgradePath(from: string, to: string): readonly string[] {
   const start = parseVersion(from);
   const end = parseVersion(to);
   const hops: string[] = [];
   for (let minor = start.minor + 1; minor < end.minor; minor += 1) {
-    const known = releaseOf(`${start.major}.${minor}`);
-    hops.push(known === undefined ? `v${start.major}.${minor}.0` : `v${known.patch}`);
+    hops.push(recommendedRelease(`${start.major}.${minor}`));
   }
   return compareVersions(from, to) === 0 ? [] : [...hops, tagOf(to)];
 }

@@ -52,7 +52,7 @@ test('known machine details replace the placeholders, so there are no findings',
   const { cluster, findings } = await load(text);
 
   expect(findings.filter(({ rule }) => rule !== 'talos-known-bad')).toEqual([]);
-  expect(cluster).toMatchObject({ talos: 'v1.12.11', kubernetes: 'v1.35.4', endpoint: { host: '10.0.4.100' } });
+  expect(cluster).toMatchObject({ talos: 'v1.12.11', kubernetes: 'v1.35.12', endpoint: { host: '10.0.4.100' } });
   expect(cluster?.nodes[3]).toMatchObject({ name: 'm4', install: { disk: { serial: '1234' } } });
 });
 
@@ -62,9 +62,9 @@ test('a cluster without control planes, or with too small a subnet, is rejected'
 });
 
 test.each([
-  ['1.13', 'v1.13.12', 'v1.36.3'],
-  ['v1.11.5', 'v1.11.5', 'v1.34.1'],
-  ['v1.15.0', 'v1.15.0', 'v1.37.2'],
+  ['1.13', 'v1.13.12', 'v1.36.8'],
+  ['v1.11.5', 'v1.11.5', 'v1.34.13'],
+  ['v1.15.0', 'v1.15.0', 'v1.37.3'],
 ])('Talos %s is written as %s, with the existing Kubernetes release %s', (asked, talos, kubernetes) => {
   const text = renderTemplate({ name: 'a', controlPlanes: 1, workers: 0, talos: asked });
 

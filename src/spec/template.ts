@@ -1,6 +1,7 @@
 /** The cluster file that `ichor init` writes: complete, commented, and valid except for placeholders that the user must fill in. */
-import { kubernetesRange, recommendedRelease, RELEASES } from '../catalog/versions.ts';
-import { compareVersions, minorOf, parseVersion, tagOf } from '../catalog/version.ts';
+import { KUBERNETES_RELEASES } from '../catalog/releases.ts';
+import { recommendedRelease, RELEASES, supportsKubernetes } from '../catalog/versions.ts';
+import { parseVersion, tagOf } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
 import { addressAt, parseCidr } from './ip.ts';
@@ -167,17 +168,9 @@ export function fullVersion(talos: string): string {
   return recommendedRelease(talos);
 }
 
-/** The default Kubernetes version of a Talos release. For an unknown Talos, returns the newest known Kubernetes release that is compatible. */
+/** The newest known Kubernetes release that this Talos version supports. */
 export function kubernetesFor(talos: string): string {
-  const range = kubernetesRange(talos);
-  if (range.default !== undefined) return range.default;
-  const fitting = RELEASES.map((entry) => entry.kubernetesDefault).filter(
-    (version) =>
-      !version.includes('-') &&
-      compareVersions(minorOf(version), range.oldest) >= 0 &&
-      compareVersions(minorOf(version), range.newest) <= 0,
-  );
-  const [newest] = fitting.toSorted((left, right) => compareVersions(right, left));
+  const newest = KUBERNETES_RELEASES.findLast((version) => supportsKubernetes(talos, version));
   if (newest !== undefined) return newest;
   throw new IchorError('invalid-input', `no Kubernetes version is known for Talos ${talos}`, {
     hint: `Specify one with --kubernetes. Ichor knows Talos ${RELEASES.map(({ minor }) => minor).join(', ')}.`,

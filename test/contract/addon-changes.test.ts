@@ -62,6 +62,17 @@ test('Cilium goes one minor at a time, back only with a consent, and unattended 
   expect(await planned(cilium('1.18.12'), { inside })).toEqual([]);
 }, 600_000);
 
+test('Cilium without a version stays as it is when its default changes', async () => {
+  const unpinned = fileWith('cilium');
+  const inside = await applied(cilium('1.19.6'));
+  await applied(unpinned, { inside });
+
+  const { plan, observation } = await (await operatorWorld(unpinned, { inside })).plan();
+
+  expect(plan.steps).toEqual([]);
+  expect(observation.platform).toMatchObject({ value: { addons: [{ name: 'cni', version: '1.19.6' }] } });
+});
+
 test("a feature without a version keeps the one that runs, whatever this Ichor's default is", async () => {
   const metrics = (install: string) => fileWith('flannel', `features: { metrics-server: { install: ${install} } }`);
   const inside = await applied(metrics('{ version: "0.1.0" }'));

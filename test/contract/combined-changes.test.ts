@@ -37,7 +37,7 @@ test('nodes that are added with a newer Kubernetes join with the running one, an
 
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   for (const name of ['cp-2', 'w-2'])
-    expect([...(versions.get(name) ?? [])]).toEqual(['v1.33.6', 'v1.34.1', 'v1.35.4']);
+    expect([...(versions.get(name) ?? [])]).toEqual(['v1.33.6', 'v1.34.13', 'v1.35.4']);
 });
 
 test('a control plane that is not in the file any more holds the upgrade', async () => {

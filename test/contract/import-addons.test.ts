@@ -347,7 +347,7 @@ test('Cilium that Ichor has installed is imported with an empty plan', async () 
   const before = await clusterWith([], FILE.replace('cni: none', 'cni: cilium'));
   expect(await before.apply()).toMatchObject({ exit: 0 });
 
-  expect((await imported(before)).cni).toMatchObject(ciliumKeys(IPAM, { version: '1.20.0' }));
+  expect((await imported(before)).cni).toMatchObject(ciliumKeys(IPAM, { version: '1.20.5' }));
 });
 
 test('a rebuild warns of values with which Cilium cannot be installed into a new cluster', async () => {

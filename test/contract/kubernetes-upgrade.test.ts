@@ -119,7 +119,7 @@ test('several minors go one by one, and a run that was stopped is continued by t
   const result = await after.apply();
 
   expect(plan.path).toEqual([
-    { part: 'kubernetes', version: 'v1.34.1' },
+    { part: 'kubernetes', version: 'v1.34.13' },
     { part: 'kubernetes', version: 'v1.35.4' },
   ]);
   expect(interrupted).toMatchObject({ exit: 130 });
@@ -147,11 +147,11 @@ test('the next minor waits for a kubelet whose window is closed, and begins when
   const { plan } = await open.plan();
   const result = await open.apply();
 
-  expect(waiting).toEqual(['v1.35.4', 'v1.34.1']);
+  expect(waiting).toEqual(['v1.35.12', 'v1.34.1']);
   expect(plan.steps.map(({ id, args }) => `${id} ${String(args['version'])}`)).toEqual([
-    'pull-kubernetes/w-1 v1.35.4',
-    'upgrade-kubernetes/w-1/kubelet v1.35.4',
-    expect.stringMatching(/^sync-manifests.* v1.35.4/),
+    'pull-kubernetes/w-1 v1.35.12',
+    'upgrade-kubernetes/w-1/kubelet v1.35.12',
+    expect.stringMatching(/^sync-manifests.* v1.35.12/),
   ]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(await kubelets()).toEqual(['v1.36.3', 'v1.36.3']);

@@ -6,6 +6,8 @@ import { stringify } from 'yaml';
 import { componentsOf } from '../../src/app/outdated/components.ts';
 import { realEnvironment } from '../../src/app/environment/environment.ts';
 import { RELEASES_READ_ON } from '../../src/catalog/releases.ts';
+import { TALOS_MINORS } from '../../src/catalog/versions.ts';
+import { renderTemplate } from '../../src/spec/template.ts';
 import { FEATURES } from '../../src/catalog/features/features.ts';
 import type { OutdatedRow } from '../../src/cli/terminal/outdated.ts';
 import { createVirtualClock } from '../../src/sim/virtual-clock.ts';
@@ -179,4 +181,13 @@ test('on simulated machines it shows what runs beside what it has written', asyn
 
   expect(await talos(0)).toMatchObject({ running: before.running, file: before.patch });
   expect((await lab.ichor('outdated talos --patch')).text).toContain('The file is ahead of the cluster');
+});
+
+test.each(TALOS_MINORS)('no known patch release is newer than the defaults for Talos %s', async (talos) => {
+  const { rows } = project(renderTemplate({ name: 'home', talos, controlPlanes: 1, workers: 0 }));
+
+  const versions = await rows('--offline');
+
+  expect(versions.map(({ name }) => name)).toEqual(['talos', 'kubernetes']);
+  expect(versions.map(({ patch }) => patch)).toEqual(versions.map(({ file }) => file));
 });

@@ -1,6 +1,7 @@
 /** Lists a cluster's versioned components, with their configured version, running versions and release feed. Pure. */
 import type { Recipe } from '../../addons/recipe.ts';
 import { recipesOf } from '../../addons/recipes.ts';
+import { KUBERNETES_RELEASES } from '../../catalog/releases.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { RELEASES } from '../../catalog/versions.ts';
 import { addonState } from '../../lifecycle/add-ons/index.ts';
@@ -93,7 +94,7 @@ function kubernetesComponent(nodes: Group, observation: Observation | undefined)
     running: [...new Set([server, ...kubelets].flatMap((version) => version || []))].toSorted(compareVersions),
     // Talos can run a release only after Sidero has built its kubelet.
     feed: { kind: 'registry', image: 'ghcr.io/siderolabs/kubelet' },
-    releases: RELEASES.map(({ kubernetesDefault }) => ({ version: kubernetesDefault })),
+    releases: KUBERNETES_RELEASES.map((version) => ({ version })),
   };
 }
 

@@ -63,13 +63,13 @@ export const NETWORK_KEYS: KeyEntries = {
   'network.cni.cilium': [
     'Cilium, from its Helm chart, with the values that Talos needs.',
     'none',
-    '{ version: "1.20.0" }',
+    '{ version: "1.20.5" }',
     'addon',
   ],
   'network.cni.cilium.version': [
     'The chart version.',
     'the running version; for a new install, the newest known',
-    '"1.20.0"',
+    '"1.20.5"',
     'addon',
   ],
   'network.cni.cilium.chart': [
