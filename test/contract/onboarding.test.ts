@@ -85,7 +85,10 @@ test('two commands make a cluster, and two more add a node', async () => {
   await ichor('check --live --strict');
   await ichor('apply --yes');
 
-  expect(said).toMatch(/10.0.4.51 +Virtual CPU, 4 cores, 64 GiB.*\n +link +enp1s0.*\n +disk +.dev.sda.*blank/);
+  expect(said).toMatch(
+    /10.0.4.51 +Virtual CPU, 4 cores, 64 GiB.*\n +link +enp1s0.*\n +disk +.dev.sda.*no known content/,
+  );
+  expect(said).toContain('/dev/sda of cp-1 has no known content; it will be overwritten');
   expect(said).toContain('Back it up');
   expect(file()).toMatchObject({
     endpoint: 'https://10.0.4.10:6443',
@@ -148,8 +151,7 @@ test('no device that Ichor recognizes leads to a warning', async () => {
 });
 
 test.each<[string, DiskDefinition]>([
-  ['one with data', disk('sda', 128, { holds: { kind: 'zfs' } })],
-  ['one with an MBR', disk('sda', 128, { holds: { kind: 'mbr' } })],
+  ['a USB drive with data', disk('sda', 128, { transport: 'usb', holds: { kind: 'mbr' } })],
   ['a USB drive', disk('sda', 128, { transport: 'usb' })],
   ['a spinning one', disk('sda', 128, { rotational: true })],
   ['a larger one', disk('sda', 2000)],
@@ -159,6 +161,26 @@ test.each<[string, DiskDefinition]>([
 
   expect(await ichor(`${INIT} 1 --print`)).toContain('install: { disk: { serial: S-sdb } }');
 });
+
+test.each(['zfs', 'mbr', 'windows'] as const)(
+  'beside a disk with %s, only the user can choose a disk that looks empty',
+  async (kind) => {
+    const { ichor, boot } = await site(machine(51));
+    await ichor(`${INIT} 1`);
+    await boot(
+      machine(52, { disks: [disk('sda', 512, { holds: { kind } }), disk('sdb', 8000, { rotational: true })] }),
+    );
+    const why = '10.0.4.52 has data on /dev/sda, and /dev/sdb may hold data';
+
+    expect(await ichor(`${INIT} 2 --print`, 4)).toContain(why);
+    expect(await ichor('add used --yes', 4)).toContain(why);
+    await ichor('add used --discover --yes --disk /dev/sdb');
+
+    const plan = await ichor('plan', 2);
+    expect(plan).toContain('no known content; it will be overwritten');
+    expect(plan).not.toContain('--confirm');
+  },
+);
 
 test('a machine with two leases is one node, and a VM without the device gets no guest agent', async () => {
   const links = ['51', '61'].map((number) => ({ name: `enp${number}s0`, mac: `00:23:24:00:00:${number}` }));
@@ -180,7 +202,7 @@ test.each([
   ['init --discover --subnet 10.0.5.0/24 --yes --machines 2', 5, 'no machine is waiting'],
   [`${INIT} 1`, 4, 'found 2'],
   [`${INIT} 3`, 4, 'found 2'],
-  [`${INIT} 2`, 4, 'no blank internal disk to install on in 10.0.4.52'],
+  [`${INIT} 2`, 4, '10.0.4.52 has data on /dev/sda'],
   ['init --discover --subnet 10.0.4.51/32 --yes --machines 1 --vip 10.0.4.52', 4, 'a host answers at 10.0.4.52'],
 ])('%s ends with %i and writes nothing: %s', async (words, code, why) => {
   const { ichor, folder } = await site(

@@ -9,10 +9,10 @@ import { homeCluster } from '../support/home-cluster.ts';
 
 const [ENTER, DOWN, CLEAR, CTRL_C] = ['\r', '\u001B[B', '\u0015', '\u0003'];
 
-test('a person changes a node and takes the VIP; Ctrl-C writes nothing', async () => {
+test('a person changes a node, chooses a used disk and takes the VIP; Ctrl-C writes nothing', async () => {
   const sandbox = new Sandbox();
   writeFileSync(sandbox.path('site.yaml'), homeCluster({ controlPlanes: 3, workers: 0 }));
-  const simulator = await startSimulator(sandbox, 'site.yaml', { speed: 60 });
+  const simulator = await startSimulator(sandbox, 'site.yaml', { speed: 60, args: ['--holds', 'cp-1=windows'] });
   onTestFinished(() => simulator.stop().then(() => sandbox.remove()));
   await simulator.command({ do: 'settle' });
   /** Types each answer when its question appears. */
@@ -44,15 +44,18 @@ test('a person changes a node and takes the VIP; Ctrl-C writes nothing', async (
     ['Role', ENTER],
     ['Name', `${CLEAR}anna${ENTER}`],
     ['Static address', `${CLEAR}10.0.4.10${ENTER}`],
-    ...['Install disk', 'Hardware', 'anna', 'cp-2', 'cp-3', 'Gateway', 'Name servers', 'VIP'].map(
-      (question) => [question, ENTER] as const,
-    ),
+    ...['Install disk', 'Hardware', 'anna', 'cp-2'].map((question) => [question, ENTER] as const),
+    ['Choose the disk to overwrite', DOWN + ENTER],
+    ...['cp-3', 'Gateway', 'Name servers', 'VIP'].map((question) => [question, ENTER] as const),
   );
 
   expect(code, screen).toBe(0);
   expect(parse(readFileSync(sandbox.path('cluster.yaml'), 'utf8'))).toMatchObject({
     name: 'attic',
     network: { vip: '10.0.4.9' },
-    nodes: { anna: { role: 'controlplane', address: '10.0.4.10' } },
+    nodes: {
+      anna: { role: 'controlplane', address: '10.0.4.10' },
+      'cp-3': { install: { disk: { serial: expect.any(String) } } },
+    },
   });
 });

@@ -1,7 +1,8 @@
-/** Chooses a machine's install disk. It never offers the boot medium, and never proposes a disk with data. */
+/** Chooses a machine's install disk. It never offers the boot medium, and proposes no disk of a machine with data. */
 import { INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import { diskIdentity, type DiskIdentity } from '../../images/disks/identity.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
+import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
 
 export interface DiskOption {
@@ -19,10 +20,6 @@ export function isBootMedium({ cdrom, contents }: ObservedDisk): boolean {
   return cdrom || contents.some((content) => BOOT_MEDIUM.test(content));
 }
 
-export function isBlankDisk({ contents, foreign, isUnread }: ObservedDisk): boolean {
-  return contents.length === 0 && foreign === undefined && isUnread !== true;
-}
-
 /** The candidate install disks, best first. If Talos is already installed, only its system disk is offered. */
 export function diskOptions({ disks, systemDisk }: Survey): readonly DiskOption[] {
   const isUsable = (disk: ObservedDisk): boolean =>
@@ -38,18 +35,37 @@ export function diskOptions({ disks, systemDisk }: Survey): readonly DiskOption[
     });
 }
 
-/** A USB drive is never proposed: it may be a boot medium that Talos does not recognize. */
+/**
+ * The disk to install on without a question, if there is one. Where an internal disk holds data, the machine was in use, so its other disks
+ * may hold data in a format that Talos does not know. A USB drive is never proposed: it may be a boot medium that Talos does not recognize.
+ */
 export function proposedDisk(machine: Survey): DiskOption | undefined {
-  return diskOptions(machine).find(
-    ({ disk }) => disk.devPath === machine.systemDisk || (isBlankDisk(disk) && disk.transport !== 'usb'),
-  );
+  const options = diskOptions(machine);
+  if (machine.systemDisk !== undefined) return options[0];
+  if (usedDisks(machine).length > 0) return undefined;
+  return options.find(({ disk }) => hasNoKnownContent(disk) && disk.transport !== 'usb');
 }
 
-/** Prefers blank disks, then those of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
+/** Explains why `proposedDisk` has no result. */
+export function whyNoDisk(machine: Survey): string {
+  const used = usedDisks(machine).map(({ devPath }) => devPath);
+  if (used.length === 0) return `${machine.address} has no internal disk that Ichor can propose`;
+  const unknown = diskOptions(machine).filter(({ disk }) => hasNoKnownContent(disk));
+  const hasData = `${machine.address} has data on ${used.join(', ')}`;
+  if (unknown.length === 0) return hasData;
+  return `${hasData}, and ${unknown.map(({ disk }) => disk.devPath).join(', ')} may hold data in a format that Talos does not know`;
+}
+
+/** The internal disks on which Talos sees data. */
+function usedDisks({ disks }: Survey): readonly ObservedDisk[] {
+  const internal = disks.filter((disk) => disk.transport !== 'usb' && !isBootMedium(disk));
+  return internal.filter((disk) => disk.isUnread !== true && !hasNoKnownContent(disk));
+}
+
+/** Prefers disks of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
 function compareDisks(left: ObservedDisk, right: ObservedDisk): number {
   const rank = (disk: ObservedDisk): readonly number[] =>
     [
-      !isBlankDisk(disk),
       disk.sizeBytes < PREFERRED_DISK_BYTES,
       disk.rotational === true,
       Math.abs(disk.sizeBytes - PREFERRED_DISK_BYTES),

@@ -1,5 +1,6 @@
 /** `ichor add` for a machine in maintenance mode. */
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
+import { whyNoDisk } from '../../app/onboarding/install-disks.ts';
 import { nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -12,7 +13,7 @@ import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
 import { reviewNode } from '../onboarding/interview.ts';
-import { DHCP_NOTE, renderSurveys } from '../onboarding/machines.ts';
+import { DHCP_NOTE, overwriteNote, renderSurveys } from '../onboarding/machines.ts';
 import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
@@ -54,11 +55,13 @@ export async function nodeFromMachine(
   const node = needsReview ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');
   if (lacksDisk(node) && flags.disk === undefined)
-    throw new IchorError('refused', `${machine.address} has no blank internal disk to install on`, {
+    throw new IchorError('refused', `you must choose the install disk: ${whyNoDisk(machine)}`, {
       hint: 'Nothing was written. Specify the disk with --disk; `ichor discover` shows the selectors.',
     });
   const { role, ...found } = nodeFields(node, { subnet: cluster.network.subnet, talos: cluster.talos });
   if (node.address === machine.address && machine.platform !== 'container') say(context, DHCP_NOTE);
+  const note = needsReview || flags.disk !== undefined ? undefined : overwriteNote(node);
+  if (note !== undefined) say(context, note);
   const fields = { ...(flags.class === undefined && { role }), ...markListsForAppend(found) };
   return { name: node.name, fields: needsReview ? fields : { ...fields, ...given } };
 }

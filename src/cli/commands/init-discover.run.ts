@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { defaultFile } from '../../app/project/default-file.ts';
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
+import { whyNoDisk } from '../../app/onboarding/install-disks.ts';
 import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
 import { ownKeyProtection } from '../../app/credentials/own-key.ts';
@@ -101,10 +102,10 @@ async function acceptProposal(
   { isInUse, check }: ProposalChecks,
 ): Promise<ClusterProposal> {
   const { nodes, vip } = proposal;
-  const diskless = nodes.filter(lacksDisk).map(({ address }) => address);
+  const diskless = nodes.filter(lacksDisk).map(({ machine }) => whyNoDisk(machine));
   if (diskless.length > 0)
-    throw new IchorError('refused', `there is no blank internal disk to install on in ${diskless.join(', ')}`, {
-      hint: 'Nothing was written. Run this in a terminal without --yes to choose a disk with data, or to skip the machine.',
+    throw new IchorError('refused', `you must choose the install disk: ${diskless.join('; ')}`, {
+      hint: 'Nothing was written. Run this in a terminal without --yes to choose a disk, or to skip the machine.',
     });
   await check(proposal);
   if (vip !== undefined && (await isInUse(vip)))

@@ -81,7 +81,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
   docs: docsOf(
     BRIEFS.init,
     'With --discover, it proposes roles, names, addresses, install disks and hardware, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
-    '--yes needs --machines, uses only blank disks, and sets a VIP only from --vip.',
+    '--yes needs --machines, refuses a machine with data on an internal disk, and sets a VIP only from --vip.',
     'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
     'It never overwrites a cluster file, secrets or a key. It also writes cluster.schema.json, which editors use for validation and completion.',
   ),

@@ -1,6 +1,6 @@
 /** Lets a person confirm or change each setting that Ichor proposes for discovered machines. */
 import { isIPv4 } from 'node:net';
-import { diskOptions } from '../../app/onboarding/install-disks.ts';
+import { diskOptions, whyNoDisk } from '../../app/onboarding/install-disks.ts';
 import {
   freeName,
   lacksDisk,
@@ -43,6 +43,8 @@ export async function reviewCluster(interview: Interview, proposal: ClusterPropo
   return { ...reviewed, vip: vip || undefined };
 }
 
+const SKIP = 'Skip this machine';
+
 /** Lets the user accept or change a proposed node. Returns undefined if the user skips the machine. */
 export async function reviewNode(
   interview: Interview,
@@ -50,18 +52,24 @@ export async function reviewNode(
   others: readonly { readonly name: string }[],
 ): Promise<NodeProposal | undefined> {
   const { machine, name, role, address, disk, hardware } = node;
-  const leave = ['Skip this machine', 'leave'] as const;
+  if (lacksDisk(node)) {
+    const chosen = await interview.prompts.select(`Choose the disk to overwrite: ${whyNoDisk(machine)}`, [
+      [SKIP, undefined],
+      ...diskOptions(machine).map((one) => [diskSummary(one.disk), one] as const),
+    ]);
+    return chosen && reviewNode(interview, { ...node, disk: chosen }, others);
+  }
   const parts = [
     `${name}, ${ROLE_NAMES[role]}, ${address}`,
     ...(disk ? [`install on ${diskSummary(disk.disk)}`] : []),
+    ...(disk && machine.systemDisk === undefined ? ['it will be overwritten'] : []),
     ...(hardware.length > 0 ? [`hardware ${hardware.join(', ')}`] : []),
   ];
-  const choice = await (lacksDisk(node)
-    ? interview.prompts.select(`${machine.address} has no blank internal disk`, [
-        leave,
-        ...(diskOptions(machine).length > 0 ? [['Choose a disk', 'change'] as const] : []),
-      ])
-    : interview.prompts.select(parts.join('; '), [['Take it', 'take'], ['Change it', 'change'], leave]));
+  const choice = await interview.prompts.select(parts.join('; '), [
+    ['Take it', 'take'],
+    ['Change it', 'change'],
+    [SKIP, 'leave'],
+  ]);
   if (choice === 'leave') return undefined;
   return choice === 'take' ? node : reviewNode(interview, await changeNode(interview, node, others), others);
 }

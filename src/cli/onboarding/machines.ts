@@ -1,9 +1,10 @@
 /** Shows machines in maintenance mode, and the nodes that are proposed for them. */
-import { isBlankDisk, isBootMedium } from '../../app/onboarding/install-disks.ts';
+import { isBootMedium } from '../../app/onboarding/install-disks.ts';
 import type { NodeProposal } from '../../app/onboarding/proposal.ts';
 import { binarySize, decimalSize } from '../../base/byte-size.ts';
 import { counted } from '../../base/plural.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
+import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { renderTable } from '../terminal/table.ts';
 
@@ -36,7 +37,7 @@ export function diskSummary(disk: ObservedDisk): string {
 function contentSummary(disk: ObservedDisk): string {
   if (isBootMedium(disk)) return 'boot medium';
   if (disk.isUnread === true) return 'content unknown';
-  return isBlankDisk(disk) ? 'blank' : `holds ${(disk.foreign ?? disk.contents).join(', ')}`;
+  return hasNoKnownContent(disk) ? 'no known content' : `holds ${(disk.foreign ?? disk.contents).join(', ')}`;
 }
 
 export const ROLE_NAMES = { controlplane: 'control plane', worker: 'worker' } as const;
@@ -49,7 +50,14 @@ export function renderProposals(nodes: readonly NodeProposal[]): string {
     disk?.disk.devPath ?? '-',
     hardware.join(', ') || '-',
   ]);
-  return renderTable(['NODE', 'ROLE', 'ADDRESS', 'INSTALL DISK', 'HARDWARE'], rows);
+  const table = renderTable(['NODE', 'ROLE', 'ADDRESS', 'INSTALL DISK', 'HARDWARE'], rows);
+  return [table, ...nodes.flatMap((node) => overwriteNote(node) ?? [])].join('\n');
+}
+
+/** Warns that an install disk which looks empty may not be. Undefined for any other disk. */
+export function overwriteNote({ name, disk }: NodeProposal): string | undefined {
+  if (disk === undefined || !hasNoKnownContent(disk.disk)) return undefined;
+  return `${disk.disk.devPath} of ${name} has no known content; it will be overwritten by \`ichor apply\`.`;
 }
 
 export const DHCP_NOTE =

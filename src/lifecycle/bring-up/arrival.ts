@@ -2,6 +2,7 @@
 import { optional } from '../../base/record.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
+import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { isConfigured, stageText } from '../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -65,6 +66,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
   const isInstall = willInstall(node, observed);
   const disks = isInstall ? valueOf(observed.facts.disks) : undefined;
   const disk = disks === undefined ? undefined : installDiskText(config, disks);
+  const target = disks && resolveInstallDisk(config, disks);
   const kubernetes = joiningVersion(draft.input);
   const without = defaultsLeftOut(draft.input, node.name);
   applyConfig.add(draft, {
@@ -76,6 +78,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
     // Talos writes its own partitions over the install disk.
     args: {
       ...(disk === undefined ? {} : { disk }),
+      ...(target?.kind === 'found' && hasNoKnownContent(target.disk) && { hasNoKnownContent: true }),
       ...(kubernetes === undefined ? {} : { kubernetes }),
       ...(without.length > 0 && { without }),
       ...optional('form', olderConfigVersion(draft, node)),

@@ -39,7 +39,7 @@ describe('installDiskText', () => {
 
   test('names model, serial number, size and what is on the disk', () => {
     expect(installDiskText(config, disks)).toBe(
-      '/dev/sda: Samsung SSD 870, serial S6Z1, 1000.0 GB (931.3 GiB); nothing is on it',
+      '/dev/sda: Samsung SSD 870, serial S6Z1, 1000.0 GB (931.3 GiB); no known content; it will be overwritten',
     );
   });
 

@@ -40,7 +40,7 @@ export function installDiskText(config: string, disks: readonly ObservedDisk[]):
   const chosen = resolveInstallDisk(config, disks);
   if (chosen.kind !== 'found') return undefined;
   const { contents, isUnread } = chosen.disk;
-  const known = contents.length === 0 ? 'nothing is on it' : `holds ${contents.join(', ')}`;
+  const known = contents.length === 0 ? 'no known content; it will be overwritten' : `holds ${contents.join(', ')}`;
   return `${describeDisk(chosen.disk)}; ${isUnread === true ? 'Talos has not read its contents yet' : known}`;
 }
 

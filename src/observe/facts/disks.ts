@@ -111,3 +111,8 @@ function contentOf(disk: string, { name, parent, content, partitionLabel }: Disc
   if (parent !== disk || BOOT_PARTITIONS.has(partitionLabel)) return [];
   return [partitionLabel || content || name];
 }
+
+/** True if Talos recognizes nothing on the disk. It may still hold data: Talos has no probe for NTFS, exFAT, bcache or a RAID member. */
+export function hasNoKnownContent({ contents, foreign, isUnread }: ObservedDisk): boolean {
+  return contents.length === 0 && foreign === undefined && isUnread !== true;
+}

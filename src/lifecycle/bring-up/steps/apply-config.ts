@@ -38,6 +38,7 @@ import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 type ApplyStep = NodeStep<
   {
     disk?: string;
+    hasNoKnownContent?: true;
     kubernetes?: string;
     without?: Texts;
     rebuilds?: RebuildScope;
@@ -236,9 +237,10 @@ async function dryRunConfig({ name, session, options }: OpenNode, config: string
   }
 }
 
-function outcome({ impact, args: { disk = '', kubernetes, without = [], mayRun } }: ApplyStep): Outcome {
+function outcome({ impact, args }: ApplyStep): Outcome {
+  const { disk = '', kubernetes, without = [], mayRun, hasNoKnownContent } = args;
   if (mayRun === true) return { goal: 'wait for NODES', does: ['install it only if it answers in maintenance mode'] };
-  // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); nothing is on it`
+  // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
   const install = path === undefined ? 'install Talos' : `install Talos on ${path}`;
   return {
@@ -251,6 +253,7 @@ function outcome({ impact, args: { disk = '', kubernetes, without = [], mayRun }
         ? []
         : [`keep these defaults of new clusters off, as on the other nodes: ${without.join(', ')}`]),
     ],
+    irreversible: hasNoKnownContent && 'the install disk of NODES has no known content; it will be overwritten',
     detail: path === undefined ? undefined : `${model}, ${Math.round(Number(size))} GB`,
   };
 }
