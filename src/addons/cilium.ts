@@ -49,15 +49,19 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
   };
 }
 
+/** True if the agent asks for SYS_MODULE, as it does by the chart's default. */
+export function loadsModules(values: Fields): boolean {
+  const capabilities = fieldsOf(fieldsOf(values['securityContext'])['capabilities'])['ciliumAgent'];
+  const isPrivileged = fieldsOf(values['securityContext'])['privileged'] === true;
+  return !isPrivileged && (!Array.isArray(capabilities) || capabilities.includes('SYS_MODULE'));
+}
+
 /** Lists the settings that the Cilium agent needs on Talos and that `values` lacks. */
 export function missingForTalos({ network }: Cluster, values: Fields): readonly string[] {
-  const capabilities = fieldsOf(fieldsOf(values['securityContext'])['capabilities'])['ciliumAgent'];
   const cgroup = fieldsOf(values['cgroup']);
-  const isPrivileged = fieldsOf(values['securityContext'])['privileged'] === true;
-  const mayLoadModules = !Array.isArray(capabilities) || capabilities.includes('SYS_MODULE');
   const replaces = String(values['kubeProxyReplacement'] ?? false) === 'true';
   return [
-    ...(!isPrivileged && mayLoadModules
+    ...(loadsModules(values)
       ? ['`securityContext.capabilities.ciliumAgent` without SYS_MODULE, which Talos never grants']
       : []),
     ...(String(fieldsOf(cgroup['autoMount'])['enabled']) === 'false' ? [] : ['`cgroup.autoMount.enabled: false`']),

@@ -9,4 +9,6 @@ export interface CatalogFinding {
   readonly hint?: string;
   /** A page or file where the fact can be read. */
   readonly source?: string;
+  /** The failure is certain if the machine turns out to be no VM. */
+  readonly certain?: 'on-bare-metal';
 }

@@ -3,7 +3,7 @@
  * node's config is cached per cluster.
  */
 import type { Finding } from '../spec/finding.ts';
-import { lintConfigs } from '../spec/lint/registry.ts';
+import { lintConfigs, lintEachNode } from '../spec/lint/registry.ts';
 import { loadCluster, type LoadOptions, type LoadResult } from '../spec/load.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../spec/model.ts';
 import { samplesFor } from '../spec/node-features.ts';
@@ -20,12 +20,23 @@ export async function loadConfigured(options: LoadOptions): Promise<LoadResult> 
 }
 
 export function configFindings(cluster: Cluster): readonly Finding[] {
+  return lintConfigs(cluster, configsOf(cluster));
+}
+
+/** All lint findings of the cluster's file, node by node. */
+export function fileFindings(cluster: Cluster): readonly Finding[] {
+  const cache = renderCacheFor(cluster);
+  cache.findings ??= lintEachNode(cache.written, configsOf(cache.written));
+  return cache.findings;
+}
+
+function configsOf(cluster: Cluster): ReadonlyMap<string, EffectiveConfig> {
   const configs = new Map<string, EffectiveConfig>();
   for (const node of cluster.nodes) {
     const config = configOf(cluster, node);
     if (config !== undefined) configs.set(node.name, config);
   }
-  return lintConfigs(cluster, configs);
+  return configs;
 }
 
 /** Returns the node's effective config, or undefined if it cannot be rendered. `verifyNode` reports the cause and its position. */
@@ -51,6 +62,9 @@ export function withEffectiveNetwork(cluster: Cluster): Cluster {
 }
 
 interface RenderCache {
+  /** The cluster as the file states it, before `withEffectiveNetwork`. */
+  readonly written: Cluster;
+  findings?: readonly Finding[];
   readonly renderer: Renderer;
   readonly configs: Map<string, EffectiveConfig | undefined>;
 }
@@ -61,7 +75,7 @@ function renderCacheFor(cluster: Cluster): RenderCache {
   const before = renderCaches.get(cluster);
   if (before !== undefined) return before;
   const renderer = createRenderer({ cluster, bundle: NO_SECRETS, features: samplesFor(cluster) });
-  const work = { renderer, configs: new Map<string, EffectiveConfig | undefined>() };
+  const work = { written: cluster, renderer, configs: new Map<string, EffectiveConfig | undefined>() };
   renderCaches.set(cluster, work);
   return work;
 }

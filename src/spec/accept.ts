@@ -5,7 +5,7 @@ import { byRule, RULES, whyNotAcceptable, type Rule } from '../reference/rules/r
 import type { Finding } from './finding.ts';
 import type { Acceptance, Cluster } from './model.ts';
 
-type ClusterAcceptances = Pick<Cluster, 'accept' | 'originOf'>;
+type ClusterAcceptances = Pick<Cluster, 'accept' | 'originOf' | 'gitops'>;
 
 /**
  * Downgrades each accepted finding to a notice with its reason. Errors are never accepted. Must run before the findings of several nodes are
@@ -54,6 +54,8 @@ export function unusedAcceptances(
   return (cluster.accept ?? []).flatMap((entry, index): readonly Finding[] => {
     const rule = RULES.get(entry.rule);
     if (rule === undefined || whyNotAcceptable(rule) !== undefined || !examined.includes(rule.about)) return [];
+    // The CNI's values may be in Git, which only a plan that installs the CNI reads.
+    if (entry.rule === 'cni-needs-crds' && cluster.gitops !== undefined) return [];
     const found = findings.filter((finding) => finding.rule === entry.rule);
     const unaffectedNodes = entry.nodes?.filter((node) => !found.some((finding) => finding.node === node));
     if (unaffectedNodes === undefined ? found.length > 0 : unaffectedNodes.length === 0) return [];
@@ -79,4 +81,10 @@ function acceptsFinding({ rule: name, nodes }: Acceptance, finding: Finding): bo
   const rule = RULES.get(name);
   if (rule === undefined || whyNotAcceptable(rule) !== undefined) return false;
   return nodes === undefined || (finding.node !== undefined && nodes.includes(finding.node));
+}
+
+/** Says how to run a plan that these findings stop. */
+export function acceptanceHint(failures: readonly Finding[]): string {
+  const entries = new Set(failures.map(({ rule }) => `{ rule: ${rule}, reason: "…" }`));
+  return `To run it anyway, add \`accept: [${[...entries].join(', ')}]\` to the cluster file.`;
 }

@@ -15,6 +15,29 @@ export interface Finding {
   readonly frame?: string;
   /** The affected node, if any. */
   readonly node?: string;
-  /** The reason given under `accept`. An accepted finding has the severity `notice`. */
+  /** The reason given under `accept`. An accepted finding has the severity `notice`, unless it predicts a failure after a wipe. */
   readonly accepted?: string;
+  /** The affected add-on, if any: `cni`, `gitops` or a feature. */
+  readonly addon?: string;
+  /** When the predicted failure is certain. Absent if the step may work. */
+  readonly certain?: Certainty;
+  /** The ids of the plan's steps that would fail. A run with one of them stops before its first change. */
+  readonly stops?: readonly string[];
+}
+
+/** The premise of a failure. The file cannot show it, so a plan looks for it in the observation. */
+export type Certainty = 'always' | 'in-new-cluster' | 'without-dns' | 'on-bare-metal';
+
+/** True if one of `others` reports the same rule for the same place in a file. */
+export function isAmong({ rule, where }: Finding, others: readonly Finding[]): boolean {
+  return (
+    where !== undefined &&
+    others.some(
+      (one) =>
+        one.rule === rule &&
+        one.where?.file === where.file &&
+        one.where.line === where.line &&
+        one.where.column === where.column,
+    )
+  );
 }

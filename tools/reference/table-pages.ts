@@ -6,6 +6,7 @@ import { CONSENTS } from '../../src/reference/consents.ts';
 import { RULE_GROUPS, type RuleGroup } from '../../src/reference/rules/rules.ts';
 import { TERMS } from '../../src/reference/terms.ts';
 import { code, fenced, link, page, table } from './markdown.ts';
+import { consequenceText } from '../../src/reference/rules/rule-entry.ts';
 
 export function indexPage(): string {
   return page(
@@ -72,6 +73,19 @@ export function findingsPage(): string {
     `A finding ends with its rule in brackets, such as \`[no-identity]\`. \`ichor explain RULE\` prints its entry.
 An **error** stops the command. A **warning** says that the cluster may not work as you intend. A **notice** needs no action.`,
     RULE_GROUPS.map(({ title }) => link(title)).join(' · '),
+    '## Consequences',
+    table(
+      ['Consequence', 'What Ichor does'],
+      [
+        [
+          'can break a step',
+          'A plan with that step prints the warning. If the failure is [certain](../design/04-errors-and-warnings.md#certain-failures), `apply` and `rebuild` stop before their first change with exit code 4, and `watch --apply` holds the commit.',
+        ],
+        ['a warning before a step', 'It is a notice in `ichor check`, and a warning in a plan with that step.'],
+        ['printed in the plan', 'Ichor finds it while it plans, and prints it with that plan.'],
+        ['advice', 'The command that checks for it prints it. A plan at most counts it.'],
+      ],
+    ),
     '## Accept a warning',
     'List a warning that you have decided to live with under `accept`, with the reason. Without `nodes`, the entry covers every node.',
     fenced('yaml', [
@@ -83,7 +97,8 @@ An **error** stops the command. A **warning** says that the cluster may not work
       '    reason: its only NIC is a USB adapter that we swap',
     ]),
     [
-      '- No command prints an accepted warning, and it does not fail `ichor check --strict`. `ichor check` counts them. In its JSON they are notices, with the reason in `accepted`.',
+      '- An accepted warning stops no run. It is printed only if it predicts a failure in a plan that erases data.',
+      '- It does not fail `ichor check --strict`. `ichor check` counts them. In its JSON they are notices, with the reason in `accepted`.',
       '- An error cannot be accepted, even if its rule is listed.',
       '- `ichor check` warns of an entry that no longer applies. For rules about machines, that takes `--live` and an answer from every node.',
       '- `accept+` appends to the entries of a base file.',
@@ -92,8 +107,14 @@ An **error** stops the command. A **warning** says that the cluster may not work
       `## ${title}`,
       FOUND_BY[about],
       table(
-        ['Rule', 'Severity', 'Meaning', 'What to do'],
-        Object.entries(rules).map(([name, entry]) => [code(name), ...entry]),
+        ['Rule', 'Severity', 'Consequence', 'Meaning', 'What to do'],
+        Object.entries(rules).map(([name, [severity, meaning, remedy, consequence]]) => [
+          code(name),
+          severity,
+          consequence === undefined ? '' : consequenceText(consequence),
+          meaning,
+          remedy,
+        ]),
       ),
     ]),
   );

@@ -5,7 +5,7 @@
 import { isRecord, listField, textField, fieldsOf, type Fields } from '../../base/record.ts';
 import type { Cluster, CniWants } from '../../spec/model.ts';
 import { gitOpsOf, type RepositoryWants } from '../../spec/gitops.ts';
-import { missingForTalos } from '../cilium.ts';
+import { missingForTalos, loadsModules } from '../cilium.ts';
 import { argoCharts } from './argo-charts.ts';
 import { fluxCharts } from './flux-charts.ts';
 import { substituteInFiles, fluxVariables } from './flux-variables.ts';
@@ -13,6 +13,7 @@ import { documentsOf, folderOf, resolveInRepository, isBelow } from './held-char
 import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
 import { resolveDependencies } from './outer-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
+import { valuesNeedingCrds } from '../../spec/lint/cilium-values.ts';
 
 export type CniInGit =
   | { readonly kind: 'none' }
@@ -28,6 +29,10 @@ export interface HeldCniSummary {
   readonly differences: readonly string[];
   /** Settings that Talos needs and Git does not have. */
   readonly missing: readonly string[];
+  /** The agents ask for SYS_MODULE, so they cannot start on Talos. */
+  readonly loadsModules?: true;
+  /** Values that need CRDs which the chart does not bring. */
+  readonly needsCrds?: readonly string[];
 }
 
 /** Returns the CNI that Ichor must install and the GitOps repository. Undefined if the cluster file lacks either. */
@@ -92,11 +97,20 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
       : [`version: ${version ?? 'the newest'} in Git, ${wants.version} in the cluster file`]),
     ...differentKeys(wants.values ?? {}, values, ''),
   ];
-  const missing = wants.product === 'cilium' ? missingForTalos(cluster, values) : [];
+  const isCilium = wants.product === 'cilium';
+  const missing = isCilium ? missingForTalos(cluster, values) : [];
+  const needsCrds = isCilium ? valuesNeedingCrds(values, []) : [];
   return {
     kind: 'held',
     chart,
-    summary: { place, ...(version === undefined ? {} : { version }), differences, missing },
+    summary: {
+      place,
+      ...(version === undefined ? {} : { version }),
+      differences,
+      missing,
+      ...(isCilium && loadsModules(values) && { loadsModules: true }),
+      ...(needsCrds.length > 0 && { needsCrds }),
+    },
   };
 }
 

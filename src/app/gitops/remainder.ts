@@ -43,7 +43,7 @@ export function describeRemainingWork(plan: Plan): RemainingWork | undefined {
     state: forPerson.length > 0 ? 'held' : 'waiting',
     message: `${all.slice(0, MAX_REASONS).join('; ')}${more}`,
     confirm: [...new Set(forPerson.length === 0 && held.length > 0 ? [SKIP_WINDOW] : words)],
-    hint: errors[0]?.hint,
+    hint: (errors[0] ?? plan.findings.find(({ stops }) => stops !== undefined))?.hint,
   };
 }
 

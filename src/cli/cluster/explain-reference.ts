@@ -7,6 +7,7 @@ import { CHANGES } from '../../reference/keys/key-entry.ts';
 import { RULES, whyNotAcceptable } from '../../reference/rules/rules.ts';
 import { exampleLines, keyFacts, layersOf, optionFacts, type KeyFacts } from '../../spec/schema/key-facts.ts';
 import type { Answer } from './answer.ts';
+import { consequenceText } from '../../reference/rules/rule-entry.ts';
 
 const allKeys = once(() => [...keyFacts(), ...optionFacts()]);
 
@@ -106,7 +107,8 @@ function ruleAnswers(name: string): readonly Answer[] {
         ]
       : [`It cannot be accepted: ${why}.`];
   const severity = rule.severity === 'any' ? 'error, warning or notice' : rule.severity;
-  const lines = [rule.meaning, `Severity: ${severity}`, `What to do: ${rule.remedy}`, ...accepting];
+  const consequence = rule.consequence === undefined ? [] : [`Consequence: ${consequenceText(rule.consequence)}`];
+  const lines = [rule.meaning, `Severity: ${severity}`, ...consequence, `What to do: ${rule.remedy}`, ...accepting];
   return [{ kind: 'rule', title: name, lines }];
 }
 

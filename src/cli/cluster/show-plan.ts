@@ -2,9 +2,11 @@
 import { GivenConsents } from '../../lifecycle/core/index.ts';
 import type { IchorContext, OutputStream } from '../context.ts';
 import { columnsOf, stdoutColours, say, stderrColours } from '../output.ts';
-import { renderShortFindings } from '../terminal/findings.ts';
+import { renderShortFindings, mergeAcrossNodes } from '../terminal/findings.ts';
 import type { PlanScreen } from '../terminal/plan-screen.ts';
 import { findingsNotShownInPlan, renderPlan } from '../terminal/plan.ts';
+import { RULES } from '../../reference/rules/rules.ts';
+import { isAmong } from '../../spec/finding.ts';
 
 export type ShownPlan = Omit<PlanScreen, 'colours' | 'columns' | 'confirmed' | 'isVerbose'>;
 
@@ -21,12 +23,14 @@ export function planText(context: IchorContext, stream: OutputStream, flags: Pla
     columns: columnsOf(stream),
     confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,
     isVerbose: flags.verbose,
-    warnings: context.deferredWarnings?.length ?? 0,
+    warnings: context.deferredWarnings?.filter((one) => !isAmong(one, shown.plan.findings)).length ?? 0,
   });
 }
 
 export function printPlanFindings(context: IchorContext, { plan }: Pick<ShownPlan, 'plan'>): void {
-  const findings = findingsNotShownInPlan(plan);
+  const all = findingsNotShownInPlan(plan);
+  const ofFile = all.filter(({ rule }) => RULES.get(rule)?.about === 'file');
+  const findings = [...all.filter((one) => !ofFile.includes(one)), ...mergeAcrossNodes(ofFile)];
   if (findings.length > 0) say(context, renderShortFindings(findings, stderrColours(context)));
 }
 

@@ -3,7 +3,7 @@ import { defaultFile } from '../../app/project/default-file.ts';
 import { counted } from '../../base/plural.ts';
 import { wallClock } from '../../base/system.ts';
 import { isAccepted, markAccepted, unusedAcceptances } from '../../spec/accept.ts';
-import type { Finding } from '../../spec/finding.ts';
+import { type Finding, isAmong } from '../../spec/finding.ts';
 import { hasErrors } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
@@ -25,7 +25,9 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
   const live = canCheckLive ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
-  const found = [...inFile, ...markAccepted(cluster ?? {}, live?.findings ?? [])];
+  // The live check makes a plan, which repeats the file's findings about its steps.
+  const ofMachines = (live?.findings ?? []).filter((one) => one.severity === 'error' || !isAmong(one, inFile));
+  const found = [...inFile, ...markAccepted(cluster ?? {}, ofMachines)];
   const findings = [...found, ...framed(findUnusedAcceptEntries(cluster, found, live))];
   const isBad = hasErrors(findings) || (flags.strict && findings.some((finding) => finding.severity === 'warning'));
   if (flags.output === 'json') {

@@ -13,6 +13,7 @@ import {
   isDisruption,
   planForNodes,
   withConsents,
+  withConsequences,
   withPrecautions,
 } from '../../lifecycle/core/index.ts';
 import { workerTaints } from '../../observe/facts/node-keys.ts';
@@ -76,7 +77,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const whole = planCluster(input);
   const names = new Set(selected.map(({ name }) => name));
   const chosen = flags.node === undefined ? whole : planForNodes(whole, names, input);
-  const partialPlan = withConsents(withPrecautions(chosen, input), input, given);
+  const judged = withConsequences(chosen, input, { canStop: true });
+  const partialPlan = withConsents(withPrecautions(judged, input), input, given);
   const isDisruptive = partialPlan.steps.some((step) => isDisruption(step, observation));
   const plan = isDisruptive
     ? { ...partialPlan, findings: [...partialPlan.findings, DRAIN_UNCHECKED_NOTICE] }

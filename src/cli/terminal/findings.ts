@@ -2,6 +2,7 @@
 import { counted } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Colours } from '../output.ts';
+import { acceptanceHint } from '../../spec/accept.ts';
 
 export function renderFindings(findings: readonly Finding[], colours: Colours): string {
   return mergeAcrossNodes(findings)
@@ -10,14 +11,21 @@ export function renderFindings(findings: readonly Finding[], colours: Colours): 
 }
 
 /** Merges warnings or notices that differ only in their node. The merged finding lists the other nodes. */
-function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
+export function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
   const groups = new Map<unknown, { readonly first: Finding; readonly others: string[] }>();
   for (const finding of findings) {
     const { severity, rule, message, hint, node = '' } = finding;
     const key =
       severity === 'error' || node === ''
         ? finding
-        : [severity, rule, message.replaceAll(`\`${node}\``, ''), hint].join('\0');
+        : [
+            severity,
+            rule,
+            message.replaceAll(`\`${node}\``, ''),
+            hint,
+            finding.accepted,
+            finding.stops !== undefined,
+          ].join('\0');
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { first: finding, others: [] });
     else group.others.push(node);
@@ -63,6 +71,8 @@ function renderFinding(finding: Finding, colours: Colours): string {
   const lines = [`${place}${paint(finding.severity)}: ${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
   if (finding.frame !== undefined) lines.push(indent(finding.frame.trimEnd()));
   if (finding.hint !== undefined) lines.push(`  ${colours.bold('hint')}: ${finding.hint}`);
+  if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);
+  if (finding.stops !== undefined) lines.push(`  ${colours.red('This stops the run.')} ${acceptanceHint([finding])}`);
   return `${lines.join('\n')}\n`;
 }
 

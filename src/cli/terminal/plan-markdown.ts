@@ -38,8 +38,8 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
       : [
           findings
             .map(
-              ({ severity, message, hint }) =>
-                `- **${severity}** ${code(message)}${hint === undefined ? '' : `\n  - ${code(hint)}`}`,
+              ({ severity, message, hint, stops }) =>
+                `- **${stops === undefined ? severity : 'stops the run'}** ${code(message)}${hint === undefined ? '' : `\n  - ${code(hint)}`}`,
             )
             .join('\n'),
         ]),

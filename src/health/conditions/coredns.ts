@@ -3,6 +3,7 @@ import { failed, skipped, succeeded, waiting, type HealthCheck } from '../check.
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { isTrue } from '../../kubernetes/port.ts';
 import { undecidedIfUnreachable } from '../combined-verdict.ts';
+import { isDnsServer, listWorkloads } from '../../kubernetes/addons/observe.ts';
 
 export const coreDns: HealthCheck = {
   name: 'coredns',
@@ -14,7 +15,13 @@ export const coreDns: HealthCheck = {
         { namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' },
         { signal: input.signal },
       );
-      if (dns === undefined) return skipped('there is no CoreDNS');
+      if (dns === undefined) {
+        const workloads = await listWorkloads(session.objects, { signal: input.signal });
+        // This is no failure, because the user may install a DNS server after the run.
+        return workloads.some(isDnsServer)
+          ? skipped('the cluster has its own DNS server')
+          : waiting('the cluster has no DNS server, so pods resolve no names: turn CoreDNS on, or install your own');
+      }
       if (dns.desired === 0)
         return waiting(`it has 0 replicas: \`kubectl scale -n kube-system deployment ${dns.name} --replicas=2\``);
       const text = `${dns.ready} of ${dns.desired} ready`;

@@ -119,6 +119,11 @@ export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject)
   return GITOPS_TOOL_BY_LABELS[`${labels['app.kubernetes.io/part-of']} ${labels['app.kubernetes.io/component']}`];
 }
 
+/** True if the workload looks like a DNS server for pods. */
+export function isDnsServer({ metadata: { name, labels = {} } }: LiveObject): boolean {
+  return labels['k8s-app'] === 'kube-dns' || /core-?dns|(kube|cluster|local)-dns/.test(name);
+}
+
 /** The workload's chart version, or else its application version. */
 export function workloadVersion(workload: LiveObject): string | undefined {
   const { labels = {} } = workload.metadata;

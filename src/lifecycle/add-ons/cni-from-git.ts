@@ -1,11 +1,17 @@
 /** Plan findings about a CNI that is also defined in the GitOps repository. */
 import type { Recipe } from '../../addons/recipe.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
-import type { Observation } from '../../observe/facts/observation.ts';
+import { type Observation, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
-import type { Cluster } from '../../spec/model.ts';
+import { type Cluster, controlPlanes } from '../../spec/model.ts';
+import { configOf } from '../../render/configured.ts';
+import { missingCrdProblems } from '../../spec/lint/cilium-values.ts';
+import { findingAt } from '../../spec/lint/rule.ts';
+import { premiseOf } from '../core/plan/premises.ts';
+import type { PlanInput } from '../core/step/draft.ts';
+import type { Step } from '../core/step/step.ts';
 
 /** True if the CNI was installed from Git, so that the GitOps tool updates it and the cluster file does not. */
 export function isManagedByGitOps(cluster: Cluster, installed: string | undefined): boolean {
@@ -22,7 +28,30 @@ export function originText({ cniInGit }: Observation): string {
   return `; ${version === undefined ? 'its values come' : `version ${version} and the values come`} from Git: ${place}`;
 }
 
-export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: Observation): readonly Finding[] {
+/** The findings for the step that installs the CNI. */
+export function gitFindings(recipe: Recipe, step: Step, { cluster, observation }: PlanInput): readonly Finding[] {
+  return [...chartFindings(recipe, cluster, observation), ...crdFindings(cluster, observation)].map((finding) => ({
+    ...finding,
+    addon: recipe.name,
+    ...(premiseOf(finding, [step], observation) === 'seen' && { stops: [step.id] }),
+  }));
+}
+
+function crdFindings(cluster: Cluster, { cniInGit }: Observation): readonly Finding[] {
+  const { place, needsCrds } = (cniInGit && valueOf(cniInGit)) ?? {};
+  if (needsCrds === undefined) return [];
+  const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
+  return missingCrdProblems(needsCrds, manifests).map(({ value, message, ...problem }) =>
+    findingAt(
+      cluster,
+      { ...problem, message: `Cilium, with the values of ${place} in Git: ${message}` },
+      ['network', 'cni', 'cilium', 'values', ...value.split('.')],
+      ['network', 'cni'],
+    ),
+  );
+}
+
+function chartFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: Observation): readonly Finding[] {
   const origin = cluster.originOf(['network', 'cni'])?.where;
   const where = origin === undefined ? {} : { where: origin };
   if (cniInGit === undefined) return [];
@@ -35,7 +64,7 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
         ...where,
       },
     ];
-  const { place = '', differences = [], missing = [] } = cniInGit.value ?? {};
+  const { place = '', differences = [], missing = [], loadsModules } = cniInGit.value ?? {};
   return [
     ...(differences.length === 0
       ? []
@@ -52,6 +81,7 @@ export function gitFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: O
       : [
           {
             ...byRule('cni-lacks-for-talos'),
+            ...(loadsModules && { certain: 'always' as const }),
             message: `${place} in Git lacks values that ${title} needs on Talos: ${missing.join('; ')}`,
             hint: 'Add the missing values in Git before you run `ichor apply`.',
             ...where,

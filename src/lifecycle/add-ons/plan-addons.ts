@@ -69,7 +69,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   if (delayFinding !== undefined) return [...findings, delayFinding];
   if (step !== undefined) draft.steps.push(step);
   planRestart(draft, recipe, step, state);
-  return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, cluster, observation) : [])];
+  return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, step, draft.input) : [])];
 }
 
 function addonDelayFinding(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {

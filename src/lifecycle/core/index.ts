@@ -23,6 +23,7 @@ export type { EventBody, EventSink, NodeDrill, RunEvent, RunExit } from './engin
 export { bundleRefusal, outdatedBundle, unfinishedRotation } from './plan/bundle.ts';
 export { isDisruption, countsTowardDisruptionLimit } from './plan/invariants.ts';
 export { skippedStepReasons, nodesWithVerb, settingsText } from './plan/pending-text.ts';
+export { withConsequences } from './plan/consequences.ts';
 export { barringFindings, isEmpty, pendingDifferences, type Plan } from './plan/plan.ts';
 export { pulledImages } from './plan/pulled-images.ts';
 export { UNATTENDED_COMMAND, unattendedSubplan } from './plan/unattended.ts';

@@ -24,6 +24,9 @@ import { newerReleaseFindings, upgrade, upgradeNoteFindings } from '../talos-upg
 import { buildAnew, resetNode } from '../teardown/index.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
 import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
+import { optional } from '../../base/record.ts';
+import { findingsAboutSteps } from '../core/plan/consequences.ts';
+import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
 
 const WIPED = 'it is wiped';
 
@@ -34,8 +37,8 @@ export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: s
 }
 
 /**
- * Adds the step that announces the new cluster or node, and the consents that the build will need. Returns the release notes for the build's
- * upgrades. Throws if the build would fail.
+ * Adds the step that announces the new cluster or node, and the consents that the build will need. Returns the warnings about the build's
+ * steps, and the release notes for its upgrades. Throws if the build has an error.
  */
 export function announceBuild(draft: Draft, only: string | undefined): readonly Finding[] {
   const { input, steps } = draft;
@@ -70,7 +73,15 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     estimateMs: plan.estimateMs,
   });
   const rebuilt = input.cluster.nodes.filter(({ name }) => (only ?? name) === name);
+  const warnings = [
+    ...findingsAboutSteps(plan, { ...input, observation: rules.observation }),
+    ...[...plan.findings, ...(plan.accepted ?? [])].filter(
+      ({ addon, rule }) => addon !== undefined || predictsFailure(RULES.get(rule)),
+    ),
+  ].filter(({ stops }) => stops === undefined || plan.steps.some(({ id }) => stops.includes(id)));
   return [
+    // A failure of the build stops the wipes.
+    ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),
     ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos]))),
     ...newerReleaseFindings(input.cluster),
   ];
@@ -113,7 +124,7 @@ function observationAfterWipes(
     return { ...seen, facts: { ...seen.facts, kubernetesNode: unread<never>(WIPED) } };
   });
   if (only !== undefined) return { ...observation, nodes };
-  return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED) };
+  return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED), ...optional('cniInGit', observation.cniInGit) };
 }
 
 /** Predicts a VM's state after its disk is replaced. If it is unreachable or its hardware also changes, it is treated as not yet created. */

@@ -7,7 +7,8 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
-import { valuesNeedingCrds } from '../../spec/lint/cilium-values.ts';
+import { gitOpsOf } from '../../spec/gitops.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 
 const CNI_NAMES = ['cilium', 'calico', 'flannel', 'antrea', 'kube-ovn', 'kube-router', 'weave'];
 
@@ -29,18 +30,22 @@ export async function readNotReinstalled(
   const { cni } = cluster.network;
   const hasNetwork =
     cni.kind !== 'none' || cni.install !== undefined || CNI_NAMES.some((name) => manifestsInstall(manifests, name));
-  const install = cni.kind === 'none' ? cni.install : undefined;
-  const needingCrds = install?.product === 'cilium' ? valuesNeedingCrds(install.values ?? {}, manifests) : [];
+  const { flux } = gitOpsOf(cluster);
+  const { gitOpsTools = [] } = (observation.platform && valueOf(observation.platform)) ?? {};
+  const hasFluxOperator = gitOpsTools.some(({ owner }) => owner.includes('flux-operator'));
   const findings: readonly (Finding | false)[] = [
-    needingCrds.length > 0 && {
-      ...byRule('rebuild-without-cni'),
-      message: `the new cluster will have no pod network: Cilium's chart fails without the CRDs for ${needingCrds.join(', ')}`,
-      hint: "Remove these values before the rebuild, or add the CRDs to Talos' `extraManifests`.",
-    },
+    hasFluxOperator &&
+      flux !== undefined &&
+      flux.manifests === undefined && {
+        ...byRule('rebuild-other-flux'),
+        message:
+          "flux-operator runs Flux now, but the new cluster gets Flux's published manifest, without the settings of the FluxInstance",
+        hint: 'If Git relies on them, as on a default decryption Secret, list manifests with those settings in `gitops.flux.manifests`.',
+      },
     !hasNetwork && {
       ...byRule('rebuild-without-cni'),
       message: 'the file says `cni: none`, so the new cluster has no pod network until you install one',
-      hint: 'Set the CNI in `network.cni`. `ichor import cluster` in an empty folder generates that setting from the running cluster.',
+      hint: 'Install it yourself after the rebuild, such as with your helmfile, and run `ichor apply` again. Or set it in `network.cni`: `ichor import cluster` in an empty folder generates that setting from the running cluster.',
     },
     lost.length > 0 && {
       ...byRule('not-reinstalled'),

@@ -28,6 +28,9 @@ import {
 } from '../teardown/index.ts';
 import { announceBuild, planAfterWipes } from './after-wipes.ts';
 import { readNotReinstalled } from './read-not-reinstalled.ts';
+import { optional } from '../../base/record.ts';
+import type { Observation } from '../../observe/facts/observation.ts';
+import { readCniFact } from '../../observe/observer/cni-in-git.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -38,6 +41,8 @@ export interface RebuildWork {
 
 export interface Facts extends Readonly<RebuildState> {
   readonly outliving: readonly Finding[];
+  /** The CNI that the new cluster would get from Git. The observation lacks it while the old cluster has a CNI. */
+  readonly cniInGit?: Observation['cniInGit'];
 }
 
 /** State carried between the rounds of a run. */
@@ -101,14 +106,16 @@ function createRebuildOperation(
       const memory = rebuildStateOf(deps);
       if (!memory.isBuilding && !again && (await hasUnfinishedRebuild(deps, input, node)))
         memory.isBuilding = memory.isResumed = true;
-      const outliving =
-        memory.isBuilding || node !== undefined
-          ? []
-          : [...(await readNotReinstalled(deps, input, signal)), ...(await readOutliving(deps, input, signal))];
-      return { ...memory, outliving };
+      if (memory.isBuilding || node !== undefined) return { ...memory, outliving: [] };
+      const outliving = [
+        ...(await readNotReinstalled(deps, input, signal)),
+        ...(await readOutliving(deps, input, signal)),
+      ];
+      return { ...memory, outliving, cniInGit: await readCniFact(deps.tools.cniInGit, signal) };
     },
     plan(input, facts) {
-      const wipes = facts.isBuilding ? undefined : planWipes(input, facts.outliving);
+      const observation = { ...input.observation, ...optional('cniInGit', facts.cniInGit) };
+      const wipes = facts.isBuilding ? undefined : planWipes({ ...input, observation }, facts.outliving);
       if (wipes !== undefined && isWiping(wipes)) return wipes;
       const plan = withMarks(building(input).plan(withSavedSecrets(input, facts), undefined), scope);
       const notWipedFindings = wipes?.findings.filter(({ rule }) => rule === 'not-wiped') ?? [];

@@ -435,6 +435,8 @@ export interface PlatformObservation {
   readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
+  /** Whether a DNS server for pods is installed. Absent if that was not read. */
+  readonly hasDns?: boolean;
 }
 
 export interface KubernetesObservation {

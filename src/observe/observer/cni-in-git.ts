@@ -26,16 +26,25 @@ export function createCniReader(
 export function cniInGitPass(readCni: ReadCniInGit): ObservationPass {
   return async (seen, { request, signal }) => {
     if (!isFullObservation(request) || hasCni(seen)) return seen;
-    try {
-      const found = await readCni(signal);
-      if (found === undefined) return seen;
-      if (found.kind === 'unclear') return { ...seen, cniInGit: unread(found.why) };
-      return { ...seen, cniInGit: read(found.kind === 'held' ? found.summary : null, 'the GitOps repository') };
-    } catch (reason) {
-      signal.throwIfAborted();
-      return { ...seen, cniInGit: unread(messageOf(reason)) };
-    }
+    const cniInGit = await readCniFact(readCni, signal);
+    return cniInGit === undefined ? seen : { ...seen, cniInGit };
   };
+}
+
+/** A repository that cannot be read gives an unread fact. */
+export async function readCniFact(
+  readCni: ReadCniInGit | undefined,
+  signal: AbortSignal,
+): Promise<Observation['cniInGit']> {
+  try {
+    const found = await readCni?.(signal);
+    if (found === undefined) return undefined;
+    if (found.kind === 'unclear') return unread(found.why);
+    return read(found.kind === 'held' ? found.summary : null, 'the GitOps repository');
+  } catch (reason) {
+    signal.throwIfAborted();
+    return unread(messageOf(reason));
+  }
 }
 
 function hasCni({ platform }: Observation): boolean {

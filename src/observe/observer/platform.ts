@@ -6,7 +6,7 @@ import { recipesOf, recipeText } from '../../addons/recipes.ts';
 import { messageOf } from '../../base/errors.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { FROM_GIT, installedAddons } from '../../kubernetes/addons/inventory.ts';
-import { listWorkloads, runningProducts } from '../../kubernetes/addons/observe.ts';
+import { listWorkloads, runningProducts, isDnsServer } from '../../kubernetes/addons/observe.ts';
 import { ownerOf, type Owner } from '../../kubernetes/addons/owner.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -86,6 +86,7 @@ export async function readPlatform(
   return {
     addons: found.flatMap(({ own }) => own ?? []),
     ...(foreignAddons.length > 0 && { foreignAddons }),
+    hasDns: workloads.some(isDnsServer),
     ...runningProducts(workloads, (workload) => ownerAmong(live, workload)),
   };
 }

@@ -6,48 +6,62 @@ export const CONFIG_RULES = {
     'error or warning',
     "A patch deletes the API server's authentication or authorization config.",
     'Do not delete the document.',
+    { breaks: ['install', 'config'] },
   ],
   'argument-refused': [
     'error or warning',
     'A Kubernetes component does not start with this argument.',
     'Correct or remove it.',
+    { breaks: ['install', 'config', 'kubernetes'] },
   ],
   'control-plane-setting-on-worker': [
     'warning',
     'A worker has a setting that only control planes use.',
     'Move the patch to a class of control planes.',
+    'advice',
   ],
   'cri-config-replaced': [
     'warning',
     "A patch replaces containerd's whole config. After a Talos upgrade, containerd may fail to start with it.",
     'Put only the changed settings into a containerd config fragment.',
+    { breaks: ['install', 'upgrade'] },
   ],
   'cri-fragment': [
     'warning',
     'A patch uses config sections from containerd 1, which containerd 2 ignores.',
     'Use `io.containerd.cri.v1.runtime` and `io.containerd.cri.v1.images`.',
+    'advice',
   ],
   'cri-reserved': ['error', 'A patch and a feature write the same containerd file.', 'Keep one.'],
   'duplicate-file': [
     'error or warning',
     "Two patches write the same file. Normally the last patch wins. If the file is containerd's config fragment, the boot fails.",
     'Merge them into one.',
+    'advice',
   ],
   'empty-value': [
     'error or warning',
     'An environment variable in a config has no value.',
     'Fill it in, or list it under `literal`.',
+    'advice',
   ],
   'etcd-args-differ': [
     'warning',
     'An etcd argument differs between control planes.',
     'Set the argument in a patch that applies to all control planes.',
+    'advice',
   ],
-  'etcd-argument': ['error or warning', 'etcd does not start with this argument.', 'Correct or remove it.'],
+  'etcd-argument': [
+    'error or warning',
+    'etcd does not start with this argument.',
+    'Correct or remove it.',
+    { breaks: ['install', 'config', 'upgrade'] },
+  ],
   'eviction-incomplete': [
     'warning',
     '`evictionHard` replaces all kubelet defaults, so some resources have no threshold.',
     'List all thresholds.',
+    'advice',
   ],
   'file-operation': [
     'error',
@@ -68,18 +82,26 @@ export const CONFIG_RULES = {
     'warning',
     'A later patch deletes this KubeletConfig.',
     'Move its settings to `machine.kubelet`.',
+    'advice',
   ],
   'kubernetes-image-differs': [
     'warning',
     'A patch pins a Kubernetes component to a version that differs from `kubernetes`.',
     'Make them equal.',
+    'advice',
   ],
   'kubernetes-image-tag': [
     'error or warning',
     'The tag of a Kubernetes component’s image is not a version, or is one that this Talos does not support.',
     'Tag it with a supported version.',
+    { breaks: ['install', 'config', 'kubernetes'] },
   ],
-  'manifest-empty': ['warning', 'A manifest file has no objects.', 'Save its content, or remove the reference.'],
+  'manifest-empty': [
+    'warning',
+    'A manifest file has no objects.',
+    'Save its content, or remove the reference.',
+    'advice',
+  ],
   'manifest-invalid': ['error', 'A manifest file has something that is not a Kubernetes object.', 'Fix the file.'],
   'manifest-not-found': [
     'error',
@@ -91,11 +113,13 @@ export const CONFIG_RULES = {
     'warning',
     'With Talos 1.14 documents, the kubelet runs no static pods from `/etc/kubernetes/manifests`.',
     'Use `machine.pods` or KubeStaticPodConfig.',
+    'advice',
   ],
   'newer-than-ichor': [
     'warning',
     'Ichor does not know or does not allow this setting, but the Talos release is newer than Ichor and may accept it. The dry run on the node decides.',
     'Check the spelling against the documentation of that release, then accept the finding.',
+    'advice',
   ],
   'patch-encrypted': [
     'error',
@@ -106,11 +130,13 @@ export const CONFIG_RULES = {
     'error or warning',
     "A patch cannot be applied to the node's config.",
     "Follow the finding's hint.",
+    'advice',
   ],
   'patch-repeated': [
     'warning',
     'A node gets the same patch twice, so its list items are doubled.',
     'Keep it at one level: cluster, class or node.',
+    'advice',
   ],
   'patch-unknown-key': [
     'error',
@@ -123,6 +149,7 @@ export const CONFIG_RULES = {
     'warning',
     'No image can match this registry name.',
     'Use the name that the finding suggests.',
+    'advice',
   ],
   'registry-tls-over-http': [
     'error',
@@ -133,6 +160,7 @@ export const CONFIG_RULES = {
     'warning',
     'Pods no longer get the default seccomp profile.',
     'Set `defaultRuntimeSeccompProfileEnabled` under `machine.kubelet`.',
+    'advice',
   ],
   'talos-refuses': [
     'error',
@@ -148,5 +176,6 @@ export const CONFIG_RULES = {
     'error or warning',
     'A config has a variable or template expression that nothing fills in.',
     'Define it under `variables`, or list it under `literal`.',
+    'advice',
   ],
 } as const satisfies RuleEntries;

@@ -8,6 +8,7 @@ export const FILE_RULES = {
     'warning',
     'A file that the cluster file refers to is empty.',
     'Save its content, or remove the reference.',
+    'advice',
   ],
   'exec-not-allowed': [
     'error',
@@ -30,20 +31,28 @@ export const FILE_RULES = {
     'error or warning',
     'The line has an invisible character, such as a no-break space.',
     'Retype the line.',
+    'advice',
   ],
   'list-replaced': [
     'warning',
     'A list replaces an inherited list, and entries are lost.',
     'Write `KEY+` to append, or repeat the entries.',
+    'advice',
   ],
   'missing-key': ['error', 'A required key is missing.', 'Add it. `ichor explain KEY` shows an example.'],
-  'no-effect': ['warning', 'The key has no effect together with the other settings.', 'Remove it.'],
-  'not-acted-on': ['warning', 'Ichor accepts the key, but applies only part of it.', 'Do the remaining part yourself.'],
-  'not-in-container': ['warning', 'The key has no effect on a node that runs in a container.', 'Remove it.'],
+  'no-effect': ['warning', 'The key has no effect together with the other settings.', 'Remove it.', 'advice'],
+  'not-acted-on': [
+    'warning',
+    'Ichor accepts the key, but applies only part of it.',
+    'Do the remaining part yourself.',
+    'advice',
+  ],
+  'not-in-container': ['warning', 'The key has no effect on a node that runs in a container.', 'Remove it.', 'advice'],
   'null-removes-nothing': [
     'warning',
     'An empty key removes an inherited value, but this key inherits nothing.',
     'Give it a value, or delete the key.',
+    'advice',
   ],
   'other-file': [
     'error',
@@ -59,6 +68,7 @@ export const FILE_RULES = {
     'warning',
     'A MAC address or install disk is still the placeholder from `ichor init`.',
     '`ichor discover` lists the real values.',
+    { breaks: ['install'] },
   ],
   'reference-in-values': [
     'error',
@@ -69,21 +79,25 @@ export const FILE_RULES = {
     'warning',
     'Both `cluster.yaml` and `cluster.yml` exist, and only one is read.',
     'Delete one, or select one with `--file`.',
+    'advice',
   ],
   'secret-as-text': [
     'error or warning',
     'A secret is in the cluster file as plain text.',
     'Use a secret reference. If the file was ever committed, change the secret.',
+    'advice',
   ],
   'secret-in-patch': [
     'warning',
     'A patch has a secret as plain text.',
     'Write `${NAME}` in the patch, and a secret reference under `variables`.',
+    'advice',
   ],
   'secret-in-values': [
     'warning',
     'Helm values have a secret as plain text.',
     'Put it into a Kubernetes Secret that the chart refers to.',
+    'advice',
   ],
   'set-and-appended': [
     'error',

@@ -6,13 +6,21 @@ export const REBUILD_RULES = {
     'warning',
     'A rebuild does not reinstall some of the running workloads.',
     'Add them to the cluster file or to Git.',
+    'in-plan',
   ],
   'rebuild-continues': [
     'warning',
     'An earlier rebuild wiped the machines but did not complete, so this run only finishes that rebuild.',
     'To wipe the machines once more, add `--again`.',
+    'in-plan',
   ],
-  'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Set `network.cni`.'],
+  'rebuild-other-flux': [
+    'warning',
+    'flux-operator runs Flux, and the rebuilt cluster gets the published manifest instead.',
+    'List manifests with the same settings in `gitops.flux.manifests`.',
+    'in-plan',
+  ],
+  'rebuild-without-cni': ['warning', 'The rebuilt cluster will have no pod network.', 'Set `network.cni`.', 'in-plan'],
   'secrets-outlive': [
     'notice',
     'The Secrets under `keep` are saved before the cluster is destroyed.',
@@ -22,11 +30,13 @@ export const REBUILD_RULES = {
     'warning',
     'The run erases the data of persistent volumes on the node.',
     'Back up or move the data first.',
+    'in-plan',
   ],
   'volumes-outlive': [
     'warning',
     'Persistent volumes on external storage remain after the cluster is destroyed, and nothing refers to them any more.',
     'Save their manifests to use them again, or delete their claims first.',
+    'in-plan',
   ],
   'workloads-unread': [
     'notice',

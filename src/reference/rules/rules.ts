@@ -8,7 +8,7 @@ import { MACHINE_RULES } from './machines.ts';
 import { NETWORK_RULES } from './network.ts';
 import { NODE_RULES } from './nodes.ts';
 import { POWER_RULES } from './power.ts';
-import type { RuleEntries, RuleEntry } from './rule-entry.ts';
+import type { Consequence, RuleEntries, RuleEntry } from './rule-entry.ts';
 import { REBUILD_RULES } from './rebuilds.ts';
 import { RUN_RULES } from './runs.ts';
 import { SECRET_RULES } from './secrets.ts';
@@ -25,11 +25,13 @@ const ACCEPT_RULES = {
     'warning',
     'An entry of `accept` names a rule that does not exist, or one that cannot be accepted.',
     'Fix the name, or remove the entry.',
+    'advice',
   ],
   'accept-unused': [
     'warning',
     'An entry of `accept` names a warning that is no longer reported.',
     'Remove the entry, or remove the node from the entry.',
+    'advice',
   ],
 } as const satisfies RuleEntries;
 
@@ -67,11 +69,16 @@ export interface Rule extends Pick<RuleGroup, 'about'> {
   readonly severity: RuleEntry[0];
   readonly meaning: string;
   readonly remedy: string;
+  /** Undefined for a rule that is never a warning. */
+  readonly consequence?: Consequence | undefined;
 }
 
 export const RULES: ReadonlyMap<string, Rule> = new Map(
   RULE_GROUPS.flatMap(({ about, rules }) =>
-    Object.entries(rules).map(([name, [severity, meaning, remedy]]) => [name, { about, severity, meaning, remedy }]),
+    Object.entries(rules).map(([name, [severity, meaning, remedy, consequence]]) => [
+      name,
+      { about, severity, meaning, remedy, consequence },
+    ]),
   ),
 );
 
@@ -81,9 +88,14 @@ export function byRule(rule: FixedSeverityRuleId): { readonly severity: Severity
 }
 
 /** Explains why a rule cannot be listed under `accept`; undefined if it can. */
-export function whyNotAcceptable({ severity, about }: Rule): string | undefined {
+export function whyNotAcceptable(rule: Rule): string | undefined {
+  const { severity, about } = rule;
   if (severity === 'error') return 'it is an error';
-  if (about === 'run') return 'it describes one run, and the next run may differ';
+  if (about === 'run' && !predictsFailure(rule)) return 'it describes one run, and the next run may differ';
   if (about === 'secrets') return '`ichor secrets check` does not read the cluster file';
   return about === 'accept' ? 'it is about `accept` itself' : undefined;
+}
+
+export function predictsFailure(rule: Rule | undefined): boolean {
+  return typeof rule?.consequence === 'object' && 'breaks' in rule.consequence;
 }

@@ -6,6 +6,7 @@ export const RUNNING_ADDON_RULES = {
     'warning',
     'Somebody has changed an object of an add-on.',
     'Put the change into the cluster file, or undo it with `--confirm overwrite:addon/NAME`.',
+    'in-plan',
   ],
   'addon-immutable': [
     'error',
@@ -21,6 +22,7 @@ export const RUNNING_ADDON_RULES = {
     'warning or notice',
     'A setting of an add-on has no effect: the add-on has another owner, or its pods are replaced only by hand.',
     'Change it through its owner, pass `--confirm adopt:addon/NAME`, or delete the pods.',
+    'in-plan',
   ],
   'addon-other-owner': [
     'notice',
@@ -36,5 +38,6 @@ export const RUNNING_ADDON_RULES = {
     'warning or notice',
     'The cluster has an add-on that is no longer in the cluster file.',
     'Put the add-on back in the cluster file, or remove it with `--confirm remove:addon/NAME`.',
+    'in-plan',
   ],
 } as const satisfies RuleEntries;

@@ -1,22 +1,27 @@
 /** Rules about the actions that a run would take, and about anything that currently blocks the run. */
 import type { RuleEntries } from './rule-entry.ts';
 import { RUNNING_ADDON_RULES } from './running-addons.ts';
+import { CNI_RULES } from './cni.ts';
+import { DRAIN_RULES } from './drains.ts';
 
 export const RUN_RULES = {
   'backup-differs': [
     'warning',
     'The Nodes or the cluster name in the backup differ from the cluster file.',
     'Check that it is the right backup. `ichor remove` deletes Nodes that are gone.',
+    'in-plan',
   ],
   'restore-leaves-out': [
     'warning',
     'A node does not answer or has no config, so the restore does not handle it.',
     'Afterwards, reboot it if it kept running, or add it with `ichor apply`.',
+    'in-plan',
   ],
   'restore-upgrades': [
     'warning',
     'Kubernetes on the control planes is one minor version newer than in the backup, so the restore upgrades the data.',
     'Nothing to do, if the upgrade between these versions has succeeded before.',
+    'in-plan',
   ],
   'address-taken': [
     'error',
@@ -27,16 +32,19 @@ export const RUN_RULES = {
     'error or warning',
     'Talos is already on the disk, so the machine boots that installation instead of installing again.',
     'To reinstall, reset the installation from the boot menu.',
+    'in-plan',
   ],
   'api-version-removed': [
     'warning',
     'Some objects were written with an API version that the new Kubernetes version no longer serves.',
     'Update `apiVersion` in their manifests and charts.',
+    'in-plan',
   ],
   'boot-media-too-old': [
     'error or warning',
     "The node's config would be rejected by the Talos version that the machine runs in maintenance mode, either now or after a reset.",
     'Upgrade the node first, or have newer boot media ready.',
+    'in-plan',
   ],
   'boot-server-follows': [
     'notice',
@@ -47,36 +55,20 @@ export const RUN_RULES = {
     'warning',
     '`--confirm` names a PodDisruptionBudget that does not exist.',
     '`kubectl get pdb -A` lists them.',
+    'in-plan',
   ],
   'canary-passed': [
     'warning',
     'The nodes selected with `--node` would change before the canary node.',
     'Include the canary.',
+    'in-plan',
   ],
-  'cni-differs-from-git': [
-    'warning',
-    '`network.cni` differs from the chart in Git. Ichor installs the chart from Git.',
-    'Remove `version` and `values`, or change them in Git.',
-  ],
-  'cni-lacks-for-talos': [
-    'warning',
-    "The CNI's values in Git lack settings that Talos needs.",
-    'Add them in Git first.',
-  ],
-  'cni-not-from-git': [
-    'warning',
-    'The CNI is installed as the cluster file says, because its chart could not be read from Git.',
-    'Set `checkout` to a local clone.',
-  ],
-  'cni-waits-for-kube-proxy': [
-    'warning',
-    'The CNI still routes Service traffic, so Ichor does not change it until kube-proxy runs.',
-    'Run `ichor apply --confirm sync:manifests`.',
-  ],
+  ...CNI_RULES,
   'config-no-way-back': [
     'warning',
     "The node's config has documents that the previous Talos does not know.",
     'Reinstall it with the older version instead.',
+    'in-plan',
   ],
   'config-rewritten': [
     'notice',
@@ -87,60 +79,34 @@ export const RUN_RULES = {
     'warning',
     "A node's machine config could not be read, so it is not compared.",
     'The finding says why.',
+    'in-plan',
   ],
-  'confirm-unknown': ['warning', 'A `--confirm` value matches nothing in this cluster.', 'Check the spelling.'],
+  'confirm-unknown': [
+    'warning',
+    'A `--confirm` value matches nothing in this cluster.',
+    'Check the spelling.',
+    'in-plan',
+  ],
   'not-in-effect': [
     'warning',
     'A key of the cluster file takes effect only after a change that Ichor cannot make in a run, such as a new install or a DHCP lease.',
     'Make the change that the finding names, or write the current value into the cluster file.',
+    'in-plan',
   ],
-  'effect-unread': ['warning', 'Ichor could not read whether a setting has taken effect.', 'Run the command again.'],
+  'effect-unread': [
+    'warning',
+    'Ichor could not read whether a setting has taken effect.',
+    'Run the command again.',
+    'in-plan',
+  ],
   'counts-from-next-boot': ['notice', 'A setting is stored, and takes effect at the next boot.', 'Nothing to do.'],
   downgrade: [
     'warning',
     'The cluster file specifies an older version than the cluster runs.',
     'Update the file, or confirm with `downgrade:NODE`.',
+    'in-plan',
   ],
-  'drain-budget': [
-    'warning or notice',
-    'A PodDisruptionBudget may block the drain.',
-    'Scale the workload up, or confirm with `suspend:budget/NAMESPACE/NAME`.',
-  ],
-  'drain-finalizer': [
-    'warning or notice',
-    'A pod has a finalizer, which can block the drain.',
-    'Check that its controller runs.',
-  ],
-  'drain-local-data': [
-    'warning or notice',
-    'An evicted pod has data on this node only.',
-    'Check that the pod does not need that data.',
-  ],
-  'drain-no-replica': [
-    'warning or notice',
-    'An evicted pod has no other replica.',
-    'Scale the workload up, or accept the downtime.',
-  ],
-  'drain-no-room': [
-    'warning or notice',
-    'No other node has room for an evicted pod.',
-    'Add capacity, or accept the downtime.',
-  ],
-  'drain-outage': [
-    'notice',
-    'No other node can take the pods, so they are down until the node is back.',
-    'Nothing to do.',
-  ],
-  'drain-storage': [
-    'warning',
-    'The storage system is not healthy enough to lose a node.',
-    'Wait until it has recovered.',
-  ],
-  'drain-unknown': [
-    'warning or notice',
-    'Ichor could not check what would block a drain: the plan is offline, or the Kubernetes API did not answer.',
-    'Run `ichor plan` against the running cluster.',
-  ],
+  ...DRAIN_RULES,
   'encryption-key-not-written': [
     'error',
     'An encryption key would be removed, but Talos could not write the remaining keys to the volume.',
@@ -170,8 +136,9 @@ export const RUN_RULES = {
     'warning',
     '`endpoint` points to this node, so every kubeconfig stops working when the node is gone.',
     'Set `endpoint` to a VIP or another control plane first.',
+    'in-plan',
   ],
-  'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.'],
+  'etcd-alarm': ['warning', 'etcd has raised an alarm.', 'For NOSPACE, run `ichor etcd alarms --clear`.', 'in-plan'],
   'bundle-outdated': [
     'error',
     'The secrets on the nodes differ from those in the bundle, so no config is sent.',
@@ -181,36 +148,43 @@ export const RUN_RULES = {
     'warning',
     'The bundle is outdated, but this operation needs none of the outdated secrets.',
     'Pull the current bundle.',
+    'in-plan',
   ],
   'stray-ca': [
     'warning',
     'Nodes accept a CA or a service account key that is in neither the bundle nor the cluster file.',
     'Finish the rotation that added it, drop it with `ichor rotate`, or declare it in a patch.',
+    'in-plan',
   ],
   'no-bundle-copy': [
     'warning',
     'A rotation has no age recipient, so it keeps no copy of the new bundle.',
     'Encrypt the bundle, or set `backup.recipients`.',
+    'in-plan',
   ],
   'not-rotated': [
     'warning',
     '`ichor rotate all` skips a secret that this cluster cannot rotate.',
     'Follow the hint of the finding, then rotate that secret.',
+    'in-plan',
   ],
   'etcd-kept-alone': [
     'warning',
     'One control plane has etcd data, but its etcd does not answer. Ichor does not bootstrap a new etcd.',
     'Wait if it is starting. Otherwise `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+    'in-plan',
   ],
   'etcd-member-missing': [
     'warning',
     'A control plane cannot join while an etcd member is down.',
     'Bring that member back, or run `ichor remove` on it.',
+    'in-plan',
   ],
   'etcd-no-way-back': [
     'warning',
     'After this upgrade, etcd cannot return to its previous version.',
     'To keep a rollback possible, upgrade the last control plane later.',
+    'in-plan',
   ],
   'etcd-too-old': [
     'error',
@@ -221,16 +195,19 @@ export const RUN_RULES = {
     'warning',
     'etcd has lost its quorum.',
     'Bring the control planes back. If they are gone, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
+    'in-plan',
   ],
   'extensions-removed': [
     'warning',
     'The upgrade removes extensions that the node runs.',
     'Add them to `image.extensions` to keep them.',
+    'in-plan',
   ],
   'issuer-changes': [
     'warning',
     'A new endpoint changes the token issuer, so the Kubernetes API rejects running pods for up to an hour.',
     'Restart the pods afterwards, or keep the old issuer in a patch.',
+    'in-plan',
   ],
   'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
   'kubernetes-upgrade-follows': [
@@ -248,12 +225,14 @@ export const RUN_RULES = {
     'warning',
     "An object of Talos' built-in manifests is missing, and restoring it could do harm.",
     'Disable it in the cluster file, or recreate it.',
+    'in-plan',
   ],
   'manifest-updated': ['notice', "The run updates objects from Talos' manifests.", 'Nothing to do.'],
   'may-stay-on': [
     'warning',
     'The Kubernetes API does not answer, so Ichor cannot find nodes that are not in the cluster file.',
     'Check for other machines before you cut the power.',
+    'in-plan',
   ],
   'move-outside': [
     'notice',
@@ -264,23 +243,32 @@ export const RUN_RULES = {
     'warning',
     'The run creates a new, empty cluster, and a cluster of this name has a backup.',
     'Run `ichor restore` instead if you want its data.',
+    'in-plan',
   ],
   'backups-unread': [
     'warning',
     'The run creates a new, empty cluster, and Ichor cannot tell whether it has a backup.',
     'Run `ichor restore` instead if the cluster had data.',
+    'in-plan',
   ],
   'new-cluster': [
     'warning',
     'The run creates a new, empty cluster, and stops the pods on nodes of the old cluster.',
     'Stop if a control plane may still have etcd data.',
+    'in-plan',
   ],
   'node-disk-pressure': [
     'warning',
     'A node has DiskPressure, so new images are evicted before they are used.',
     '`ichor status --evidence` shows what fills the disk.',
+    'in-plan',
   ],
-  'node-unreachable': ['warning', 'A node does not answer.', 'Check that it is on, and that port 50000 is open.'],
+  'node-unreachable': [
+    'warning',
+    'A node does not answer.',
+    'Check that it is on, and that port 50000 is open.',
+    'in-plan',
+  ],
   'no-way-back': [
     'error',
     'After the wipe, Ichor would not be able to reach the machine in maintenance mode.',
@@ -290,21 +278,25 @@ export const RUN_RULES = {
     'warning',
     'The node is wiped without a reset. KubeSpan may route to its former identity for up to 30 minutes.',
     'Wait until the old identity has expired from the discovery service.',
+    'in-plan',
   ],
   'medium-halts': [
     'warning',
     "Talos' ISO halts on a machine that has Talos on its disk.",
     "Use the medium's boot menu at the console, or `ichor rebuild --node`.",
+    'in-plan',
   ],
   'not-wiped': [
     'warning',
     "The node does not answer, so its disk keeps the cluster's keys.",
     'Wipe the disk before the machine boots again.',
+    'in-plan',
   ],
   'only-voter': [
     'warning',
     'The run reboots the only etcd member, so the Kubernetes API goes down.',
     'Confirm with `reboot:NODE`.',
+    'in-plan',
   ],
   renumbered: [
     'error',
@@ -320,43 +312,51 @@ export const RUN_RULES = {
     'warning',
     'The DHCP server gave a node a different address from the one that the cluster file reserves.',
     'Fix the reservation, and restart the machine.',
+    'in-plan',
   ],
   'stays-on': [
     'warning',
     'Ichor cannot shut down a Node that is not in the cluster file or does not answer.',
     'Press its power button before you cut the power.',
+    'in-plan',
   ],
   'stored-config': [
     'warning',
     'A node has a staged config that the cluster file does not ask for.',
     '`ichor reboot` activates it. To drop it, apply the running config with talosctl.',
+    'in-plan',
   ],
   'talos-change': [
     'any',
     'The new Talos release changes something that this node uses.',
     'Read the note before you upgrade.',
+    'in-plan',
   ],
   'talos-downgrade': [
     'error or warning',
     'The cluster file specifies an older Talos minor than the node runs.',
     'Update the file, or use `ichor rollback`.',
+    'in-plan',
   ],
   'talos-upgrade-skips-minor': ['error', 'The upgrade skips a Talos minor.', 'Upgrade one minor at a time.'],
   'version-path': [
     'warning or notice',
     'The upgrade takes several stages. The plan shows only the steps of the first stage.',
     '`ichor apply` runs all stages.',
+    'in-plan',
   ],
   'vip-held': [
     'warning',
     'kube-vip does not get the VIP while Talos may still announce it.',
     'Apply the config changes to the control planes first.',
+    'in-plan',
   ],
   'volume-grows': ['notice', 'A volume grows at the next boot.', 'Nothing to do.'],
   'volumes-bound': [
     'warning',
     "Persistent volumes are bound to the node's old name.",
     'Move their data, or confirm with `orphan:NODE/volumes`.',
+    'in-plan',
   ],
   'volumes-stay': [
     'notice',
@@ -367,6 +367,7 @@ export const RUN_RULES = {
     'warning',
     'After its wipe the machine depends on a USB drive or a boot server, which Ichor cannot see.',
     'Check the drive, the boot server and the boot order.',
+    'in-plan',
   ],
   'waits-for-cni': [
     'notice',
@@ -377,7 +378,18 @@ export const RUN_RULES = {
     'warning',
     'The nodes selected with `--node` would change before the nodes of an earlier wave.',
     'Include the earlier wave.',
+    'in-plan',
   ],
-  'would-be-refused': ['warning', 'The run would be refused in its present form.', "Follow the finding's hint."],
-  'would-wait': ['any', 'The run would wait before it starts a step.', 'The finding says what the run would wait for.'],
+  'would-be-refused': [
+    'warning',
+    'The run would be refused in its present form.',
+    "Follow the finding's hint.",
+    'in-plan',
+  ],
+  'would-wait': [
+    'any',
+    'The run would wait before it starts a step.',
+    'The finding says what the run would wait for.',
+    'in-plan',
+  ],
 } as const satisfies RuleEntries;

@@ -23,7 +23,7 @@ export const SECRET_RULES = {
     'Restore the bundle, or run `ichor secrets import`.',
   ],
   'bundle-expired': ['error', 'A CA certificate has expired.', "Check this computer's clock. Otherwise rotate the CA."],
-  'bundle-expires': ['warning', 'A CA certificate expires soon.', 'Rotate the CA.'],
+  'bundle-expires': ['warning', 'A CA certificate expires soon.', 'Rotate the CA.', 'advice'],
   'bundle-key': [
     'error',
     'A private key in the bundle is malformed or does not match its certificate.',
@@ -41,7 +41,7 @@ export const SECRET_RULES = {
     'A file in Git has a Tailscale key.',
     'Encrypt the file. If it was pushed, revoke the key.',
   ],
-  'plaintext-bundle': ['warning', 'The secrets bundle is not encrypted.', 'Run `ichor secrets encrypt`.'],
+  'plaintext-bundle': ['warning', 'The secrets bundle is not encrypted.', 'Run `ichor secrets encrypt`.', 'advice'],
   'plaintext-encryption-secret': [
     'error',
     'A file in Git has the key that encrypts Secrets in etcd.',
@@ -62,5 +62,6 @@ export const SECRET_RULES = {
     'error or warning',
     'A creation rule of `.sops.yaml` is missing, malformed or unusable.',
     'Fix the rule that the finding names.',
+    'advice',
   ],
 } as const satisfies RuleEntries;

@@ -58,7 +58,11 @@ export const planView = memoizeByObject((result: PollResult): PlanView => {
     })),
     notes: plan.findings
       .filter((finding) => !hasSteps || !isRisk(finding))
-      .map(({ severity, message, hint }): Note => ({ tone: tones[severity], text: message, hint })),
+      .map(({ severity, message, hint, stops }): Note => ({
+        tone: tones[stops === undefined ? severity : 'error'],
+        text: message,
+        hint,
+      })),
   };
 });
 

@@ -13,11 +13,15 @@ import { ciliumProblems } from './cilium-values.ts';
 import { featureProblems } from './feature-values.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 import { badValueProblem, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
+import { isPath } from '../chart-mirror.ts';
 
 export const addonValuesRule: ConfigRule = { name: 'add-on values are compatible with the cluster', check };
 
 interface Addon {
+  readonly name: string;
   readonly title: string;
+  /** The chart is a local one, which may have other defaults and templates. */
+  readonly isLocal?: boolean;
   /** The path of the cluster file key that contains `values`. */
   readonly key: readonly string[];
   readonly values: Fields | undefined;
@@ -30,17 +34,17 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
   if (kubernetes === undefined) return [];
-  return addonsOf(cluster).flatMap(({ title, key, values = {}, wrappers, problems }) => {
+  return addonsOf(cluster).flatMap(({ name: addon, title, isLocal, key, values = {}, wrappers, problems }) => {
     const context = { cluster, kubernetes, values };
     const wrapper = wrappers.find((name) => isRecord(values[name]));
     const found =
       wrapper === undefined
         ? [...(problems?.(context) ?? []), ...clusterDomainProblems(context)]
         : [nestedValuesProblem(wrapper)];
-    return found.map(({ value, message, ...problem }) =>
+    return found.map(({ value, message, certain, ...problem }) =>
       findingAt(
         cluster,
-        { ...problem, message: `${title}: ${message}` },
+        { ...problem, addon, message: `${title}: ${message}`, ...(certain && !isLocal && { certain }) },
         [...key, 'values', ...value.split('.')],
         [...key, 'values'],
         key.slice(0, 2),
@@ -56,7 +60,12 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
   // Skip the wrapper check for a custom chart, which may itself be an umbrella chart.
   const unlessOwn = (chart: string | undefined, names: readonly string[]) =>
     chart === undefined ? [...names, 'spec'] : [];
-  const ofCni = { key: ['network', 'cni', wants?.product ?? ''], values: wants?.values };
+  const ofCni = {
+    name: 'cni',
+    isLocal: isPath(wants?.mirror?.chart ?? ''),
+    key: ['network', 'cni', wants?.product ?? ''],
+    values: wants?.values,
+  };
   const addons: readonly (Addon | false)[] = [
     wants?.product === 'cilium' && {
       ...ofCni,
@@ -71,6 +80,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
       problems: calicoProblems,
     },
     argocd !== undefined && {
+      name: 'gitops',
       title: 'Argo CD',
       key: ['gitops', 'argocd'],
       values: argocd.values,
@@ -78,6 +88,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
       problems: argoCdProblems,
     },
     ...installedFeatures(cluster).map((feature) => ({
+      name: feature.name,
       title: feature.name,
       key: ['features', feature.name, 'install'],
       values: feature.wants.values,

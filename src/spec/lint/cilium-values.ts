@@ -11,11 +11,12 @@ import {
   type ValuesProblem,
   type ValuesContext,
 } from './values-problem.ts';
+import { hasUnknownContent } from '../../catalog/manifest-urls.ts';
 
 type OptionalProblems = readonly (ValuesProblem | false)[];
 
 export function ciliumProblems(context: ValuesContext): readonly ValuesProblem[] {
-  return [apiAddressProblems, talosCompatibilityProblems, podRangeProblems, dependencyProblems, missingCrdProblems]
+  return [apiAddressProblems, talosCompatibilityProblems, podRangeProblems, dependencyProblems, crdProblems]
     .flatMap((check) => check(context))
     .filter((problem) => problem !== false);
 }
@@ -30,7 +31,6 @@ const MONITORED_COMPONENTS = [
 
 /** Lists the values that depend on missing CRDs. A CRD is missing if neither a new cluster nor Talos' `manifests` provide it. */
 export function valuesNeedingCrds(values: Fields, manifests: readonly string[]): readonly string[] {
-  const lacks = (project: RegExp): boolean => !manifests.some((text) => project.test(text));
   const monitors = MONITORED_COMPONENTS.filter(
     (part) => valueAtDottedPath(values, `${part}.enabled`) ?? /^(operator|envoy)/.test(part),
   )
@@ -42,20 +42,37 @@ export function valuesNeedingCrds(values: Fields, manifests: readonly string[]):
   ]
     .map((part) => `${part}.tls.auto.method`)
     .filter((name) => valueAtDottedPath(values, name) === 'certmanager');
-  return [...(lacks(/monitoring\.coreos\.com|prometheus/) ? monitors : []), ...(lacks(/cert-manager/) ? issued : [])];
+  return [...monitors, ...issued].filter((name) => lacksCrds(name, manifests));
 }
 
-function missingCrdProblems({ values, kubernetes }: ValuesContext): OptionalProblems {
-  const names = valuesNeedingCrds(values, kubernetes.manifests);
+function lacksCrds(value: string, manifests: readonly string[]): boolean {
+  const project = value.endsWith('.method') ? /cert-manager/ : /monitoring\.coreos\.com|prometheus/;
+  return !manifests.some((text) => project.test(text));
+}
+
+/** Reports those of `needing` whose CRDs are not in Talos' manifests. */
+export function missingCrdProblems(needing: readonly string[], manifests: readonly string[]): readonly ValuesProblem[] {
+  const names = needing.filter((name) => lacksCrds(name, manifests));
   const [value] = names;
+  if (value === undefined) return [];
   return [
-    value !== undefined && {
+    {
       ...byRule('cni-needs-crds'),
       value,
       message: `the install fails in a new or rebuilt cluster, which lacks the CRDs for ${names.map((name) => `\`${name}\``).join(', ')}`,
       hint: "Remove these values, or add the CRDs to Talos' `extraManifests`.",
+      ...(!manifests.some(hasUnknownContent) && { certain: 'in-new-cluster' }),
     },
   ];
+}
+
+function crdProblems({ values, kubernetes }: ValuesContext): OptionalProblems {
+  return missingCrdProblems(valuesNeedingCrds(values, []), kubernetes.manifests);
+}
+
+/** Marks a problem with which the chart or its agents fail in any cluster. */
+function fatal(problem: ValuesProblem | false): ValuesProblem | false {
+  return problem && { ...problem, certain: 'always' };
 }
 
 function apiAddressProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
@@ -123,7 +140,8 @@ function talosCompatibilityProblems({ kubernetes, values }: ValuesContext): Opti
           !isOn(values, 'securityContext.privileged') &&
           [valueAtDottedPath(values, name)].flat().includes('SYS_MODULE'),
       )
-      .map((name) => badValueProblem(name, 'has SYS_MODULE, which Talos grants to no pod, so the agents do not start')),
+      .map((name) => badValueProblem(name, 'has SYS_MODULE, which Talos grants to no pod, so the agents do not start'))
+      .map(fatal),
     ...Object.entries(paths)
       .filter(([name, path]) => String(valueAtDottedPath(values, name) ?? path).replace(/\/$/, '') !== path)
       .map(([name, path]) => badValueProblem(name, `is not ${path}, where Talos' containerd looks`)),
@@ -188,13 +206,15 @@ function dependencyProblems({ cluster, kubernetes, values }: ValuesContext): Opt
   return [
     ...[...proxied, 'l2announcements.enabled'].map((name) => needs(name, '`network.kubeProxy: false`', replacesProxy)),
     ...proxied.map((name) => needs(name, '`l7Proxy: true`', !isOff(values, 'l7Proxy'))),
-    needs('autoDirectNodeRoutes', '`routingMode: native`', (values['routingMode'] || 'tunnel') !== 'tunnel'),
-    needs(
-      'hubble.ui.enabled',
-      '`hubble.relay.enabled: true`',
-      isOn(values, 'hubble.relay.enabled') || isOn(values, 'hubble.ui.standalone.enabled'),
+    fatal(needs('autoDirectNodeRoutes', '`routingMode: native`', (values['routingMode'] || 'tunnel') !== 'tunnel')),
+    fatal(
+      needs(
+        'hubble.ui.enabled',
+        '`hubble.relay.enabled: true`',
+        isOn(values, 'hubble.relay.enabled') || isOn(values, 'hubble.ui.standalone.enabled'),
+      ),
     ),
-    needs('hubble.relay.enabled', '`hubble.enabled: true`', !isOff(values, 'hubble.enabled')),
+    fatal(needs('hubble.relay.enabled', '`hubble.enabled: true`', !isOff(values, 'hubble.enabled'))),
     needs('hubble.relay.enabled', `\`hubble.peerService.clusterDomain: ${kubernetes.domain}\``, knowsDomain),
     Boolean(values['tunnel']) &&
       badValueProblem('tunnel', 'was removed in Cilium 1.15', 'Use `routingMode` and `tunnelProtocol`.'),

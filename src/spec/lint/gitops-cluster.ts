@@ -1,10 +1,12 @@
 /** Checks that the GitOps tool can run in this cluster. Findings are only warnings, because a running tool may have been adapted in Git. */
 import { byRule } from '../../reference/rules/rules.ts';
 import { mapAt, valueAt } from '../../talos/effective/accessors.ts';
-import type { Finding } from '../finding.ts';
+import type { Certainty, Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
+import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
 
 export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work in this cluster', check };
 
@@ -14,26 +16,36 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   if (wants === undefined) return [];
   const [key, tool] = flux === undefined ? ['argocd', 'Argo CD'] : ['flux', 'Flux'];
   const findings: Finding[] = [];
-  const warn = (message: string, hint: string): void =>
-    void findings.push(findingAt(cluster, { ...byRule('gitops-cluster'), message, hint }, ['gitops', key]));
+  const warn = (message: string, hint: string, certain?: Certainty | false): void =>
+    void findings.push(
+      findingAt(cluster, { ...byRule('gitops-cluster'), addon: 'gitops', message, hint, ...(certain && { certain }) }, [
+        'gitops',
+        key,
+      ]),
+    );
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
   const { domain } = kubernetes ?? cluster.network;
   const isPublished = wants.manifests === undefined;
+  // Without a repository nothing is synced, so the install succeeds.
+  const syncs = wants.repo !== undefined;
   if (flux !== undefined && isPublished && domain !== 'cluster.local')
     warn(
       `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}: no controller can fetch a source`,
       `Save the output of \`flux install --export --cluster-domain ${domain}\` to a file, and list it in \`gitops.flux.manifests\`.`,
+      syncs && kubernetes?.coreDns === true && 'in-new-cluster',
     );
   if (/^(?:HEAD|refs\/.*|[0-9a-f]{40})$/.test(flux?.revision ?? ''))
     warn(
       `Flux treats \`revision\` as a branch name, but ${flux?.revision} is not a branch`,
       'Name a branch, such as main.',
+      syncs && 'always',
     );
-  if (kubernetes?.coreDns === false)
+  if (kubernetes?.coreDns === false && !kubernetes.manifests.some((text) => RUNS_DNS.test(text)))
     warn(
       `CoreDNS is switched off, and ${tool} needs the cluster's DNS before it can install anything from Git`,
       'Leave CoreDNS on, or install your own DNS with an inline manifest.',
+      syncs && isPublished && !mayBringDns(cluster, kubernetes) && 'without-dns',
     );
   const values = argocd?.values ?? {};
   if (!isPublished || JSON.stringify(values).includes('"tolerations"')) return findings;
@@ -44,6 +56,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     warn(
       `every node has a taint, and the pods of ${tool} tolerate none: they stay Pending`,
       'Add a worker without taints, or write `scheduling: true`.',
+      'in-new-cluster',
     );
   else if (redis['enabled'] === true && valueAt(redis, 'hardAntiAffinity') !== false && schedulableCount < replicas)
     warn(
@@ -51,6 +64,16 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
       'Leave `redis-ha` off, or add nodes.',
     );
   return findings;
+}
+
+/** Matches the URL or the text of a manifest that runs a DNS server. */
+const RUNS_DNS = /(^https?:\/\/|\bimage"?: *)\S*(coredns|kube-dns)/;
+
+/** True if something that is installed before GitOps could contain a DNS server. */
+function mayBringDns({ network: { cni } }: ConfiguredCluster, kubernetes: EffectiveKubernetes): boolean {
+  const product = cni.kind === 'none' ? cni.install?.product : undefined;
+  if (kubernetes.cni.kind === 'custom' || product === 'manifests' || product === 'chart') return true;
+  return kubernetes.manifests.some((text) => mayHaveUnknownWorkloads(text) || /coredns|kube-dns/.test(text));
 }
 
 function isSchedulable(cluster: ConfiguredCluster, node: NodeSpec): boolean {

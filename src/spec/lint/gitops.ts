@@ -33,7 +33,7 @@ function checkFluxCniTakeover(cluster: Cluster): readonly Finding[] {
     'a HelmRelease of this CNI in Git would install over the existing manifests. If that install fails and `install.remediation.retries` is set, Flux removes the CNI';
   const hint =
     'If Git has a HelmRelease for the CNI, add `install: {strategy: {name: RetryOnFailure}}` to it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
-  return [findingAt(cluster, { ...byRule('flux-removes-cni'), message, hint }, ['network', 'cni'])];
+  return [findingAt(cluster, { ...byRule('flux-removes-cni'), addon: 'gitops', message, hint }, ['network', 'cni'])];
 }
 
 function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
@@ -123,7 +123,11 @@ function checkArgoCdHost(cluster: Cluster): readonly Finding[] {
   const [, host] = /^(?:ssh:\/\/(?:[^@/]+@)?|[\w.-]+@)([\w.-]+)/.exec(repo) ?? [];
   if (host === undefined || PUBLIC_HOSTS.test(host)) return [];
   const warn = (message: string, hint: string): readonly Finding[] => [
-    findingAt(cluster, { ...byRule('argocd-known-hosts'), message, hint }, ['gitops', 'argocd', 'repo']),
+    findingAt(cluster, { ...byRule('argocd-known-hosts'), addon: 'gitops', message, hint }, [
+      'gitops',
+      'argocd',
+      'repo',
+    ]),
   ];
   if (manifests !== undefined)
     return credentials.knownHosts === undefined

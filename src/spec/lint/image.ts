@@ -209,10 +209,10 @@ function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding
 }
 
 function nodeFinding(cluster: LintedCluster, node: NodeSpec, finding: CatalogFinding, paths: readonly Path[]): Finding {
-  const { severity, rule, message, hint } = finding;
+  const { severity, rule, message, hint, certain } = finding;
   return findingAt(
     cluster,
-    { severity, rule, message, node: node.name, ...(hint !== undefined && { hint }) },
+    { severity, rule, message, node: node.name, ...(hint !== undefined && { hint }), ...(certain && { certain }) },
     ...paths.map((path) => ['nodes', node.name, ...path]),
     ['nodes', node.name],
   );

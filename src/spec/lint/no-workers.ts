@@ -2,6 +2,7 @@
 import { NO_LOAD_BALANCER_LABEL } from '../../talos/generate/policies.ts';
 import type { Finding } from '../finding.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 
 export const noWorkersRule: ConfigRule = { name: 'a cluster without workers can run and expose workloads', check };
 
@@ -22,10 +23,9 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   }
   if (!planes.every(({ nodeLabels }) => NO_LOAD_BALANCER_LABEL in nodeLabels)) return [];
   const metalLb = planes.flatMap(({ manifests }) => manifests).filter((text) => text.includes('metallb'));
-  if (metalLb.some((text) => text.includes('ignore-exclude-lb'))) return [];
+  if (metalLb.length === 0 || metalLb.some((text) => text.includes('ignore-exclude-lb'))) return [];
   const problem = {
-    severity: metalLb.length > 0 ? 'warning' : 'notice',
-    rule: 'no-node-for-load-balancers',
+    ...byRule('no-node-for-load-balancers'),
     message:
       'the cluster has no worker, and Talos excludes control planes from load balancers: MetalLB would announce no Service',
     hint: `Write \`labels: { ${NO_LOAD_BALANCER_LABEL}: null }\`.`,

@@ -130,11 +130,20 @@ export function lintCluster(cluster: Cluster): readonly Finding[] {
 
 /** `configs` maps node names to effective configs. Nodes without one are skipped. */
 export function lintConfigs(cluster: Cluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
-  const configured: ConfiguredCluster = { ...withParsedPatches(cluster), configOf: ({ name }) => configs.get(name) };
-  const findings = CONFIG_RULES.flatMap((rule) => rule.check(configured))
+  return deduplicateAcrossNodes(markAccepted(cluster, checkConfigs(withParsedPatches(cluster), configs)));
+}
+
+/** The findings of all rules for every node, neither merged nor marked as accepted. A plan picks those of the nodes that it changes. */
+export function lintEachNode(cluster: Cluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
+  const linted = withParsedPatches(cluster);
+  return [...LINT_RULES.flatMap((rule) => rule.check(linted)), ...checkConfigs(linted, configs)];
+}
+
+function checkConfigs(cluster: LintedCluster, configs: ReadonlyMap<string, EffectiveConfig>): readonly Finding[] {
+  const configured: ConfiguredCluster = { ...cluster, configOf: ({ name }) => configs.get(name) };
+  return CONFIG_RULES.flatMap((rule) => rule.check(configured))
     .filter((one) => !isAboutSample(one))
     .map((one) => downgradeIfUnknownDocuments(one, configs));
-  return deduplicateAcrossNodes(markAccepted(cluster, findings));
 }
 
 /** Rules that report a missing setting, which a document of an unknown kind may supply. */

@@ -31,7 +31,7 @@ export interface ConfigRule {
   readonly check: (cluster: ConfiguredCluster) => readonly Finding[];
 }
 
-export interface Problem {
+export interface Problem extends Pick<Finding, 'addon' | 'certain'> {
   readonly severity: Finding['severity'];
   readonly rule: RuleId;
   readonly message: string;

@@ -69,15 +69,16 @@ function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding
   if (macs.length > 0 || uuid !== undefined || serial !== undefined || vmid !== undefined) return [];
   // A container is identified only by the address that its runtime assigns.
   if (isContainer(node) && node.address.kind !== 'dhcp') return [];
-  const message =
-    node.address.kind === 'dhcp' && node.dnsName === undefined
-      ? `node \`${node.name}\` cannot be found automatically: its address comes from DHCP, and it has no mac, uuid, serial or VM id. Reach a running node with \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
-      : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
+  // A node that cannot be found hinders every run. Any other needs its identity only for an install.
+  const isUnfindable = node.address.kind === 'dhcp' && node.dnsName === undefined;
+  const message = isUnfindable
+    ? `node \`${node.name}\` cannot be found automatically: its address comes from DHCP, and it has no mac, uuid, serial or VM id. Reach a running node with \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
+    : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
   return [
     findingAt(
       cluster,
       {
-        severity: 'warning',
+        severity: isUnfindable ? 'warning' : 'notice',
         rule: 'no-identity',
         message,
         hint: 'Give the node a `mac`, `uuid` or `serial`; `ichor discover` lists these values.',

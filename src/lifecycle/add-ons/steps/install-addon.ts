@@ -59,6 +59,14 @@ export const installAddon = defineStep<InstallStep>({
   deadlineMs: 20 * 60_000,
   traits: ({ args }) => ({
     cni: args.addon === 'cni' ? 'install' : undefined,
+    addon: args.isApplied
+      ? undefined
+      : {
+          name: args.addon,
+          isUpdate: args.isUpdate === true,
+          isFromGit: args.addon === 'cni' && args.isOnce === true,
+          isUnseen: args.isUnseen === true,
+        },
     isRoutine: true,
     onlyWaits: args.isApplied === true,
     disruptsPods: args.disruptsPods === true,

@@ -13,6 +13,7 @@ import type { Traits } from '../step/traits.ts';
 import { holdDisruptions, withoutPostponed } from './held-steps.ts';
 import { consentsOf, type InvariantInput } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
+import { predictedFailures } from './consequences.ts';
 
 /** The name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
@@ -76,6 +77,11 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
     if (found !== undefined) left.set(step.id, found);
   }
   const stepsOfLeft = (): readonly Step[] => [...left.values()].map(({ step }) => step);
+  const due = withoutPostponed(plan.steps, stepsOfLeft());
+  const [failure] = predictedFailures(plan, due);
+  if (failure !== undefined)
+    for (const step of due.filter((one) => traitsOf(one).cleansUp !== true))
+      left.set(step.id, { step, to: 'person', why: failure.message, confirm: [] });
   for (const step of idleWaits(withoutPostponed(plan.steps, stepsOfLeft())))
     left.set(step.id, { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] });
   const steps = withoutPostponed(plan.steps, stepsOfLeft());

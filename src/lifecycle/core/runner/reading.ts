@@ -35,6 +35,7 @@ import type { Step } from '../step/step.ts';
 import { operationGuard, type BundleGuard } from './bundle-guard.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
+import { predictedFailures, withConsequences } from '../plan/consequences.ts';
 
 export async function readOperation<Facts>(
   deps: RunDeps,
@@ -49,7 +50,9 @@ export async function readOperation<Facts>(
   preflight(deps, operation, input);
   // An operation without `read` has no facts.
   const facts = (await operation.read?.(deps, input, signal)) as Facts;
-  const whole = bundleGuard.review(operation.plan(input, facts), observation);
+  const reviewed = bundleGuard.review(operation.plan(input, facts), observation);
+  // Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency.
+  const whole = withConsequences(reviewed, input, { canStop: operation.converges === true });
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
   const drafted = withConsents(withPrecautions(allowed, input), input, deps.consents);
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal)) ?? [])];
@@ -161,7 +164,7 @@ function toInvariantInput(input: PlanInput): InvariantInput {
 
 /** The invariants that these steps would violate. */
 export function violationsIn({ input, plan }: Reading, steps: readonly Step[]): readonly Violation[] {
-  return violationsOf(steps, toInvariantInput(input), plan.consents);
+  return [...predictedFailures(plan, steps), ...violationsOf(steps, toInvariantInput(input), plan.consents)];
 }
 
 /** Adds findings to a dry run's plan that explain why a real run would be refused or would wait. */

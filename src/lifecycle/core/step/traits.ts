@@ -89,6 +89,12 @@ export interface Traits {
   readonly verifiesConfig?: boolean;
   /** The step's role in providing the pod network. */
   readonly cni?: 'install' | 'test' | undefined;
+  /** The add-on that the step applies. `isUnseen` means that the cluster could not be read, and may have it already. */
+  readonly addon?:
+    | { readonly name: string; readonly isUpdate: boolean; readonly isFromGit: boolean; readonly isUnseen: boolean }
+    | undefined;
+  /** The step makes Talos choose disks for volumes. */
+  readonly makesVolumes?: boolean;
   /** The name of the Node that the step deletes. */
   readonly deletesNode?: string;
   /** The step resets the machine through Talos. */

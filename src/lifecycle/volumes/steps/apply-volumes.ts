@@ -18,7 +18,7 @@ export const applyVolumes = defineStep<VolumesStep>({
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.volumes.includes(document),
   deadlineMs: 3 * 60_000,
-  traits: () => ({ isRoutine: true, mayBreakAddons: true }),
+  traits: () => ({ isRoutine: true, mayBreakAddons: true, makesVolumes: true }),
   outcome: (step) => ({
     goal: 'configure volumes',
     does: phrases(

@@ -59,7 +59,7 @@ export const remakeVolume = defineStep<RemakeStep>({
   deadlineMs: 10 * 60_000,
   sendsConfig: 'volumes',
   settles: (step, { document }) => step.args.document === document,
-  traits: (step) => ({ takesVolumeDown: true, ...traitsOfRemake(step), takesNodeDown: false }),
+  traits: (step) => ({ takesVolumeDown: true, makesVolumes: true, ...traitsOfRemake(step), takesNodeDown: false }),
   outcome,
   describe: (step) =>
     step.args.isLeft === true
@@ -80,7 +80,7 @@ export const relayoutNode = defineStep<RemakeStep>({
   readsKubernetes: true,
   deadlineMs: 45 * 60_000,
   settles: (step, { document }) => step.args.document === document,
-  traits: traitsOfRemake,
+  traits: (step) => ({ ...traitsOfRemake(step), makesVolumes: true }),
   outcome,
   describe: (step) => `erase and recreate EPHEMERAL on ${step.node}`,
   judge: (step, observation, before) =>

@@ -1,0 +1,104 @@
+/** Gives warnings the consequences that the rule table states: puts them into the plans that they concern, and marks the steps that would fail. */
+import { optional } from '../../../base/record.ts';
+import { occasionsOf, type Occasion } from '../../../reference/rules/rule-entry.ts';
+import { predictsFailure, RULES } from '../../../reference/rules/rules.ts';
+import { fileFindings } from '../../../render/configured.ts';
+import { isAccepted, markAccepted, acceptanceHint } from '../../../spec/accept.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import type { PlanInput } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Traits } from '../step/traits.ts';
+import type { Violation } from './invariants.ts';
+import type { Plan } from './plan.ts';
+import { premiseOf } from './premises.ts';
+
+type Input = Pick<PlanInput, 'cluster' | 'observation'>;
+
+const IS_OCCASION: Readonly<Record<Occasion, (traits: Traits, step: Step) => boolean>> = {
+  install: ({ enrollsMachine }) => enrollsMachine === true,
+  upgrade: ({ upgrades }) => upgrades === 'talos' || upgrades === 'control-plane',
+  config: ({ sends = [] }) => sends.length > 0,
+  network: (_, { impact }) => impact === 'network',
+  volume: ({ makesVolumes }) => makesVolumes === true,
+  bootstrap: ({ startsEtcd }) => startsEtcd === 'empty',
+  kubernetes: ({ upgrades }) => upgrades === 'kubernetes',
+  'addon-install': ({ addon }) => addon?.isUpdate === false,
+  'addon-update': ({ addon }) => addon?.isUpdate === true,
+};
+
+/** Adds the file's warnings about the plan's steps. Without `canStop`, they are printed and stop nothing. */
+export function withConsequences(plan: Plan, input: Input, { canStop }: { readonly canStop: boolean }): Plan {
+  const steps = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)];
+  const ofFile = markAccepted(input.cluster, findingsAboutSteps({ ...plan, steps }, input));
+  // The planner has seen the machine, so its finding replaces the file's.
+  const added = ofFile.filter(
+    (one) => !plan.findings.some((own) => own.severity === 'error' && isSameSubject(own, one)),
+  );
+  const all = [...plan.findings, ...(plan.accepted ?? []), ...added]
+    // `--node` may have removed the steps that a finding is about.
+    .filter(({ stops }) => stops === undefined || steps.some(({ id }) => stops.includes(id)))
+    .map((one) => (canStop && !isAccepted(one) ? one : withoutStop(one)));
+  const wipes = steps.some((step) => traitsOf(step).destroys !== undefined);
+  const isPrinted = (one: Finding): boolean => !isAccepted(one) || (wipes && predictsFailure(RULES.get(one.rule)));
+  const accepted = all.filter((one) => !isPrinted(one));
+  const { accepted: _, ...rest } = plan;
+  return {
+    ...rest,
+    findings: all.filter(isPrinted).map((one) => (isAccepted(one) ? { ...one, severity: 'warning' } : one)),
+    ...optional('accepted', accepted.length > 0 ? accepted : undefined),
+  };
+}
+
+/** The file's findings that concern one of the steps, as warnings. A finding is left out if the observation refutes its premise. */
+export function findingsAboutSteps({ steps, path = [] }: Plan, { cluster, observation }: Input): readonly Finding[] {
+  const relevant = steps.filter((step) => Object.values(IS_OCCASION).some((is) => is(traitsOf(step), step)));
+  // Linting renders every config, which an idle plan must not pay for.
+  if (relevant.length === 0) return [];
+  return fileFindings(cluster).flatMap((finding): readonly Finding[] => {
+    const rule = RULES.get(finding.rule);
+    if (rule?.about !== 'file' || finding.severity === 'error') return [];
+    const occasions = [...occasionsOf(rule.consequence)];
+    // A Talos upgrade of a later stage has no step yet, so the Kubernetes upgrade that leads to it stands in.
+    if (occasions.includes('upgrade') && path.some(({ part }) => part === 'talos')) occasions.push('kubernetes');
+    const affected = relevant.filter((step) => occasions.some((occasion) => concerns(finding, occasion, step)));
+    if (affected.length === 0) return [];
+    const premise = premiseOf(finding, affected, observation);
+    if (premise === 'refuted') return [];
+    return [{ ...finding, severity: 'warning', ...(premise === 'seen' && { stops: affected.map(({ id }) => id) }) }];
+  });
+}
+
+function concerns({ node, addon }: Finding, occasion: Occasion, step: Step): boolean {
+  if (node !== undefined && node !== step.node && occasion !== 'bootstrap') return false;
+  const traits = traitsOf(step);
+  // The file's values say nothing about an add-on that gets its values from Git.
+  if (traits.addon !== undefined && (traits.addon.name !== addon || traits.addon.isFromGit)) return false;
+  return IS_OCCASION[occasion](traits, step);
+}
+
+function isSameSubject(one: Finding, other: Finding): boolean {
+  return one.rule === other.rule && one.node === other.node;
+}
+
+function withoutStop(finding: Finding): Finding {
+  const { stops: _, ...rest } = finding;
+  return rest;
+}
+
+/** The certain failures among these steps, as one violation. No consent lifts it: only `accept` in the file does. */
+export function predictedFailures({ findings }: Plan, steps: readonly Step[]): readonly Violation[] {
+  const failures = findings.filter(({ stops }) => steps.some(({ id }) => stops?.includes(id)));
+  const [step] = failures.flatMap(({ stops = [] }) => stops);
+  if (step === undefined) return [];
+  const messages = new Set(failures.map(({ message }) => message));
+  const hints = new Set(failures.flatMap(({ hint }) => hint ?? []));
+  return [
+    {
+      invariant: 'predicted-failure',
+      step,
+      message: `a step would fail: ${[...messages].join('; ')}`,
+      hint: [...hints, acceptanceHint(failures)].join(' '),
+    },
+  ];
+}

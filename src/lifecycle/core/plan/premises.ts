@@ -1,0 +1,37 @@
+/** Looks in the observation for the premise of a predicted failure. Only a premise that is seen stops a run. */
+import { nodeIn, valueOf, type NodeFacts, type Observation } from '../../../observe/facts/observation.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+
+export type Premise = 'seen' | 'refuted' | 'unknown';
+
+/** `steps` are those that the finding concerns. */
+export function premiseOf({ certain, node = '' }: Finding, steps: readonly Step[], observation: Observation): Premise {
+  if (certain === undefined) return 'unknown';
+  if (certain === 'on-bare-metal') return bareMetalPremise(nodeIn(observation, node)?.facts);
+  // The add-on may be running, and then the step does nothing.
+  if (steps.some((step) => traitsOf(step).addon?.isUnseen)) return 'unknown';
+  const platform = observation.platform && valueOf(observation.platform);
+  if (certain === 'always' || platform === undefined) return 'seen';
+  // In a running cluster, somebody may have supplied by hand what the file lacks.
+  if (certain === 'in-new-cluster' || platform.hasDns === undefined) return 'unknown';
+  return platform.hasDns ? 'refuted' : 'seen';
+}
+
+const VIRTUAL_DISK = /virtio|qemu|vmware|vbox|virtual disk|\bxvd/i;
+/** A locally administered address, or one of Proxmox, VMware, Xen or Hyper-V. */
+const VIRTUAL_MAC = /^(.[26ae]|bc:24:11|00:50:56|00:0c:29|00:16:3e|00:15:5d):/i;
+
+/** A VM can have a real disk or a real NIC by passthrough, so bare metal takes both as evidence. */
+function bareMetalPremise(facts: NodeFacts | undefined): Premise {
+  if (facts === undefined) return 'unknown';
+  // A BMC's virtual media and iSCSI volumes appear on bare metal too.
+  const disks = (valueOf(facts.disks) ?? []).filter(
+    ({ cdrom, transport }) => !cdrom && transport !== 'usb' && transport !== 'iscsi',
+  );
+  if (disks.some(({ name, model, transport }) => VIRTUAL_DISK.test(`${name} ${model} ${transport}`))) return 'refuted';
+  const cards = (valueOf(facts.links) ?? []).filter(({ physical }) => physical);
+  const hasRealCards = cards.length > 0 && !cards.some(({ mac, permanentMac = mac }) => VIRTUAL_MAC.test(permanentMac));
+  return disks.length > 0 && hasRealCards ? 'seen' : 'unknown';
+}
