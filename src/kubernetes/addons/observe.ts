@@ -4,6 +4,7 @@ import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts
 import { objectText, type ObjectReference } from './manifests.ts';
 import { ownerOf, ownerText, type Owner } from './owner.ts';
 import { stateOf } from './state.ts';
+import { optional } from '../../base/record.ts';
 
 export interface RunningAddon {
   readonly name: string;
@@ -80,6 +81,8 @@ export interface RunningProduct {
   readonly object: string;
   /** The owner for display, such as `Flux (HelmRelease kube-system/cilium)`. */
   readonly owner: string;
+  /** The tag of the workload's image, if that is a version. */
+  readonly version?: string;
   readonly isIchors: boolean;
   readonly isReady: boolean;
   /** Why it is not ready. */
@@ -133,6 +136,11 @@ export function workloadVersion(workload: LiveObject): string | undefined {
     .find(Boolean);
 }
 
+function imageVersionOf(workload: LiveObject): string | undefined {
+  const [container = {}] = objects(map(map(map(workload, 'spec'), 'template'), 'spec')['containers']);
+  return /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(text(container, 'image') ?? '')?.[1];
+}
+
 export async function networkAgents(
   server: ObjectServer,
   options?: KubernetesCallOptions,
@@ -160,6 +168,7 @@ function runningProduct(product: string, live: LiveObject, owner: Owner): Runnin
     product,
     object: objectText({ ...live, name, ...(namespace === undefined ? {} : { namespace }) }),
     owner: ownerText(owner),
+    ...optional('version', imageVersionOf(live)),
     isIchors: owner.kind === 'ichor',
     isReady: state.kind === 'current',
     ...(state.kind === 'current' ? {} : { why: state.why }),

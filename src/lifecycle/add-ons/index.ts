@@ -6,6 +6,7 @@ import { restartAddon } from './steps/restart-addon.ts';
 import { tryAddon } from './steps/try-addon.ts';
 
 export { addonState, wantedRecipes } from './addon-state.ts';
+export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { planAddons } from './plan-addons.ts';
 export { removalsFirst } from './removals-first.ts';
 export { planAddonRemovals, undecidedFeatures } from './steps/remove-addon.ts';

@@ -7,7 +7,13 @@ import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-t
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { planAddonRemovals, planAddons, removalsFirst } from '../add-ons/index.ts';
+import {
+  planAddonRemovals,
+  planAddons,
+  removalsFirst,
+  ciliumBeforeKernel,
+  ciliumKernelFindings,
+} from '../add-ons/index.ts';
 import {
   bootMediaFindings,
   observationFindings,
@@ -93,6 +99,7 @@ const PASSES: readonly Pass[] = [
   planManifestRestore,
   planAddonRemovals,
   planAddons,
+  orderingPass(ciliumBeforeKernel),
   planVolumes,
   newClusterFindings,
   inconsistentDefaultsFindings,
@@ -105,6 +112,7 @@ const PASSES: readonly Pass[] = [
   orderingPass(sequenceDisruptions),
   orderingPass(unknownOnOneNodeFirst),
   planKubernetesStage,
+  ciliumKernelFindings,
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
   firecrackerFindings,

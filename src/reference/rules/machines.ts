@@ -42,6 +42,12 @@ export const MACHINE_RULES = {
     'Talos cannot upgrade a node that runs in a container.',
     'Recreate the container from the new image, with the same volumes.',
   ],
+  'cilium-kernel': [
+    'warning',
+    'The Cilium that runs, or would be installed, crashes on the kernel of this Talos version.',
+    'Update Cilium first, to the release that the finding names.',
+    { breaks: ['install', 'upgrade', 'addon-install', 'addon-update'] },
+  ],
   'disk-over-committed': [
     'error or warning',
     'The volumes do not fit on their disk. This is an error if a volume would get less than its minimum size.',

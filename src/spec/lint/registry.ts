@@ -53,6 +53,7 @@ import { topologyRules } from './topology.ts';
 import { releaseRules, versionRules } from './versions.ts';
 import { virtualMachineRules } from './virtual-machine.ts';
 import { volumeConfigRules, volumeRules } from './volumes.ts';
+import { ciliumKernelRule } from './cilium-kernel.ts';
 
 const LINT_RULES: readonly LintRule[] = [
   ...topologyRules,
@@ -62,6 +63,7 @@ const LINT_RULES: readonly LintRule[] = [
   ...gitOpsRules,
   ...addressRules,
   ...versionRules,
+  ciliumKernelRule,
   ...installRules,
   ...volumeRules,
   ...bootRules,
