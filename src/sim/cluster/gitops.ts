@@ -1,12 +1,15 @@
 /**
- * Simulated Argo CD and Flux. Their objects report as synced 30 seconds after creation, unless Flux cannot fetch the source. Nothing is read
+ * Simulated Argo CD and Flux. Their objects report as synced 30 seconds after creation, unless the source cannot be fetched. Nothing is read
  * from Git.
  */
-import { numberAt, textAt, treeAt } from '../machine/tree.ts';
+import { numberAt, textAt, treeAt, listAt } from '../machine/tree.ts';
 import { storedObjects } from './manifests.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
+import { remoteManifests } from './remote-manifests.ts';
+import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 
 const SYNC_MS = 30_000;
+const NO_DNS = 'no DNS server answers';
 
 export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
   const kind = textAt(object, 'kind') ?? '';
@@ -14,6 +17,11 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
   // Argo CD and Flux both handle a sync request immediately.
   const { 'argocd.argoproj.io/refresh': _, ...annotations } = treeAt(object, 'metadata', 'annotations');
   const lastHandledReconcileAt = annotations['reconcile.fluxcd.io/requestedAt'];
+  if (kind === 'Application' && !hasDns(snapshot)) {
+    const conditions = [{ type: 'ComparisonError', message: `lookup argocd-repo-server: ${NO_DNS}` }];
+    const status = { sync: { status: 'Unknown' }, health: { status: 'Unknown' }, conditions };
+    return { ...object, metadata: { ...object.metadata, annotations }, status };
+  }
   if (kind === 'Application')
     return {
       ...object,
@@ -55,6 +63,9 @@ function fetchFailure(repository: KubernetesObject, snapshot: ClusterSnapshot): 
   const data = treeAt(secret, 'data');
   const lacking = url.startsWith('ssh://') ? ['identity', 'known_hosts'].find((key) => !(key in data)) : undefined;
   if (lacking !== undefined) return `invalid 'ssh' auth option: '${lacking}' is required`;
+  if (!hasDns(snapshot)) return `failed to checkout and determine revision: ${NO_DNS}`;
+  const branch = textAt(repository, 'spec', 'ref', 'branch') ?? '';
+  if (/^(HEAD|refs\/.*|[0-9a-f]{40})$/.test(branch)) return `couldn't find remote ref "refs/heads/${branch}"`;
   const [, host] = /^\w+:\/\/([^/]+\.invalid)(?:[:/]|$)/.exec(url) ?? [];
   return host && `failed to checkout and determine revision: lookup ${host}: no such host`;
 }
@@ -66,7 +77,33 @@ function sourceFailure(kustomization: KubernetesObject, snapshot: ClusterSnapsho
     kustomization,
     textAt(kustomization, 'spec', 'sourceRef', 'name'),
   );
-  return source && fetchFailure(source, snapshot) && 'Source artifact not found, retrying in 30s';
+  if (source === undefined) return undefined;
+  return fetchFailure(source, snapshot) === undefined
+    ? domainFailure(snapshot)
+    : 'Source artifact not found, retrying in 30s';
+}
+
+/** Flux's published manifest, which the stand-in replaces, serves its artifacts under cluster.local. */
+function domainFailure(snapshot: ClusterSnapshot): string | undefined {
+  const config = storedObjects(snapshot, 'ConfigMap').find(({ metadata }) => metadata.name === 'coredns');
+  if (textAt(config, 'data', 'Corefile')?.includes('cluster.local') !== false) return undefined;
+  const isPublished = storedObjects(snapshot, 'Deployment').some((one) =>
+    imageOf(one).endsWith('/kustomize-controller:simulated'),
+  );
+  return isPublished ? 'lookup source-controller.flux-system.svc.cluster.local.: no such host' : undefined;
+}
+
+function hasDns(snapshot: ClusterSnapshot): boolean {
+  const workloads = ['Deployment', 'DaemonSet'].flatMap((kind) => storedObjects(snapshot, kind));
+  return (
+    workloads.some((one) =>
+      /core-?dns|kube-dns/.test(`${one.metadata.name} ${one.metadata.labels?.['k8s-app']} ${imageOf(one)}`),
+    ) || remoteManifests(snapshot.world).some(mayHaveUnknownWorkloads)
+  );
+}
+
+function imageOf(workload: KubernetesObject): string {
+  return textAt(listAt(workload, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '';
 }
 
 function findInSameNamespace(

@@ -7,6 +7,7 @@ import { servedKinds } from './custom-kinds.ts';
 import type { ObjectPath } from './kinds.ts';
 import { standInManifests } from './stand-ins.ts';
 import { deleteObject, write, writtenObject } from './written-objects.ts';
+import { ciliumAnnotations, ciliumChartError } from './cilium.ts';
 
 /** A simulator-only API resource for running Helm. Applying an object of this kind runs Helm with its `args` and `values`. */
 export const HELM_COMMANDS = { apiVersion: 'helm.simulated/v1', plural: 'commands' } as const;
@@ -57,6 +58,10 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
   }
   if (textAt(latest, 'info', 'status')?.startsWith('pending') === true)
     return 'UPGRADE FAILED: another operation (install/upgrade/rollback) is in progress';
+  // A local chart may have other templates and defaults.
+  const isCilium = /^(oci:.*\/)?cilium$/.test(subject);
+  const chartError = isCilium ? ciliumChartError(turn, values) : undefined;
+  if (chartError !== undefined) return `${version === 1 ? 'INSTALLATION' : 'UPGRADE'} FAILED: ${chartError}`;
   const from = history.findLast((record) => textAt(record, 'info', 'status') === 'deployed') ?? latest;
   const given = flag(args, 'labels')?.split(',') ?? [];
   const record = {
@@ -66,6 +71,7 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
     labels: { ...treeAt(latest, 'labels'), ...Object.fromEntries(given.map((label) => label.split('='))) },
     chart: { metadata: { name: subject.split('/').at(-1), version: flag(args, 'version') ?? '0.0.0' } },
     config: values,
+    ...(isCilium && { simulatedAgent: ciliumAnnotations(flag(args, 'version'), values) }),
     manifest: helmOutput(args, values),
   };
   const foreign = without(releaseObjects(record), releaseObjects(from)).find((object) => {
@@ -92,7 +98,11 @@ function deploy(turn: Turn, record: Tree, { history, from, description }: Deploy
   const [failure] = objects.flatMap((object) => {
     const metadata = treeAt(object, 'metadata');
     const labels = { ...treeAt(metadata, 'labels'), 'app.kubernetes.io/managed-by': 'Helm' };
-    return put(turn, { ...object, metadata: { ...metadata, labels, annotations: ownershipAnnotations } }) ?? [];
+    const annotations = {
+      ...ownershipAnnotations,
+      ...(object['kind'] === 'DaemonSet' && treeAt(record, 'simulatedAgent')),
+    };
+    return put(turn, { ...object, metadata: { ...metadata, labels, annotations } }) ?? [];
   });
   put(turn, releaseSecret({ ...record, info: { status: failure === undefined ? 'deployed' : 'failed', description } }));
   if (failure !== undefined) return `UPGRADE FAILED: ${failure}`;

@@ -135,6 +135,18 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'fluxcd/source-controller internal/reconcile/reconcile.go; fluxcd/pkg git/options.go',
   },
   {
+    name: 'gitops-needs-dns',
+    what: 'Argo CD and Flux do not sync without a DNS server. Flux also needs a branch, and with its published manifest the domain cluster.local. A manifest behind an unknown URL is taken to bring a DNS server and CRDs.',
+    mark: 'assumed',
+    source: 'the controllers of both tools reach one another by the names of their Services',
+  },
+  {
+    name: 'cilium-failures',
+    what: 'Cilium’s chart fails without the CRDs of its ServiceMonitors and Certificates, or with a part of Hubble missing. Its agent crashes with SYS_MODULE, with direct routes in tunnel mode, and in older releases on Talos 1.15. The Node stays Ready.',
+    mark: 'assumed',
+    source: 'cilium/cilium issue 48016; reports of operators',
+  },
+  {
     name: 'calico-defaults',
     what: 'Calico’s operator fills defaults into the IP pools of its Installation, and owns that list afterwards.',
     mark: 'read in source',

@@ -14,6 +14,7 @@ import { matchesPlacement, isNodeReadyForPod, schedulePod } from './scheduling.t
 import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
 import { probeStatus } from './probe-pods.ts';
+import { ciliumCrashesOn } from './cilium.ts';
 
 /** Pods are evicted from an unreachable node after this long (`DefaultTolerationSeconds`). */
 const UNREACHABLE_MS = 300_000;
@@ -251,7 +252,7 @@ function daemonPodsOf(snapshot: ClusterSnapshot, set: KubernetesObject): readonl
         namespace,
         labels: textMapAt(template, 'metadata', 'labels'),
         image: textAt(listAt(template, 'spec', 'containers')[0], 'image') ?? '',
-        isReady: (needsNoNetwork ? node.isKubeletUp : isReady(snapshot, node)) && !crashesOnNode(name, node),
+        isReady: (needsNoNetwork ? node.isKubeletUp : isReady(snapshot, node)) && !crashesOnNode(set, node),
         daemonSet: name,
       }),
     );
@@ -261,8 +262,10 @@ function daemonPodsOf(snapshot: ClusterSnapshot, set: KubernetesObject): readonl
  * Whether the DaemonSet's pod crashes on this node. The Proxmox CSI plugin exits if the node has no topology labels (proxmox-csi-plugin
  * cmd/node/main.go).
  */
-function crashesOnNode(daemonSet: string, { labels }: KubernetesNode): boolean {
-  return daemonSet === 'proxmox-csi-plugin-node' && labels['topology.kubernetes.io/zone'] === undefined;
+function crashesOnNode(daemonSet: KubernetesObject, node: KubernetesNode): boolean {
+  const { name } = daemonSet.metadata;
+  if (name === 'cilium') return ciliumCrashesOn(daemonSet, node);
+  return name === 'proxmox-csi-plugin-node' && node.labels['topology.kubernetes.io/zone'] === undefined;
 }
 
 /** The stored workloads of a kind, with a status computed from their pods. */

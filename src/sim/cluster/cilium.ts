@@ -1,0 +1,66 @@
+/** The values and kernels with which Cilium's published chart does not install, or its agent does not start. */
+import { ciliumFixFor } from '../../catalog/cilium-kernel.ts';
+import { hasUnknownContent } from '../../catalog/manifest-urls.ts';
+import { at, listAt, textAt, type Tree } from '../machine/tree.ts';
+import { clusterOf, type Turn } from '../machine/turn.ts';
+import { servedKinds } from './custom-kinds.ts';
+import type { KubernetesNode } from './kubernetes.ts';
+import { remoteManifests } from './remote-manifests.ts';
+
+/** Simulator-only annotations on the agents' DaemonSet. */
+const VERSION = 'simulated/cilium-version';
+const CRASHES = 'simulated/crashes';
+
+/** Helm's error for these values, if there is one. */
+export function ciliumChartError(turn: Turn, values: Tree): string | undefined {
+  const hasRelay = isOn(values, 'hubble.relay.enabled');
+  if (isOn(values, 'hubble.ui.enabled') && !hasRelay && !isOn(values, 'hubble.ui.standalone.enabled'))
+    return 'Hubble UI requires .Values.hubble.relay.enabled=true';
+  if (hasRelay && !isOn(values, 'hubble.enabled', true)) return 'Hubble Relay requires .Values.hubble.enabled=true';
+  const cluster = clusterOf(turn);
+  if (cluster === undefined || remoteManifests(turn.world).some(hasUnknownContent)) return undefined;
+  const served = servedKinds(cluster, turn.now).map(({ kind }) => kind);
+  const missing = customKinds(values).find((kind) => !served.includes(kind));
+  return missing && `no matches for kind "${missing}": ensure CRDs are installed first`;
+}
+
+/** The kinds of other projects that the chart renders. */
+function customKinds(values: Tree): readonly string[] {
+  const exporters = Object.entries({
+    prometheus: isOn(values, 'prometheus.enabled'),
+    'operator.prometheus': isOn(values, 'operator.prometheus.enabled', true),
+    'envoy.prometheus': isOn(values, 'envoy.prometheus.enabled', true),
+    'hubble.relay.prometheus': isOn(values, 'hubble.relay.prometheus.enabled'),
+    'hubble.metrics': Boolean(at(values, 'hubble', 'metrics', 'enabled')),
+  });
+  const servers = Object.entries({
+    hubble: isOn(values, 'hubble.enabled', true) && isOn(values, 'hubble.tls.enabled', true),
+    'clustermesh.apiserver': isOn(values, 'clustermesh.useAPIServer'),
+  });
+  const isMonitored = exporters.some(([part, runs]) => runs && isOn(values, `${part}.serviceMonitor.enabled`));
+  const isIssued = servers.some(
+    ([part, runs]) => runs && textAt(values, ...part.split('.'), 'tls', 'auto', 'method') === 'certmanager',
+  );
+  return [...(isMonitored ? ['ServiceMonitor'] : []), ...(isIssued ? ['Certificate'] : [])];
+}
+
+/** The annotations from which `ciliumCrashesOn` tells whether the agents of a release start. */
+export function ciliumAnnotations(version: string | undefined, values: Tree): Tree {
+  const capabilities = at(values, 'securityContext', 'capabilities');
+  const agent = at(capabilities, 'ciliumAgent') ?? 'SYS_MODULE';
+  const asksForModules = [agent, at(capabilities, 'cleanCiliumState')].flat().includes('SYS_MODULE');
+  const routesInTunnel = isOn(values, 'autoDirectNodeRoutes') && (values['routingMode'] || 'tunnel') === 'tunnel';
+  const crashes = routesInTunnel || (asksForModules && !isOn(values, 'securityContext.privileged'));
+  return { [VERSION]: version, ...(crashes && { [CRASHES]: 'true' }) };
+}
+
+export function ciliumCrashesOn(daemonSet: Tree, { talos }: KubernetesNode): boolean {
+  const annotations = at(daemonSet, 'metadata', 'annotations');
+  const image = textAt(listAt(daemonSet, 'spec', 'template', 'spec', 'containers')[0], 'image') ?? '';
+  const version = /:v([\d.]+)/.exec(image)?.[1] ?? textAt(annotations, VERSION);
+  return textAt(annotations, CRASHES) !== undefined || ciliumFixFor(version, talos) !== undefined;
+}
+
+function isOn(values: Tree, name: string, byDefault = false): boolean {
+  return String(at(values, ...name.split('.')) ?? byDefault) === 'true';
+}
