@@ -96,6 +96,11 @@ export const CONFIG_RULES = {
     'Tag it with a supported version.',
     { breaks: ['install', 'config', 'kubernetes'] },
   ],
+  'list-entry-twice': [
+    'error',
+    'A patch repeats an entry of a list, such as the PodSecurity exemption for kube-system, and a Kubernetes component does not start with it.',
+    'Remove the entry from the patch.',
+  ],
   'manifest-empty': [
     'warning',
     'A manifest file has no objects.',

@@ -12,10 +12,12 @@ import {
   type ConfiguredCluster,
   type Problem,
 } from './rule.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 
 export const controlPlaneRules: readonly ConfigRule[] = [
   { name: 'etcd’s arguments are valid', check: onEachControlPlane(checkEtcd) },
   { name: 'the API server can authenticate and authorize', check: onEachControlPlane(checkAccess) },
+  { name: 'merged lists have no entry that Kubernetes refuses as a duplicate', check: onEachControlPlane(checkLists) },
 ];
 
 type Check = (cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig) => readonly Finding[];
@@ -88,4 +90,18 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
     findings.push(missingDocumentFinding('KubeAuthorizerConfig', { severity: 'warning', message }));
   }
   return findings;
+}
+
+function checkLists(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
+  return (config.uniqueLists?.() ?? []).flatMap(({ component, title, keys, paths }) => {
+    const repeated = [...new Set(keys.filter((key, index) => keys.indexOf(key) < index))].join(', ');
+    if (repeated === '') return [];
+    const problem = {
+      ...byRule('list-entry-twice'),
+      message: `${title} lists ${repeated} twice after the patches are merged, so ${component} of \`${node.name}\` does not start`,
+      hint: `Remove ${repeated} from the patch: it appends to Talos' default list and to earlier patches.`,
+      node: node.name,
+    };
+    return findingIn(cluster, problem, { node, config: paths, spec: [['nodes', node.name]] });
+  });
 }

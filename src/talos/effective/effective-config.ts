@@ -16,6 +16,7 @@ import { effectiveRegistries, type EffectiveRegistries } from './registries.ts';
 import { effectiveVolumes, installTarget, type EffectiveVolume, type InstallTarget } from './storage.ts';
 import type { ConfigRecord } from './accessors.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
+import { uniqueLists, type UniqueList } from './unique-lists.ts';
 
 export interface EffectiveConfig {
   /** True if the config has a document of unknown kind, so the other fields may be incomplete. */
@@ -48,6 +49,7 @@ export interface EffectiveConfig {
   readonly host: EffectiveHost;
   readonly kubernetes: EffectiveKubernetes;
   readonly registries: EffectiveRegistries;
+  readonly uniqueLists?: () => readonly UniqueList[];
   /** True if any value of the final config contains the text. Values that a later patch deleted or replaced do not count. */
   readonly mentions: (text: string) => boolean;
 }
@@ -103,6 +105,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     host: effectiveHost(config),
     kubernetes: effectiveKubernetes(config),
     registries: effectiveRegistries(config),
+    uniqueLists: () => uniqueLists(config, effectiveKubernetes(config).parts),
     mentions: (text) => mentions(documents, text),
   };
 }

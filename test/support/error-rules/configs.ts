@@ -18,6 +18,12 @@ export const CONFIG_ROWS: Rows = {
     `talos: v1.14.0, cp: { patches: [${document('KubeAuthenticationConfig', '$patch: delete')}] }`,
     `cp: { patches: [${document('KubeAuditPolicyConfig', '$patch: delete')}] }`,
   ],
+  'list-entry-twice': [
+    BREAKS,
+    `cp: { patches: [${exempting('kube-system, storage')}] }`,
+    `cp: { patches: [${exempting('storage')}] }`,
+    'patches: [{ cluster: { apiServer: { extraArgs: { disable-admission-plugins: PodSecurity } } } }]',
+  ],
   'argument-refused': [
     BREAKS,
     'patches: [{ machine: { kubelet: { extraArgs: { node-labels: node-role.kubernetes.io/a=b } } } }]',
@@ -185,3 +191,7 @@ export const CONFIG_ROWS: Rows = {
     'w: { features: { zerotier: { identity: { env: B } } } }',
   ],
 };
+
+function exempting(namespaces: string): string {
+  return `{ cluster: { apiServer: { admissionControl: [{ name: PodSecurity, configuration: { exemptions: { namespaces: [${namespaces}] } } }] } } }`;
+}
