@@ -137,7 +137,11 @@ class TalosRenderer {
       });
       typed = patched.documents;
       steps.push({ source: patch, documents: typed });
-      warnings.push(...patched.warnings.map(({ message }) => prefixWithPosition(patch, message)));
+      // Ichor itself adds the endpoint to the certificate names, and a repeated name does no harm.
+      const relevant = patched.warnings.filter(
+        ({ kind, path }) => kind !== 'repeated' || !/cert(Extra)?SANs$/.test(path ?? ''),
+      );
+      warnings.push(...relevant.map(({ message }) => prefixWithPosition(patch, message)));
     }
     const all = finalEtcdForm(typed, node.talos);
     const writeContext = { ...context, forms: this.#forms };

@@ -27,6 +27,8 @@ export interface Extension {
   readonly arch: 'both' | 'amd64' | 'arm64';
   /** Modules that must be listed under `machine.kernel.modules`; udev loads all others. */
   readonly modules?: readonly string[];
+  /** Those of `modules` that only some uses of the extension need. */
+  readonly optionalModules?: readonly string[];
   readonly modulesNote?: string;
   /** The ids of the extension's services, including the `ext-` prefix. */
   readonly services?: readonly string[];

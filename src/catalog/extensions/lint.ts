@@ -325,7 +325,8 @@ function lintModules(found: readonly Extension[], modules: ExtensionUse['modules
   if (modules === undefined) return [];
   const findings: CatalogFinding[] = [];
   for (const extension of found) {
-    const absent = (extension.modules ?? []).filter((wanted) => !modules.some(({ name }) => sameModule(name, wanted)));
+    const needed = (extension.modules ?? []).filter((name) => extension.optionalModules?.includes(name) !== true);
+    const absent = needed.filter((wanted) => !modules.some(({ name }) => sameModule(name, wanted)));
     if (absent.length === 0) continue;
     const isWaitedFor = waitsForModules(extension, found);
     const what = `${extension.name}: Talos loads ${absent.join(', ')} only when listed under machine.kernel.modules`;
@@ -335,7 +336,7 @@ function lintModules(found: readonly Extension[], modules: ExtensionUse['modules
       message: isWaitedFor
         ? `${what}; without them ${BOOT_HANG_TEXT}`
         : `${what}; anything that depends on these modules fails until they are loaded`,
-      ...(extension.modulesNote === undefined ? {} : { hint: extension.modulesNote }),
+      hint: `Add the patch \`machine: { kernel: { modules: [${absent.map((name) => `{ name: ${name} }`).join(', ')}] } }\`. ${extension.modulesNote ?? ''}`.trim(),
       source: isWaitedFor ? BOOT_HANG_SOURCE : extensionSource(extension),
     });
   }

@@ -4,7 +4,7 @@ import type { HardwareProfile } from './profile.ts';
 interface Boards {
   readonly image: string;
   readonly source: string;
-  /** Overlay names, keyed by the first Talos minor that has them. The oldest key also covers earlier versions. */
+  /** Overlay names, keyed by the first Talos release that has them. The oldest key also covers earlier versions. */
   readonly names: Readonly<Record<string, readonly string[]>>;
 }
 
@@ -12,7 +12,7 @@ const BOARDS: readonly Boards[] = [
   {
     image: 'siderolabs/sbc-raspberrypi',
     source: 'https://github.com/siderolabs/sbc-raspberrypi',
-    names: { '1.9': ['rpi_generic', 'revpi_generic'], '1.13': ['rpi_5'] },
+    names: { '1.9': ['rpi_generic', 'revpi_generic'], '1.12.3': ['rpi_5'] },
   },
   {
     image: 'siderolabs/sbc-rockchip',
@@ -36,7 +36,7 @@ const BOARDS: readonly Boards[] = [
         'rock5b',
       ],
       '1.12': ['odroid-m1', 'orangepi-5-max', 'radxa-zero-3e', 'rock3b', 'rock5t'],
-      '1.13': ['friendlyelec-cm3588-nas', 'rock5b-plus'],
+      '1.12.3': ['friendlyelec-cm3588-nas', 'rock5b-plus'],
     },
   },
   {

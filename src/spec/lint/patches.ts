@@ -17,9 +17,13 @@ import {
 export const patchRules: readonly LintRule[] = [
   { name: 'every patch can be read', check: (cluster) => onEachNode(cluster, checkReadable) },
   { name: 'no patch is repeated', check: (cluster) => onEachNode(cluster, checkRepeated) },
-  { name: 'evictionHard is given in full', check: (cluster) => onEachNode(cluster, checkEviction) },
   { name: 'etcd has the same arguments on all members', check: checkEtcdArguments },
 ];
+
+export const evictionRule: ConfigRule = {
+  name: 'evictionHard is given in full',
+  check: (cluster) => cluster.nodes.flatMap((node) => checkEviction(cluster, node)),
+};
 
 export const unfilledRule: ConfigRule = { name: 'no ${…} and no empty value is left', check: checkUnfilled };
 
@@ -107,14 +111,17 @@ function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
 const EVICTION_SIGNALS = ['memory.available', 'nodefs.available', 'nodefs.inodesFree', 'imagefs.available'];
 
 /** Warns about a partial `evictionHard`, because that map replaces all of the kubelet's default thresholds. */
-function checkEviction(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function checkEviction(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const merged = cluster.configOf(node)?.kubernetes.parts.kubelet.config ?? {};
+  const thresholds = mapAt(merged, 'evictionHard');
+  if (merged['mergeDefaultEvictionSettings'] === true || Object.keys(thresholds).length === 0) return [];
   return cluster.patchesOf(node).documents.flatMap((document) => {
     const path =
       document.kind === 'KubeletConfig'
         ? ['config', 'evictionHard']
         : ['machine', 'kubelet', 'extraConfig', 'evictionHard'];
     const written = mapAt(document.value, ...path);
-    const missing = EVICTION_SIGNALS.filter((signal) => written[signal] === undefined);
+    const missing = EVICTION_SIGNALS.filter((signal) => thresholds[signal] === undefined);
     if (Object.keys(written).length === 0 || missing.length === 0) return [];
     const where = document.place(path);
     const message = `\`evictionHard\` of \`${node.name}\` replaces all defaults of the kubelet: ${missing.join(', ')} would have no limit`;
@@ -122,7 +129,7 @@ function checkEviction(cluster: LintedCluster, node: NodeSpec): readonly Finding
       {
         ...byRule('eviction-incomplete'),
         message,
-        hint: `Set all of ${EVICTION_SIGNALS.join(', ')}.`,
+        hint: `Set all of ${EVICTION_SIGNALS.join(', ')}, or \`mergeDefaultEvictionSettings: true\`.`,
         node: node.name,
         ...(where && { where }),
       } satisfies Finding,

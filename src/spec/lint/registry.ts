@@ -37,7 +37,7 @@ import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
 import { noWorkersRule } from './no-workers.ts';
 import { notActedOnRule } from './not-acted-on.ts';
-import { patchRules, unfilledRule } from './patches.ts';
+import { evictionRule, patchRules, unfilledRule } from './patches.ts';
 import { powerRule } from './power.ts';
 import { placeholderRule } from './placeholders.ts';
 import { rangeRules } from './ranges.ts';
@@ -92,6 +92,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   certNameRule,
   hostnameRule,
   unfilledRule,
+  evictionRule,
   ...machineFileRules,
   ...addressConfigRules,
   ...rangeRules,
