@@ -80,7 +80,9 @@ async function imported(inside: OperatorWorld) {
 
 async function rebuildWarnings(world: OperatorWorld): Promise<Fields> {
   const { plan } = await world.using((opened) => opened.preview(operations.rebuildAll(), signal));
-  const own = plan.findings.filter(({ rule }) => /^(not-reinstalled|rebuild-without-cni|workloads-unread)$/.test(rule));
+  const own = plan.findings.filter(({ rule }) =>
+    /^(not-reinstalled|rebuild-without-cni|rebuild-other-flux|cni-needs-crds|workloads-unread)$/.test(rule),
+  );
   return Object.fromEntries(own.map(({ rule, message }) => [rule, message.replace(/.*deploy: /, '')]));
 }
 
@@ -355,5 +357,5 @@ test('a rebuild warns of values with which Cilium cannot be installed into a new
 
   const warnings = await rebuildWarnings(await clusterWith([], FILE.replace('cni: none', cni)));
 
-  expect(warnings['rebuild-without-cni']).toContain('operator.prometheus.serviceMonitor.enabled');
+  expect(warnings['cni-needs-crds']).toContain('operator.prometheus.serviceMonitor.enabled');
 });

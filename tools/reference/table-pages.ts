@@ -71,7 +71,7 @@ export function findingsPage(): string {
   return page(
     'Findings',
     `A finding ends with its rule in brackets, such as \`[no-identity]\`. \`ichor explain RULE\` prints its entry.
-An **error** stops the command. A **warning** says that the cluster may not work as you intend. A **notice** needs no action.`,
+An **error** stops the command. A **warning** says that the cluster may not work as you intend. A **notice** needs no action now.`,
     RULE_GROUPS.map(({ title }) => link(title)).join(' · '),
     '## Consequences',
     table(

@@ -45,13 +45,17 @@ export function ciliumKernelFindings({ input, steps }: Draft): readonly Finding[
   };
   const stops = steps.filter((step) => step === change || getsKernel(step)).map(({ id }) => id);
   if (stops.length === 0) return [];
-  return [{ ...ciliumKernelFinding(input.cluster, version, nodes[0], owner), certain: 'always', stops }];
+  // A cluster that could not be read may run another version.
+  const isSeen = change?.args.isUnseen !== true;
+  return [
+    { ...ciliumKernelFinding(input.cluster, version, nodes[0], owner), certain: 'always', ...(isSeen && { stops }) },
+  ];
 }
 
 /** The step that installs Cilium or changes its version. */
 function versionStep(steps: readonly Step[]): InstallStep | undefined {
   return installAddon.among(steps).find(({ args }) => {
-    const isInstall = !args.isUpdate && !args.isApplied && !args.isUnseen;
+    const isInstall = !args.isUpdate && !args.isApplied;
     return args.product === 'cilium' && (isInstall || args.to !== undefined);
   });
 }

@@ -14,13 +14,13 @@ import type { NodeStep } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { pendingFirstAnswer, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 
-export const reachNode = defineStep<NodeStep>({
+export const reachNode = defineStep<NodeStep<{ preparesPlan?: true }>>({
   kind: 'reach-node',
   scope: 'node',
   reads: ['stage', 'config'],
   // Allow time for an install that an earlier run started. A completely silent machine has a shorter timeout.
   deadlineMs: INSTALL_DEADLINE_MS,
-  traits: () => ({ milestone: 'answers' }),
+  traits: ({ args }) => ({ milestone: 'answers', preparesPlan: args.preparesPlan === true }),
   outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait for it to answer'] }),
   describe: (step) => `find ${step.node} on the network`,
   judge,

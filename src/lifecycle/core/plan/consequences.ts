@@ -11,7 +11,7 @@ import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
 import type { Violation } from './invariants.ts';
 import type { Plan } from './plan.ts';
-import { premiseOf } from './premises.ts';
+import { awaitingPremises, premiseOf } from './premises.ts';
 
 type Input = Pick<PlanInput, 'cluster' | 'observation'>;
 
@@ -45,6 +45,7 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
   const { accepted: _, ...rest } = plan;
   return {
     ...rest,
+    steps: canStop ? awaitingPremises(plan.steps, all, input.cluster) : plan.steps,
     findings: all.filter(isPrinted).map((one) => (isAccepted(one) ? { ...one, severity: 'warning' } : one)),
     ...optional('accepted', accepted.length > 0 ? accepted : undefined),
   };

@@ -3,6 +3,7 @@ import { nodeIn, valueOf, type NodeFacts, type Observation } from '../../../obse
 import type { Finding } from '../../../spec/finding.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import { controlPlanes, type Cluster } from '../../../spec/model.ts';
 
 export type Premise = 'seen' | 'refuted' | 'unknown';
 
@@ -17,6 +18,27 @@ export function premiseOf({ certain, node = '' }: Finding, steps: readonly Step[
   // In a running cluster, somebody may have supplied by hand what the file lacks.
   if (certain === 'in-new-cluster' || platform.hasDns === undefined) return 'unknown';
   return platform.hasDns ? 'refuted' : 'seen';
+}
+
+/** If a machine that does not answer yet will show a premise, the run first waits for it, and plans again before it sends anything. */
+export function awaitingPremises(
+  steps: readonly Step[],
+  findings: readonly Finding[],
+  cluster: Cluster,
+): readonly Step[] {
+  const isUnseen = steps.some((step) => traitsOf(step).addon?.isUnseen);
+  const plane = isUnseen ? controlPlanes(cluster)[0]?.name : undefined;
+  const witnesses = findings
+    .filter(({ certain, stops, accepted }) => certain !== undefined && stops === undefined && accepted === undefined)
+    .flatMap(({ certain, node }) => (certain === 'on-bare-metal' ? node : plane) ?? []);
+  // A preparing round includes the step that powers the machine on, but no earlier one.
+  const startsAtOnce = ({ waitsFor }: Step): boolean =>
+    !steps.some((earlier) => waitsFor.includes(earlier.id) && earlier.waitsFor.length > 0);
+  return steps.map((step) =>
+    witnesses.includes(step.node ?? '') && traitsOf(step).milestone === 'answers' && startsAtOnce(step)
+      ? { ...step, args: { ...step.args, preparesPlan: true } }
+      : step,
+  );
 }
 
 const VIRTUAL_DISK = /virtio|qemu|vmware|vbox|virtual disk|\bxvd/i;
