@@ -30,10 +30,9 @@ const EXPECTED: Readonly<Record<string, readonly [nodes: number, controlPlanes: 
   demo: [4, 3, tagOf(recommendedRelease())],
 };
 
-/** Expected findings that reflect the real setups behind the examples: a USB drive that boots first, and a single node with Talos' labels. */
+/** Expected findings that reflect the real setups behind the examples: a USB drive that boots first. */
 const MEANT: Readonly<Record<string, string>> = {
   '0-bare-metal-and-vms': 'boot-through-media',
-  '1-ryzen': 'no-node-for-load-balancers',
 };
 
 describe.each(EXAMPLES)('the example %s', (name) => {

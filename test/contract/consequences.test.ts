@@ -264,5 +264,5 @@ test('the command line prints the warning in full, and does not count it again',
 test('render does not warn of a certificate name that Ichor has added itself', async () => {
   const { ichor } = await operatorShell(file('patches: [{ machine: { certSANs: [10.0.4.101] } }]'));
 
-  expect(await ichor('render')).not.toContain('warning');
+  expect(await ichor('render')).not.toContain('more than once');
 });

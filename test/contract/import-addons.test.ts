@@ -359,3 +359,24 @@ test('a rebuild warns of values with which Cilium cannot be installed into a new
 
   expect(warnings['cni-needs-crds']).toContain('operator.prometheus.serviceMonitor.enabled');
 });
+
+test('a rebuild says that it installs Flux without its operator', async () => {
+  const world = await clusterWith([], `${FILE}gitops: { flux: { repo: "${REPO}" } }\n`);
+  const controller = workload(
+    'Deployment flux-system/kustomize-controller',
+    'v1.8.5',
+    part('flux', 'kustomize-controller'),
+  );
+  const place = {
+    apiVersion: 'apps/v1',
+    plural: 'deployments',
+    namespace: 'flux-system',
+    name: 'kustomize-controller',
+  };
+  await install(world, [secret('flux-system/sops-age', {})]);
+  await world.withKubernetes(({ objects }) =>
+    objects.apply(place, controller, { manager: 'flux-operator', force: true }),
+  );
+
+  expect(await rebuildWarnings(world)).toHaveProperty('rebuild-other-flux');
+});

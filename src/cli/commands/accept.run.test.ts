@@ -9,7 +9,7 @@ afterAll(() => folder.remove());
 
 /** Both workers get `no-identity`. */
 const NAMELESS = SOUND.replace(/^ {2}w-1: .*\n/m, '').concat(
-  ...[1, 2].map((n) => `  w-${n}: { role: worker, address: 10.0.4.11${n}, install: { disk: { serial: W${n} } } }\n`),
+  ...[1, 2].map((n) => `  w-${n}: { role: worker, address: dhcp, install: { disk: { serial: W${n} } } }\n`),
 );
 
 function run(text: string, ...words: string[]) {
@@ -49,14 +49,14 @@ describe('an accepted warning', () => {
   });
 
   it.each([
-    ['w-1', ['install-disk-by-name w-2']],
-    ['w-2', ['install-disk-by-name w-1']],
+    ['w-1', ['label-refused w-2']],
+    ['w-2', ['label-refused w-1']],
     ['w-1, w-2', []],
   ])('that comes from a class and is accepted for %s is still reported for the other nodes', async (nodes, left) => {
     const workers = [1, 2].map((n) => `  w-${n}: { class: a, address: 10.0.4.11${n}, serial: W${n}XYZ }\n`).join('');
-    const file = `${SOUND.replace(/^ {2}w-1: .*\n/m, workers)}classes: { a: { role: worker, install: { disk: /dev/sda } } }\n`;
+    const file = `${SOUND.replace(/^ {2}w-1: .*\n/m, workers)}classes: { a: { role: worker, install: { disk: nvme }, labels: { node-role.kubernetes.io/a: b } } }\n`;
 
-    expect(await warningsOf(file + accept('install-disk-by-name', nodes))).toEqual(left);
+    expect(await warningsOf(file + accept('label-refused', nodes))).toEqual(left);
   });
 
   it.each([

@@ -94,7 +94,7 @@ patches:
     // @proves F1-19
     ['etcd arguments that differ', /^warning etcd-args-differ .*"8589934592" on cp-2/],
     // @proves F1-26
-    ['a volume on a disk chosen by its name', /^warning volume-disk-by-name .*ichor discover/],
+    ['a volume on a disk chosen by its name', /^notice volume-disk-by-name .*ichor discover/],
     // @proves F1-40
     ['an MTU on a link that loses its DHCP', /^warning link-without-address cp-1: .*enp8s0 .*MTU/],
     // @proves F2-6
@@ -209,7 +209,7 @@ ${[
     // @proves S4-22
     ['an override of a kernel argument that Talos needs to boot', /^error kernel-arg-enforced w-3: pti=off/],
     // @proves S4-55
-    ['an install disk by its label', /^warning install-disk-by-label cp-1: .*TALOS_INSTALL/],
+    ['an install disk by its label', /^notice install-disk-by-label cp-1: .*TALOS_INSTALL/],
   ])('%s', (_what, expected) => {
     expect(findings).toContainEqual(expect.stringMatching(expected));
   });

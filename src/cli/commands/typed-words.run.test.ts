@@ -97,7 +97,7 @@ describe('the command line', () => {
     ])
       expect(await folder.run(words)).toMatchObject({
         code: 0,
-        stdout: expect.stringContaining('windows.yaml: home, 3 nodes: 1 notice\n'),
+        stdout: expect.stringContaining('windows.yaml: home, 3 nodes: no findings\n'),
       });
   });
 

@@ -28,7 +28,7 @@ describe('addresses', () => {
   test.each<[string, Edit, string]>([
     ['MAC', ['00:23:24:00:00:11', '00-23-24-00-00-02'], 'error duplicate-mac'],
     ['VM id', ['w-1: { role: worker', 'w-1: { proxmox: { vmid: 300 }, role: worker'], 'error duplicate-vmid'],
-    ['disk serial', ['serial: S11', 'serial: S1'], 'warning duplicate-disk-serial'],
+    ['disk serial', ['serial: S11', 'serial: S1'], 'notice duplicate-disk-serial'],
   ])('the same %s twice is an error', async (_, edit, expected) => {
     const vm: Edit = ['cp-3: { role: controlplane', 'cp-3: { proxmox: { vmid: 300 }, role: controlplane'];
     const findings = await lint(edit, vm);
@@ -45,11 +45,11 @@ describe('addresses', () => {
     expect(rules(await lint(onVip))).toContain('error address-is-vip');
   });
 
-  test('a machine without an identity is only a warning, because it may be running and --at can reach it', async () => {
+  test('a machine without an identity is no error, because it may be running and --at can reach it', async () => {
     expect(rules(await lint(['address: 10.0.4.111, mac: "00:23:24:00:00:11"', 'address: dhcp']))).toEqual([
       'warning no-identity',
     ]);
-    expect(rules(await lint(['mac: "00:23:24:00:00:11", ', '']))).toEqual(['warning no-identity']);
+    expect(rules(await lint(['mac: "00:23:24:00:00:11", ', '']))).toEqual(['notice no-identity']);
   });
 
   const known = 'mac: "00:23:24:00:00:11"';
@@ -64,7 +64,7 @@ describe('addresses', () => {
     expect(rules(await lint([known, beside]))).toEqual([]);
   });
 
-  test('a dock or USB adapter as the sole identity is only a warning, because the machine may have no other card', async () => {
+  test('a dock or USB adapter as the sole identity is no error, because the machine may have no other card', async () => {
     const dock = 'mac: "00:50:b6:01:02:03"';
     expect(rules(await lint([known, dock]))).toEqual(['warning shared-identity']);
     expect(rules(await lint([known, `${dock}, serial: Default string`]))).toEqual(['warning shared-identity']);

@@ -33,10 +33,10 @@ test('a USB drive that boots first and does not halt an installed machine gets a
 });
 
 // @proves S0-46
-test('a USB drive may have a different patch release, but an older minor is a warning', async () => {
+test('a USB drive may have a different patch release, but an older minor is a notice', async () => {
   expect(await lintNode('boot: { primary: usb, media: { talos: v1.13.4 } }')).toEqual([]);
   expect(rules(await lintNode('boot: { primary: usb, media: { talos: v1.12.4 } }'))).toEqual([
-    'warning boot-media-older',
+    'notice boot-media-older',
   ]);
   expect(rules(await lintNode('boot: { primary: pxe, server: "http://10.0.4.2", media: { talos: v1.13.4 } }'))).toEqual(
     ['warning boot-media-unused'],
@@ -47,7 +47,7 @@ test('a USB drive may have a different patch release, but an older minor is a wa
 test.each([
   ['primary: pxe, backup: usb', 'notice boot-without-server'],
   ['primary: usb, backup: usb', 'warning boot-backup-same'],
-  ['primary: redfish', 'warning boot-without-bmc'],
+  ['primary: redfish', 'notice boot-without-bmc'],
 ])('the boot policy {%s} gives %s', async (policy, expected) => {
   expect(rules(await lintNode(`boot: { ${policy} }`))).toEqual([expected]);
 });
@@ -75,6 +75,6 @@ test('`primary`, `backup` and `server` are loaded into the model, and invalid va
   expect(rules(await lintNode('boot: { server: 10.0.4.2 }'))).toEqual(['error invalid-value']);
 });
 
-test('USB boot on a VM is a warning', async () => {
-  expect(rules(await lintNode('boot: { primary: usb }, proxmox: { vmid: 300 }'))).toContain('warning boot-usb-on-vm');
+test('USB boot on a VM is a notice', async () => {
+  expect(rules(await lintNode('boot: { primary: usb }, proxmox: { vmid: 300 }'))).toContain('notice boot-usb-on-vm');
 });

@@ -98,7 +98,7 @@ test.each([
 
 test.each([
   ['scheduling: false', 'notice no-node-for-workloads'],
-  ['scheduling: true', 'notice no-node-for-load-balancers'],
+  ['scheduling: true', ''],
   [
     'scheduling: true, patches: [{ cluster: { extraManifests: ["https://git.example/metallb.yaml"] } }]',
     'warning no-node-for-load-balancers',

@@ -10,9 +10,9 @@ describe('volumes', () => {
 
   test.each([
     // @proves F1-26
-    ['by kernel name', '/dev/nvme1n1', 'warning volume-disk-by-name'],
+    ['by kernel name', '/dev/nvme1n1', 'notice volume-disk-by-name'],
     // @proves F1-26
-    ['by an expression over its path', `{ match: "disk.dev_path == '/dev/sdb'" }`, 'warning volume-disk-by-name'],
+    ['by an expression over its path', `{ match: "disk.dev_path == '/dev/sdb'" }`, 'notice volume-disk-by-name'],
     // @proves F3-18
     ['by a transport that no disk has', `{ match: "disk.transport == 'scsi'" }`, 'warning volume-disk-never'],
   ])('are reported if they select their disk %s', async (_name, disk, rule) => {
@@ -68,7 +68,7 @@ describe('volumes', () => {
       ].join('\n'),
     );
 
-    expect(rules(findings)).toContain('warning volume-disk-by-name');
+    expect(rules(findings)).toContain('notice volume-disk-by-name');
   });
 });
 
@@ -82,10 +82,10 @@ describe('install', () => {
     expect(rules(await lint([', install: { disk: { serial: S11 } }', ', platform: nocloud']))).toEqual([]);
   });
 
-  test('selecting a disk by /dev name or by label is a warning', async () => {
-    expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/sda']))).toEqual(['warning install-disk-by-name']);
+  test('selecting a disk by /dev name or by label is a notice', async () => {
+    expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/sda']))).toEqual(['notice install-disk-by-name']);
     expect(rules(await lint(['disk: { serial: S11 }', 'disk: /dev/disk/by-label/TALOS_INSTALL']))).toEqual([
-      'warning install-disk-by-label',
+      'notice install-disk-by-label',
     ]);
   });
 
@@ -93,12 +93,12 @@ describe('install', () => {
     [
       'machine: { install: { diskSelector: { name: /dev/disk/by-label/T } } }',
       'v1.13.9',
-      'warning install-disk-by-label',
+      'notice install-disk-by-label',
     ],
-    ['machine: { install: { disk: /dev/disk/by-partlabel/T } }', 'v1.13.9', 'warning install-disk-by-label'],
-    [unattended(`'/dev/disk/by-label/T' in disk.symlinks`), 'v1.14.1', 'warning install-disk-by-label'],
+    ['machine: { install: { disk: /dev/disk/by-partlabel/T } }', 'v1.13.9', 'notice install-disk-by-label'],
+    [unattended(`'/dev/disk/by-label/T' in disk.symlinks`), 'v1.14.1', 'notice install-disk-by-label'],
     [unattended(`disk.dev_path == '/dev/disk/by-id/T'`), 'v1.14.1', 'error install-disk-never'],
-    [unattended(`disk.dev_path == '/dev/sda'`), 'v1.14.1', 'warning install-disk-by-name'],
+    [unattended(`disk.dev_path == '/dev/sda'`), 'v1.14.1', 'notice install-disk-by-name'],
     [unattended(`'/dev/disk/by-id/T' in disk.symlinks`), 'v1.14.1', undefined],
   ])('the same checks apply to a disk selected by the patch %s', async (patch, talos, rule) => {
     const { findings } = await load(
@@ -106,7 +106,12 @@ describe('install', () => {
     );
 
     expect(
-      rules(findings.filter(({ severity, rule: id }) => severity !== 'notice' && id !== 'talos-known-bad')),
+      rules(
+        findings.filter(
+          ({ severity, rule: id }) =>
+            (severity !== 'notice' || id.startsWith('install-disk')) && id !== 'talos-known-bad',
+        ),
+      ),
     ).toEqual(rule === undefined ? [] : [rule]);
   });
 
