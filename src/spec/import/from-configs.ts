@@ -23,6 +23,7 @@ import {
   machineAddressing,
   unmanagedLinkKeys,
   type ImportedLinkKeys,
+  identifyingMacs,
 } from './link-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { freeNodeName, nodeNameOf } from './node-name.ts';
@@ -67,7 +68,8 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
   }));
   const vip = sharedVip(machines);
   const subnet = sharedSubnet(all);
-  const drafts = machines.map((machine) => nodeDraft(machine, { plane, vip, options }));
+  const macs = identifyingMacs(all);
+  const drafts = machines.map((machine) => nodeDraft(machine, { plane, vip, mac: macs.get(machine.config), options }));
   const network = { subnet, ...commonNetwork(drafts, all), vip };
   const nodes = drafts.map((node) => ({
     ...node,
@@ -159,14 +161,16 @@ interface DraftContext {
   /** The first control plane, whose versions become the cluster's. */
   readonly plane: MachineConfig;
   readonly vip: string | undefined;
+  readonly mac: string | undefined;
   readonly options: DraftOptions;
 }
 
-function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext): DraftNode {
+function nodeDraft(machine: ImportedNode, { plane, vip, mac, options }: DraftContext): DraftNode {
   const { name, config, canUseKey } = machine;
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
-  const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
+  const links =
+    linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined, mac);
   // Ichor adds these SANs to control planes automatically.
   const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveConfigOf(plane).kubernetes.endpoint ?? '')] : [];
   const lists = {
