@@ -137,10 +137,7 @@ class TalosRenderer {
       });
       typed = patched.documents;
       steps.push({ source: patch, documents: typed });
-      // Ichor itself adds the endpoint to the certificate names, and a repeated name does no harm.
-      const relevant = patched.warnings.filter(
-        ({ kind, path }) => kind !== 'repeated' || !/cert(Extra)?SANs$/.test(path ?? ''),
-      );
+      const relevant = patched.warnings.filter((one) => !repeatsOwnName(this.#input.cluster, patch, one));
       warnings.push(...relevant.map(({ message }) => prefixWithPosition(patch, message)));
     }
     const all = finalEtcdForm(typed, node.talos);
@@ -281,4 +278,15 @@ function describePatch({ origin: { where } }: Patch): string {
 
 function prefixWithPosition({ origin: { where } }: Patch, message: string): string {
   return where === undefined ? message : `${where.file}:${where.line}:${where.column}: ${message}`;
+}
+
+/** True for the warning that a patch repeats a certificate name which Ichor has added unasked. The repetition does no harm. */
+function repeatsOwnName(
+  { endpoint, network }: RendererInput['cluster'],
+  { text }: { readonly text: string },
+  { kind, path = '' }: { readonly kind: string; readonly path?: string },
+): boolean {
+  // A variable may stand for one of the names.
+  const isNamed = [endpoint.host, network.vip ?? [], '${'].flat().some((name) => text.includes(name));
+  return isNamed && kind === 'repeated' && /cert(Extra)?SANs$/.test(path);
 }

@@ -80,30 +80,31 @@ const CERTAIN: readonly (readonly [rule: string, variation: string, failure: Reg
   ['extension-wrong-platform', AGENT, /stage booting/],
 ];
 
-describe.each(CERTAIN)('%s, for %s', (rule, variation, failure, options = {}) => {
-  test('stops the first apply, and a rebuild before its wipe', async () => {
-    await expectStopped(await operatorWorld(file(variation), options), operations.apply(), rule);
-    await expectStopped(await change([variation], options), operations.rebuildAll(), rule);
+for (const [rule, variation, failure, options = {}] of CERTAIN)
+  describe(`${rule}, for ${variation}`, () => {
+    test('stops the first apply, and a rebuild before its wipe', async () => {
+      await expectStopped(await operatorWorld(file(variation), options), operations.apply(), rule);
+      await expectStopped(await change([variation], options), operations.rebuildAll(), rule);
+    });
+
+    test('is printed before a wipe even if accepted', async () => {
+      const world = await change([variation, accept(rule)], options);
+      const { plan } = await world.using((opened) => opened.preview(operations.rebuildAll(), signal));
+
+      expect(plan.findings.filter((one) => one.rule === rule)).toMatchObject([
+        { severity: 'warning', accepted: 'tried before' },
+      ]);
+      expect(plan.findings.filter(({ stops }) => stops !== undefined)).toEqual([]);
+    });
+
+    test('comes true in the simulator if accepted', async () => {
+      const result = await (await operatorWorld(file(variation, accept(rule)), options)).apply();
+
+      expect([3, 5], result.message).toContain(result.exit);
+      expect(result.message).toMatch(failure);
+      expect(result.plan?.findings.map((one) => one.rule)).not.toContain(rule);
+    });
   });
-
-  test('is printed before a wipe even if accepted', async () => {
-    const world = await change([variation, accept(rule)], options);
-    const { plan } = await world.using((opened) => opened.preview(operations.rebuildAll(), signal));
-
-    expect(plan.findings.filter((one) => one.rule === rule)).toMatchObject([
-      { severity: 'warning', accepted: 'tried before' },
-    ]);
-    expect(plan.findings.filter(({ stops }) => stops !== undefined)).toEqual([]);
-  });
-
-  test('comes true in the simulator if accepted', async () => {
-    const result = await (await operatorWorld(file(variation, accept(rule)), options)).apply();
-
-    expect([3, 5], result.message).toContain(result.exit);
-    expect(result.message).toMatch(failure);
-    expect(result.plan?.findings.map((one) => one.rule)).not.toContain(rule);
-  });
-});
 
 describe('a file that can work is not stopped', () => {
   const manifest = (kind: string, field: string): string =>

@@ -172,7 +172,7 @@ kind: HelmRelease
 metadata: { name: cilium, namespace: kube-system }
 spec:
   chart: { spec: { chart: cilium, version: 1.19.6, sourceRef: { kind: HelmRepository, name: cilium } } }
-  values: { cluster: { name: home } }
+  values: { cluster: { name: home }, securityContext: { privileged: true } }
 `;
 
 // @proves F3-15

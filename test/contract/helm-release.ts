@@ -137,7 +137,10 @@ export function testReleaseLife(bench: ChartBench): void {
     "after a person's `helm upgrade` all of the release is theirs, until it is adopted",
     inOrder(async () => {
       const flags = [`--repo=${repository}`, '--version=1.20.5', `--namespace=${namespace}`, '--reset-values'];
-      await helm({ args: ['upgrade', 'cilium', 'cilium', ...flags] }, session, signal);
+      // With the chart's default capabilities the agents do not start on Talos.
+      const values = { securityContext: { privileged: true } };
+      const source = { kind: 'chart', chart: 'cilium', release: 'cilium', repository, namespace, values } as const;
+      await helm({ args: ['upgrade', 'cilium', 'cilium', ...flags, '--values=-'], source }, session, signal);
 
       expect(await apply({ mtu: 1300 })).toContain(
         "addon-not-in-effect: Cilium 1.20.5 belongs to Helm (release kube-system/cilium), so the file's version and values have no effect (not in effect: version 1.19.0, Helm value mtu)",

@@ -31,5 +31,5 @@ test.each([
   expect(code, stdout + stderr).toBe(0);
   const { nodes } = parse(readFileSync(folder.path('cluster.yaml'), 'utf8'));
   expect([nodes.a.mac, nodes.b.mac]).toEqual([mac, undefined]);
-  expect(stdout + stderr).not.toContain('Differs');
+  expect(stdout + stderr).not.toMatch(/LinkAliasConfig|DHCPv4Config/);
 });

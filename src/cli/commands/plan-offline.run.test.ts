@@ -162,15 +162,18 @@ test.each([
   expect(JSON.parse(plan.stdout).plan.steps.map(({ id }: { id: string }) => id)).toEqual(steps);
 });
 
-test('a plan shows outcomes and a warning count, and --verbose shows the steps and the warnings', async () => {
-  write('patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\nimage: { extensions: [qemu-guest-agent] }\n');
+test('a plan shows outcomes and their warnings, and counts advice; --verbose shows the steps and the advice', async () => {
+  write(
+    'patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\nimage: { extensions: [qemu-guest-agent] }\nannotations:\n',
+  );
 
   const brief = await ichor('plan', '--offline', '--since', 'HEAD');
   const verbose = await ichor('plan', '--offline', '--since', 'HEAD', '--verbose');
 
   expect(brief.stdout).toMatch(/~ all 4 nodes +add extension qemu-guest-agent\n.*vm\.swappiness: 2 +no restart\n/);
   expect(brief.stdout).toMatch(/About \d+ minutes\. \d warnings? \(`ichor check` shows/);
-  expect(brief.stderr).not.toContain('qemu-guest-agent');
+  expect(brief.stderr).toMatch(/warning: .*qemu-guest-agent/);
+  expect(brief.stderr).not.toContain('null-removes-nothing');
   expect(verbose.stdout).toMatch(/# +NODE +STEP +IMPACT +AFTER +BECAUSE/);
-  expect(verbose.stderr).toMatch(/warning: .*qemu-guest-agent/);
+  expect(verbose.stderr).toContain('null-removes-nothing');
 });
