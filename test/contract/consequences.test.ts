@@ -9,6 +9,7 @@ import { checked, variedFile, verdict } from '../support/checked.ts';
 import { broughtUp, edited } from '../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { operatorShell } from '../support/operator-shell.ts';
+import type { DatabaseFile } from '../../src/backup/database-file.ts';
 
 const { signal } = new AbortController();
 const confirmed = ['destroy:lab', 'lab', 'reboot:cp'];
@@ -166,6 +167,24 @@ describe('on a running cluster', () => {
       outcomes: [],
       message: expect.stringContaining('HEAD is not a branch'),
     });
+  });
+
+  // The test replaces the operations' plans, so the file is never opened.
+  const snapshot = { path: 'etcd.db' } as DatabaseFile;
+
+  test.each<Operation>([
+    operations.restore({ snapshot }),
+    operations.recover({ snapshot }),
+    operations.rollback({ node: 'cp' }),
+    operations.shutdownAll(),
+  ])('$command would only print the failure of such a step', async (operation) => {
+    const { read: _, note: __, ...rest } = operation;
+    const upgrading = { ...rest, plan: operations.apply().plan };
+    const { plan } = await (await change([AGENT])).using((opened) => opened.preview(upgrading, signal));
+    const rules = plan.findings.map(({ rule }) => rule);
+
+    expect(rules).toContain('extension-wrong-platform');
+    expect(rules).not.toContain('would-be-refused');
   });
 
   test('a shutdown goes ahead', async () => {
