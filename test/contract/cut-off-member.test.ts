@@ -13,11 +13,11 @@ async function threePlanes() {
   const lab = new Lab(backend, () => {});
   onTestFinished(() => lab.close());
   await lab.bringUp();
-  return { lab, simulation: backend.simulation };
+  return lab;
 }
 
 test('a run, status and the doctor say that one member is cut off', async () => {
-  const { lab } = await threePlanes();
+  const lab = await threePlanes();
   const closedPort = {
     apiVersion: 'v1alpha1',
     kind: 'NetworkRuleConfig',
@@ -38,9 +38,12 @@ test('a run, status and the doctor say that one member is cut off', async () => 
 });
 
 test('shutdown --all raises no alarm while the last control plane is slow to stop', async () => {
-  const { lab, simulation } = await threePlanes();
-  for (const nth of [1, 2])
-    simulation.faults.add({ machine: 'cp-1', method: 'Shutdown', nth, fault: { kind: 'broken' } });
+  const lab = await threePlanes();
+  const prompt = { ...lab.machines };
+  lab.machines.stop = async (node) => {
+    if (node === 'cp-1') await lab.wait(60_000);
+    await prompt.stop(node);
+  };
 
   const { text } = await lab.ichor('shutdown --all --yes --confirm stop:lab');
 
