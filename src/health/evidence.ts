@@ -175,7 +175,7 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly pods: readonly TroubledPod[];
   /** Recent warning events. */
   readonly events: readonly WarningEvent[];
-  /** Certificate requests of kubelets that nobody has approved. */
+  /** The unapproved requests of kubelets that lack their serving certificate. */
   readonly pendingCertificates: readonly { readonly name: string; readonly signer: string; readonly node: string }[];
   /** PodDisruptionBudgets that have pods and allow no eviction. */
   readonly tightBudgets: readonly string[];

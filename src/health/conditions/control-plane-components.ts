@@ -5,6 +5,7 @@ import { askKubernetes } from '../ask-kubernetes.ts';
 import { controlPlaneNodes } from '../every-node.ts';
 import { CONTROL_PLANE_COMPONENTS } from './static-pods.ts';
 import { undecided, unreachableNames } from '../combined-verdict.ts';
+import { isOrphanedPod } from '../orphans.ts';
 
 export const controlPlaneComponents: HealthCheck = {
   name: 'control-plane-components',
@@ -13,10 +14,12 @@ export const controlPlaneComponents: HealthCheck = {
   check: (input) =>
     askKubernetes(input, async (session) => {
       const wanted = controlPlaneNodes(input).length;
-      const pods = await session.pods(
+      const nodes = await session.nodes({ signal: input.signal });
+      const listed = await session.pods(
         { namespace: 'kube-system', labelSelector: `k8s-app in (${CONTROL_PLANE_COMPONENTS.join(',')})` },
         { signal: input.signal },
       );
+      const pods = listed.filter(({ nodeName }) => !isOrphanedPod(nodeName, nodes));
       const counts = CONTROL_PLANE_COMPONENTS.map((component) => {
         const ready = pods.filter(
           (pod) => pod.labels['k8s-app'] === component && isTrue(pod.conditions, 'Ready'),

@@ -17,7 +17,8 @@ function live(apiVersion: string, kind: string, name: string, status: object): L
 async function judge(check: HealthCheck, found: readonly LiveObject[]): Promise<Verdict> {
   const list = async ({ apiVersion, plural }: Omit<ObjectAddress, 'name'>): Promise<readonly LiveObject[]> =>
     found.filter((object) => object.apiVersion === apiVersion && plural.startsWith(object.kind.toLowerCase()));
-  const session = { ...EMPTY_KUBERNETES, objects: { ...EMPTY_KUBERNETES.objects, list } };
+  const kubeletHealthy = () => Promise.reject(new Error('remote error: tls: internal error'));
+  const session = { ...EMPTY_KUBERNETES, kubeletHealthy, objects: { ...EMPTY_KUBERNETES.objects, list } };
   const { signal } = new AbortController();
   const cluster = await loadSound(SOUND);
   return check.check({ cluster, nodes: [], images: new Map(), kubernetes: { kind: 'open', session }, signal });

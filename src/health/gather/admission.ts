@@ -2,11 +2,11 @@
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { AccessQuery, LiveObject, Manifest } from '../../kubernetes/port.ts';
-import { mapAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
+import { mapAt, textAt } from '../../talos/effective/accessors.ts';
 import type { ObjectReadings, Refusal } from '../object-evidence.ts';
 import { isSystem } from '../object-facts.ts';
 import { warningOf, type KubernetesSource } from './kubernetes.ts';
-import { conditionOf, nameOf, titleOf } from './object-fields.ts';
+import { conditionOf, nameOf, titleOf, lacksPods, wantedPods } from './object-fields.ts';
 
 const MAX_DRY_RUNS = 30;
 /** The dry-run timeout. It outlasts a webhook's 30 s timeout, after which the API server's error names the webhook. */
@@ -47,15 +47,6 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
     ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
   ]);
   return { refusals: [...reported, ...answers.flat()] };
-}
-
-function wantedPods({ spec, status }: LiveObject): number {
-  return Number(valueAt(status, 'desiredNumberScheduled') ?? valueAt(spec, 'replicas') ?? 1);
-}
-
-function lacksPods(workload: LiveObject): boolean {
-  const key = { DaemonSet: 'currentNumberScheduled', Deployment: 'updatedReplicas' }[workload.kind] ?? 'replicas';
-  return Number(valueAt(workload, 'status', key) ?? 0) < wantedPods(workload);
 }
 
 /** Builds a pod from the workload's template, for a dry run. The pod gets an owner reference, since some policies refuse pods without one. */

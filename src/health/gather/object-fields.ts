@@ -1,6 +1,6 @@
 /** Reads the fields that Kubernetes objects of many kinds share. */
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, mapAt, textAt, textsAt } from '../../talos/effective/accessors.ts';
+import { listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 
 export function nameOf({ metadata: { namespace, name } }: LiveObject): string {
   return namespace === undefined ? name : `${namespace}/${name}`;
@@ -49,4 +49,16 @@ export function selects(selector: unknown, { metadata: { labels = {} } }: LiveOb
       return isMet !== operator.includes('Not');
     })
   );
+}
+
+export function wantedPods({ spec, status }: LiveObject): number {
+  return Number(valueAt(status, 'desiredNumberScheduled') ?? valueAt(spec, 'replicas') ?? 1);
+}
+
+/** True if the workload's controller still has pods to create. */
+export function lacksPods(workload: LiveObject): boolean {
+  const count = (key: string): number => Number(valueAt(workload, 'status', key) ?? 0);
+  if (workload.kind === 'Job') return count('active') + count('succeeded') === 0;
+  const key = { DaemonSet: 'currentNumberScheduled', Deployment: 'updatedReplicas' }[workload.kind] ?? 'replicas';
+  return count(key) < wantedPods(workload);
 }

@@ -1,9 +1,10 @@
 /** Reads the cheap Kubernetes evidence: a fixed number of small lists. */
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { listAt, textAt } from '../../talos/effective/accessors.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
 import type { UnavailableApi } from '../object-evidence.ts';
 import { conditionOf, timeAt } from './object-fields.ts';
+import { readAwaitedCertificates } from '../orphans.ts';
 
 export interface KubernetesReading {
   readonly session: KubernetesSession;
@@ -35,7 +36,7 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
   const { session, signal } = source;
   const [nodes, requests, deployments, daemonSets, apis] = await Promise.all([
     emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
-    listAll(source, 'certificates.k8s.io/v1', 'certificatesigningrequests'),
+    emptyOnFailure(source, 'certificatesigningrequests', readAwaitedCertificates(session, signal)),
     emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
     emptyOnFailure(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
@@ -53,17 +54,11 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
     pods: [],
     events: [],
     tightBudgets: [],
-    pendingCertificates: requests.flatMap((request) => toPendingCertificate(request) ?? []),
+    pendingCertificates: requests,
     workloads: [...deployments, ...daemonSets].map(({ name, desired, ready }) => ({ name, desired, ready })),
     ciliumReplacesKubeProxy: /^(true|strict)$/.test(cilium?.data['kube-proxy-replacement'] ?? ''),
     unavailableApis: apis.flatMap((api) => toUnavailableApi(api) ?? []),
   };
-}
-
-function toPendingCertificate(request: LiveObject): KubernetesEvidence['pendingCertificates'][number] | undefined {
-  const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
-  if (node === undefined || listAt(request, 'status', 'conditions').length > 0) return undefined;
-  return { name: request.metadata.name, signer: textAt(request, 'spec', 'signerName') ?? '', node };
 }
 
 /** The Service that a webhook's `clientConfig` or an APIService's `spec` names. */

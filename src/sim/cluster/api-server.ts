@@ -19,7 +19,7 @@ import { longhornNodes, storageClasses } from './longhorn.ts';
 import { storedObjects } from './manifests.ts';
 import { budgetObjects, deletePod, evictionRefusal } from './evictions.ts';
 import { answerKubeletRequest } from './pod-logs.ts';
-import { podObjects, systemWorkloads } from './system-pods.ts';
+import { podObjects, systemWorkloads, orphanedPods } from './system-pods.ts';
 import { reconcilePods, storedWorkloads, workloadPods } from './workloads.ts';
 import { parseBody, deleteObject, write, writtenObject, type ObjectWrite } from './written-objects.ts';
 import { isAuthenticated } from './other-users.ts';
@@ -135,7 +135,7 @@ function versionOf(simulation: Simulation, machine: string): Readonly<Record<str
 /** Listers for the kinds whose objects the cluster generates itself, in addition to stored ones. */
 const DERIVED_OBJECT_LISTERS: Readonly<Record<string, (snapshot: ClusterSnapshot) => readonly KubernetesObject[]>> = {
   nodes: nodeObjects,
-  pods: (snapshot) => [...podObjects(snapshot), ...workloadPods(snapshot)],
+  pods: (snapshot) => [...podObjects(snapshot), ...orphanedPods(snapshot), ...workloadPods(snapshot)],
   customresourcedefinitions: (snapshot) =>
     storedObjects(snapshot, 'CustomResourceDefinition').map((definition) => ({
       ...definitionStatus(definition, snapshot.now),

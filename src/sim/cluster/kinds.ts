@@ -37,6 +37,7 @@ export const KINDS: readonly ObjectKind[] = [
   clusterScoped('apiregistration.k8s.io/v1', 'apiservices', 'APIService'),
   clusterScoped('admissionregistration.k8s.io/v1', 'validatingwebhookconfigurations', 'ValidatingWebhookConfiguration'),
   clusterScoped('admissionregistration.k8s.io/v1', 'mutatingwebhookconfigurations', 'MutatingWebhookConfiguration'),
+  clusterScoped('certificates.k8s.io/v1', 'certificatesigningrequests', 'CertificateSigningRequest', 'csr'),
   clusterScoped('node.k8s.io/v1', 'runtimeclasses', 'RuntimeClass'),
   clusterScoped('storage.k8s.io/v1', 'storageclasses', 'StorageClass', 'sc'),
   clusterScoped('storage.k8s.io/v1', 'volumeattachments', 'VolumeAttachment'),

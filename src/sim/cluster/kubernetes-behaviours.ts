@@ -153,6 +153,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'tigera/operator pkg/controller/ippool/defaults.go',
   },
   {
+    name: 'orphaned-pods',
+    what: 'The system pods of a deleted Node stay listed for a minute.',
+    mark: 'read in source',
+    source: 'kubernetes/kubernetes pkg/controller/podgc/gc_controller.go',
+  },
+  {
     name: 'pod-logs',
     what: 'A kubelet with `rotate-server-certificates` serves no logs until a CSR approver and the pod network are running. Talos reads the same log below /var/log/pods.',
     mark: 'assumed',

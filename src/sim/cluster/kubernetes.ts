@@ -42,6 +42,8 @@ export interface VipState {
 
 export interface KubernetesCluster {
   readonly nodes: Readonly<Record<string, KubernetesNode>>;
+  /** Deleted Nodes by name. Their system pods stay until the garbage collector removes them. */
+  readonly deletedNodes?: Readonly<Record<string, { readonly node: KubernetesNode; readonly at: number }>>;
   /** Machines whose kube-apiserver is up, and since when. */
   readonly apiServers: Readonly<Record<string, number>>;
   /** When the first API server started on this etcd. At that point `kube-system` is created and Talos applies its manifests. */

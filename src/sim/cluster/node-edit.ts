@@ -60,6 +60,7 @@ export function removeNode(turn: Turn, name: string, uid: string | undefined): '
   if (uid !== undefined && uid !== node.uid) return 'other';
   const { [name]: _, ...nodes } = cluster.kubernetes.nodes;
   const resourceVersion = cluster.kubernetes.resourceVersion + 1;
-  updateCluster(turn, { ...cluster, kubernetes: { ...cluster.kubernetes, nodes, resourceVersion } });
+  const deletedNodes = { ...cluster.kubernetes.deletedNodes, [name]: { node, at: turn.now } };
+  updateCluster(turn, { ...cluster, kubernetes: { ...cluster.kubernetes, nodes, deletedNodes, resourceVersion } });
   return 'removed';
 }

@@ -15,6 +15,29 @@ export function podObjects(snapshot: ClusterSnapshot): readonly KubernetesObject
   ];
 }
 
+/** The pod garbage collector runs every 20 s, and quarantines a missing Node for 40 s. */
+const ORPHAN_MS = 60_000;
+
+/** The system pods of Nodes that were just deleted. Mirror pods keep their last status, since no kubelet updates them. */
+export function orphanedPods(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
+  const { nodes, deletedNodes = {} } = snapshot.cluster.kubernetes;
+  return Object.values(deletedNodes)
+    .filter(({ node, at }) => snapshot.now - at < ORPHAN_MS && nodes[node.name] === undefined)
+    .flatMap(({ node }) => {
+      const components = 'node-role.kubernetes.io/control-plane' in node.labels ? COMPONENTS : [];
+      const mirrors = components.map((component) =>
+        podObject(snapshot, node, {
+          name: `${component}-${node.name}`,
+          labels: { component, 'k8s-app': component, tier: 'control-plane' },
+          image: `registry.k8s.io/${component}:${node.kubeletVersion}`,
+          isReady: true,
+          annotations: { 'kubernetes.io/config.mirror': `${component}-${node.uid}` },
+        }),
+      );
+      return [...mirrors, ...daemonPods(snapshot, node)];
+    });
+}
+
 /** DaemonSets whose pods run without the pod network, or provide it. */
 const SYSTEM_WORKLOADS = ['kube-flannel', 'kube-proxy'];
 

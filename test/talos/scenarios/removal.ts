@@ -40,6 +40,8 @@ export const removeControlPlane: Scenario = {
 
     expect(await lab.witness.etcdVoters('cp-2')).toEqual(['cp-2', 'cp-3']);
     expect(await lab.witness.get('/api/v1/nodes/cp-1', 'cp-2')).toBeUndefined();
+    // Kubernetes still lists the pods of cp-1.
+    expect((await lab.start('doctor').ended).text).not.toMatch(/3 of 2|cp-1:/);
     await lab.addNodes('cp-1');
     await lab.ichor('apply --yes');
   },
