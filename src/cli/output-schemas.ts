@@ -56,6 +56,7 @@ const cause = fault.extend({
   why: text,
   evidence: texts,
   remedy: text,
+  commands: z.array(z.looseObject({ role: z.enum(['cure', 'conditional', 'inspect']), argv: texts })).optional(),
   consequences: z.array(fault),
 });
 const status = z.looseObject({ observation, conditions: z.array(condition), causes: z.array(cause).optional() });

@@ -1,5 +1,4 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
-import { shellWord } from '../base/shell-word.ts';
 import type { Evidence } from './evidence.ts';
 import { matcherOf, COMPONENTS, type FailureScope, type Rule, type Severity, type Detection } from './rule.ts';
 import { RULES } from './rules/all.ts';
@@ -7,6 +6,7 @@ import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
+import { resolveRemedies, type RemedyCommand } from './remedy.ts';
 
 export interface Fault {
   readonly rule: string;
@@ -28,6 +28,8 @@ export interface Cause extends Fault {
   readonly why: string;
   readonly evidence: readonly string[];
   readonly remedy: string;
+  /** The commands of a rule's remedy, in its order. Empty if it has none, or quotes the hint of a finding or check. */
+  readonly commands?: readonly RemedyCommand[];
   readonly consequences: readonly Fault[];
 }
 
@@ -158,7 +160,8 @@ function faultOf(group: Group): Fault {
 }
 
 function causeOf(group: Group, following: readonly RuleDetection[]): Cause {
-  const [{ rule, node, remedy = rule.remedy }] = group;
+  const [{ rule }] = group;
+  const { text, commands } = resolveRemedies(group.map(({ node, remedy = rule.remedy }) => ({ node, remedy })));
   const fault = faultOf(group);
   const lines = group.flatMap((one) =>
     one.evidence.map((line) => (fault.nodes.length > 1 ? `${one.node}: ${line}` : line)),
@@ -171,7 +174,8 @@ function causeOf(group: Group, following: readonly RuleDetection[]): Cause {
     ...(group.some(({ mayPass }) => mayPass) && { mayPass: true }),
     why: rule.why,
     evidence: [...new Set(lines)].slice(0, MAX_EVIDENCE_LINES),
-    remedy: node === undefined ? remedy : remedy.replaceAll(/\bNODE\b/g, () => shellWord(node)),
+    remedy: text,
+    commands,
     consequences: groupIdenticalFaults(following).map(faultOf),
   };
 }

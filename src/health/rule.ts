@@ -1,6 +1,7 @@
 /** A health rule describes one fault: how it is recognised, why it happens and what fixes it. */
 import type { Evidence } from './evidence.ts';
 import type { Source } from './sources.ts';
+import type { Remedy } from './remedy.ts';
 
 /** The cluster's components in start-up order. The cause of a fault is always in an earlier component. */
 export const COMPONENTS = [
@@ -78,8 +79,8 @@ export interface Rule {
   /** The fault, as a sentence without a full stop. */
   readonly title: string;
   readonly why: string;
-  /** How to fix the fault. The placeholder NODE stands for the node's name. */
-  readonly remedy: string;
+  /** How to fix the fault. */
+  readonly remedy: Remedy;
   /** Parts of error messages; `…` stands for anything. Case does not matter. */
   readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
   /** Absent if the fault shows only in a command's error message. */
@@ -101,7 +102,7 @@ export interface Detection {
   /** Replaces the rule's title. */
   readonly message?: string;
   readonly evidence: readonly string[];
-  readonly remedy?: string;
+  readonly remedy?: Remedy;
   readonly severity?: Severity;
   readonly fails?: FailureScope | undefined;
   readonly normalDuring?: readonly Transition[];

@@ -15,7 +15,7 @@ test('a full etcd is defragmented with its leader last, and apply then clears th
 
   const result = await defrag(world);
 
-  expect(result).toMatchObject({ exit: 0 });
+  expect(result).toMatchObject({ exit: 0, next: 'ichor etcd alarms --clear' });
   expect(result.outcomes.map(({ step }) => step.node)).toEqual(['cp-2', 'cp-3', 'cp-1']);
   expect((await world.ask('cp-2', (session) => session.etcdStatus())).dbSizeBytes).toBe(2 ** 30);
   expect(await world.apply()).toMatchObject({ exit: 0, outcomes: [{ step: { kind: 'disarm-alarm' } }] });

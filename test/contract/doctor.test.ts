@@ -231,7 +231,11 @@ describe('a report', () => {
 });
 
 test.each([
-  ['rpc error: code = Unknown desc = etcdserver: mvcc: database space exceeded', 0, /etcd-full[^]*ichor etcd defrag/],
+  [
+    'rpc error: code = Unknown desc = etcdserver: mvcc: database space exceeded',
+    0,
+    /etcd-full[^]*ichor etcd alarms --clear/,
+  ],
   ['PXE-E53: No boot filename received', 0, /PXE-2/],
   ['something else entirely', 1, /does not know this message/],
 ])('the message "%s" is explained without a cluster file', async (text, code, expected) => {

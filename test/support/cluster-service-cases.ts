@@ -77,7 +77,11 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     'node-ipam-controller',
   ),
   'webhook-down': each(
-    (made) => all(made, kube({ webhooks: [{ name: 'a.test', service: 'a/b' }] })),
+    (made) =>
+      all(
+        made,
+        kube({ webhooks: [{ name: 'a.test', configuration: 'ValidatingWebhookConfiguration a', service: 'a/b' }] }),
+      ),
     service('a/b'),
     service('a/b', READY),
     service('a/b', { isStarting: true }),

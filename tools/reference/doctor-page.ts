@@ -3,6 +3,7 @@ import { COMPONENTS } from '../../src/health/rule.ts';
 import { RULES } from '../../src/health/rules/all.ts';
 import { code, page, table } from './markdown.ts';
 import { CHEAP_SOURCES } from '../../src/health/sources.ts';
+import { remedyText } from '../../src/health/remedy.ts';
 
 export function doctorPage(): string {
   const rules = COMPONENTS.flatMap((part) => RULES.filter((rule) => rule.component === part));
@@ -20,7 +21,7 @@ export function doctorPage(): string {
             ? 'all'
             : 'doctor',
         `${title}. ${why}`,
-        remedy,
+        remedyText(remedy),
         Object.values(texts).flat().map(code).join('\n'),
       ]),
     ),

@@ -8,6 +8,7 @@ import { RULES, whyNotAcceptable } from '../../reference/rules/rules.ts';
 import { exampleLines, keyFacts, layersOf, optionFacts, type KeyFacts } from '../../spec/schema/key-facts.ts';
 import type { Answer } from './answer.ts';
 import { consequenceText } from '../../reference/rules/rule-entry.ts';
+import { remedyText } from '../../health/remedy.ts';
 
 const allKeys = once(() => [...keyFacts(), ...optionFacts()]);
 
@@ -116,7 +117,7 @@ function doctorAnswers(name: string): readonly Answer[] {
   return DOCTOR_RULES.filter(({ id }) => id === name).map(({ title, why, remedy }) => ({
     kind: 'diagnosis',
     title: name,
-    lines: [`${title}.`, why, `What to do: ${remedy}`],
+    lines: [`${title}.`, why, `What to do: ${remedyText(remedy)}`],
   }));
 }
 

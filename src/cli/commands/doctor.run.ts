@@ -17,6 +17,7 @@ import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosi
 import { openEnvironment } from '../world.ts';
 import type { DoctorFlags } from './doctor.ts';
 import { notExamined } from '../../health/sources.ts';
+import { remedyText } from '../../health/remedy.ts';
 
 export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words: string[]): Promise<void> {
   if (flags.probe === true && (words.length > 0 || flags.from !== undefined))
@@ -91,7 +92,7 @@ function explainText(context: IchorContext, { output }: DoctorFlags, text: strin
   const rules = explain(text);
   const symptoms = findNetbootSymptoms(text);
   if (output === 'json') {
-    const known = rules.map(({ id, title, why, remedy }) => ({ rule: id, title, why, remedy }));
+    const known = rules.map(({ id, title, why, remedy }) => ({ rule: id, title, why, remedy: remedyText(remedy) }));
     return printJson(context, { rules: known, symptoms });
   }
   const parts = [...rules.map((rule) => renderRule(rule, stdoutColours(context))), ...symptoms.map(renderSymptom)];

@@ -7,6 +7,7 @@ import type { Evidence } from '../../health/evidence.ts';
 import type { Rule } from '../../health/rule.ts';
 import { notExamined } from '../../health/sources.ts';
 import type { Colours } from '../output.ts';
+import { remedyText } from '../../health/remedy.ts';
 
 const MAX_NAMES = 6;
 
@@ -43,7 +44,7 @@ function renderFault({ nodes, message }: Fault): string {
 }
 
 export function renderRule({ id, title, why, remedy }: Rule, colours: Colours): string {
-  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedy}`].join('\n');
+  return [`${colours.bold(title)} ${colours.dim(`[${id}]`)}`, `  ${why}`, `  Fix: ${remedyText(remedy)}`].join('\n');
 }
 
 export function renderSymptom({ id, title, causes }: NetbootSymptom): string {

@@ -313,7 +313,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'backup-old': both((ageMs) => backups({ kind: 'read', value: [{ takenAt: NOW - ageMs }] }), 2 * HOUR, HOUR / 2),
   'backups-unreadable': [backups({ kind: 'unread', why: '403' }), backups({ kind: 'read', value: [] })],
   'certificate-expires': both(
-    (state) => cluster({ certificates: [{ name: 'Talos CA', source: 'bundle', state }] }),
+    (state) => cluster({ certificates: [{ name: 'Talos CA', source: 'bundle', state, fix: 'ichor rotate talos-ca' }] }),
     'expiring',
     'valid',
   ),

@@ -4,6 +4,7 @@ import { describePort, mayLackPermission, portHint } from '../../observe/facts/p
 import type { Evidence, NodeEvidence } from '../evidence.ts';
 import { isDisruptedByRun, powerOf, quorumNote } from '../facts.ts';
 import type { Detection } from '../rule.ts';
+import { conditional } from '../remedy.ts';
 
 export function asUnreachable(
   node: NodeEvidence,
@@ -29,7 +30,12 @@ export function asUnreachable(
         : `${nodes} does not answer: ${ports.map(describePort).join('; ') || why}.${note}`,
     ...optional(
       'remedy',
-      hint ?? (isBarred ? portHint(first.state) : isOn ? 'If it hangs, run `ichor power cycle NODE`.' : undefined),
+      hint ??
+        (isBarred
+          ? portHint(first.state)
+          : isOn
+            ? ['If it hangs, run ', conditional('ichor power cycle NODE'), '.']
+            : undefined),
     ),
     normalDuring: isDisruptedByRun(node, evidence) ? ['run'] : [],
   };

@@ -60,7 +60,7 @@ function corruptAlarmError(members: readonly MemberReport[]): IchorError {
     'refused',
     `etcd has the alarm CORRUPT, raised for ${names.join(', ')}: disarming would let it serve wrong data`,
     {
-      hint: 'Nothing was changed. Replace that member (`ichor reset NODE`, then `ichor apply`), or restore a backup. If the alarm persists, `ichor talosctl NODE -- etcd alarm disarm` clears it.',
+      hint: 'Nothing was changed. Replace that member as `ichor doctor etcd-corrupt` describes, or restore a backup.',
     },
   );
 }

@@ -2,7 +2,7 @@
 import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { readMemberReport, type MemberReport } from '../../observe/facts/etcd-report.ts';
-import { etcdText, isVoter } from '../../observe/facts/node-state.ts';
+import { etcdText, isVoter, etcdAlarms } from '../../observe/facts/node-state.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Operation, RunDeps } from '../core/runner/operation.ts';
@@ -25,7 +25,15 @@ export function defrag(): Operation<readonly MemberReport[]> {
       return planOf(draft);
     },
     note: () => 'An etcd member does not answer while it is defragmented, which takes a few seconds per gigabyte.',
-    end: () => ({ exit: 0, message: 'every member of etcd is defragmented' }),
+    end({ input }) {
+      const message = 'every member of etcd is defragmented';
+      if (!etcdAlarms(input.observation).includes('NOSPACE')) return { exit: 0, message };
+      return {
+        exit: 0,
+        message: `${message}, but etcd rejects writes until its alarm NOSPACE is cleared`,
+        next: 'ichor etcd alarms --clear',
+      };
+    },
   };
 }
 

@@ -13,7 +13,7 @@ export interface MemberView {
 export const PEER_CHECK_HINT =
   'Check that the control planes reach each other on TCP port 2380, at the addresses that etcd has for them. etcd then recovers by itself.';
 
-export const LOST_QUORUM_HINT =
+const LOST_QUORUM_HINT =
   'Bring the other control planes back: etcd recovers by itself. If they are gone for good, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.';
 
 export async function readMemberView(
@@ -48,8 +48,12 @@ export function explainMissingLeader(views: readonly MemberView[]): Pick<NodePro
 }
 
 export function lostQuorumHint(runningMembers: number, controlPlanes: number): string {
+  return canElectLeader(runningMembers, controlPlanes) ? PEER_CHECK_HINT : LOST_QUORUM_HINT;
+}
+
+export function canElectLeader(runningMembers: number, controlPlanes: number): boolean {
   // A lone member without a leader has peers that the cluster file does not list.
-  return runningMembers > 1 && runningMembers > controlPlanes / 2 ? PEER_CHECK_HINT : LOST_QUORUM_HINT;
+  return runningMembers > 1 && runningMembers > controlPlanes / 2;
 }
 
 /** `nodes` are the voters that have a leader. */

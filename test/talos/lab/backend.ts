@@ -75,6 +75,8 @@ export interface Witness {
   bloatEtcd(bytes: number): Promise<void>;
   /** Deletes the object at this path. */
   remove(path: string): Promise<void>;
+  /** Runs a kubectl command. The simulator's witness knows only those of `simulated-kubectl.ts`. */
+  kubectl(...args: readonly string[]): Promise<unknown>;
   /** Server-side apply. */
   put(path: string, object: object): Promise<void>;
 }

@@ -37,6 +37,10 @@ export class Lab {
     return this.#backend.real;
   }
 
+  get isReal(): boolean {
+    return this.#backend.real !== undefined;
+  }
+
   get hasControllers(): boolean {
     return this.#backend.real?.hasControllers === true;
   }

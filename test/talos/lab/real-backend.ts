@@ -115,6 +115,7 @@ function witnessOf(cluster: RealCluster): Witness {
       }
       await kubectl('delete', 'configmaps', '--selector', 'bloat', '--wait=false');
     },
+    kubectl,
     remove: async (path) => void (await kubectl('delete', '--raw', path)),
     async put(_path, object) {
       writeFileSync(join(cluster.folder, 'object.json'), JSON.stringify(object));

@@ -21,6 +21,7 @@ import { addressOf, clusterFile, nodeNames, SITE, VM } from '../cluster/site.ts'
 import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';
 import type { Latencies } from '../../../src/sim/latencies.ts';
+import { kubectlRequest } from './simulated-kubectl.ts';
 
 /**
  * No scenario lasts the 70 minutes after which Talos gives up a boot. Between two commands that may be the only timer left, and the clock
@@ -110,7 +111,7 @@ function asVm(machine: MachineDefinition): MachineDefinition {
   return { ...machine, disks, addresses: [] };
 }
 
-function vmOf(simulation: Simulation): Vm {
+export function vmOf(simulation: Simulation): Vm {
   const faults = {
     none: { kind: 'heal' },
     'installer-fails': {
@@ -131,11 +132,15 @@ function stageOf(simulation: Simulation, node: string): string {
   return simulation.inspect().find(({ name }) => name === node)?.stage ?? '';
 }
 
+export interface SimulatedWitness extends Witness {
+  ask<T>(node: string, question: (session: TalosNodeSession) => Promise<T>): Promise<T>;
+}
+
 export async function witnessOf(
   simulation: Simulation,
   bundle: SecretsBundle,
   vip: string = SITE.vip,
-): Promise<Witness> {
+): Promise<SimulatedWitness> {
   const issue = { now: new Date(), random: systemRandom, ttlMs: 365 * 24 * 3_600_000 };
   const talos = await issueTalosClientCertificate(decodePair(bundle.certs.os), { ...issue, roles: ['os:admin'] });
   const admin = await issueKubernetesClientCertificate(decodePair(bundle.certs.k8s), issue);
@@ -179,6 +184,8 @@ export async function witnessOf(
     },
     bloatEtcd: async (fileBytes) => simulation.fault('cp-1', { kind: 'etcd-size', fileBytes, usedBytes: 4e6 }),
     get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
+    kubectl: (...args) => send(vip, kubectlRequest(args)),
+    ask,
     remove: (path) => send(vip, { path, method: 'DELETE' }),
     async put(path, object) {
       const request = { method: 'PATCH', contentType: 'application/apply-patch+yaml', body: JSON.stringify(object) };

@@ -32,6 +32,7 @@ import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
 import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
+import { doctorCures } from './doctor-cures.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -67,6 +68,7 @@ export const SCENARIOS: readonly Scenario[] = [
 
   backupAndRestore,
 
+  doctorCures,
   doctorNetwork,
   doctorSettings,
   doctorFirstDay,

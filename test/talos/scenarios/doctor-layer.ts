@@ -10,35 +10,49 @@ import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../../support/broken-objects.ts'
 import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
-import { filter, kubectl, talosctl, type Undo } from './doctor.ts';
+import { filter, kubectl, type Undo } from './doctor.ts';
+import { ADVICE, followAdvice, type DoctorFault } from '../lab/advice.ts';
 
 interface Fault {
   /** Matches the first cause: its rule, nodes, message and evidence. */
   readonly cause: RegExp;
   readonly flags?: string;
-  make(lab: Lab): Undo | Promise<Undo>;
+  readonly advice: DoctorFault;
+  /** Returns the manual work, if the advice asks for any. */
+  make(lab: Lab): Undo | Promise<Undo | void>;
 }
 
 const FAULTS: Readonly<Record<string, Fault>> = {
-  'api-service': { cause: /^api-service-down .*metrics/, make: (lab) => create(lab, DEAD_API_SERVICE) },
-  webhook: { cause: /^webhook-down .*does not exist/, make: (lab) => create(lab, DEAD_WEBHOOK) },
+  'api-service': {
+    advice: 'api-service-down',
+    cause: /^api-service-down .*metrics/,
+    make: (lab) => create(lab, DEAD_API_SERVICE),
+  },
+  webhook: {
+    advice: 'webhook-down',
+    cause: /^webhook-down .*does not exist/,
+    make: (lab) => create(lab, DEAD_WEBHOOK),
+  },
   'pod-traffic': {
+    advice: 'pod-traffic-fails',
     cause: /^pod-traffic-fails cp-3:/,
     flags: '--probe',
     make: (lab) => filter(lab, 'cp-3', 'forward', 'iifname eth0 ip saddr 10.244.0.0/16 drop'),
   },
   'kubelet-port': {
+    advice: 'port-blocked',
     cause: /^(port-blocked|kubelet-unreachable) cp-1:/,
     make: (lab) => filter(lab, 'cp-1', 'input', 'tcp dport 10250 drop'),
   },
   'no-coredns': {
+    advice: 'coredns-down',
     cause: /^coredns-down .*0 of 0/,
     async make(lab) {
       await system(lab, 'scale', 'deployment/coredns', '--replicas=0');
-      return () => system(lab, 'scale', 'deployment/coredns', '--replicas=2');
     },
   },
   corefile: {
+    advice: 'corefile',
     cause: /^coredns-down .*Unknown directive 'forwrad'/,
     async make(lab) {
       const good = await system(lab, 'get', 'configmap/coredns', '--output=jsonpath={.data.Corefile}');
@@ -51,16 +65,15 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
   'kube-proxy': {
+    advice: 'manifest-object-missing',
     cause: /^manifest-object-missing .*kube-proxy/,
     async make(lab) {
       await system(lab, 'delete', 'daemonset/kube-proxy');
-      return async () => {
-        expect.soft((await lab.start('status').ended).code, 'exit code of status').toBe(3);
-        await lab.ichor('apply --yes');
-      };
+      expect.soft((await lab.start('status').ended).code, 'exit code of status').toBe(3);
     },
   },
   'packet-loss': {
+    advice: 'packet-loss',
     cause: /^packet-loss cp-3:/,
     make: (lab) =>
       filter(
@@ -70,12 +83,16 @@ const FAULTS: Readonly<Record<string, Fault>> = {
         `ip saddr { ${addressOf('cp-1')}, ${addressOf('cp-2')} } numgen random mod 100 < 30 drop`,
       ),
   },
-  'vip-taken': { cause: /^(address-taken|endpoint-down) .*Another machine.* the VIP/, make: takeVip },
+  'vip-taken': {
+    advice: 'address-taken',
+    cause: /^(address-taken|endpoint-down) .*Another machine.* the VIP/,
+    make: takeVip,
+  },
   'node-deleted': {
+    advice: 'node-not-registered',
     cause: /^node-not-registered cp-2:/,
     async make(lab) {
       await system(lab, 'delete', 'node/cp-2');
-      return async () => [await talosctl(lab, 'cp-2', 'service', 'kubelet', 'restart'), await lab.ichor('apply --yes')];
     },
   },
 };
@@ -94,7 +111,11 @@ export const doctorLayer: Scenario = {
       try {
         const undo = await fault.make(lab);
         await lab.wait(30_000);
-        await ask(lab, name, fault).finally(undo);
+        const cause = await ask(lab, name, fault);
+        await followAdvice(lab, cause, ADVICE[fault.advice], undo ?? undefined);
+        await lab.eventually(async () =>
+          expect((await lab.start(`doctor ${fault.flags ?? ''}`).ended).text).not.toContain(`[${cause?.rule}]`),
+        );
       } catch (reason) {
         expect.soft(reason, name).toBeUndefined();
       }
@@ -104,7 +125,11 @@ export const doctorLayer: Scenario = {
   },
 };
 
-async function ask(lab: Lab, name: string, { cause, flags = '' }: Omit<Fault, 'make'>): Promise<void> {
+async function ask(
+  lab: Lab,
+  name: string,
+  { cause, flags = '' }: Pick<Fault, 'cause' | 'flags'>,
+): Promise<Cause | undefined> {
   const report = `layer-${name}.json`;
   await lab.start(`doctor --report ${report} ${flags}`).ended;
   cpSync(join(lab.real.folder, report), resolve('tmp/scenarios/reports', report));
@@ -115,6 +140,7 @@ async function ask(lab: Lab, name: string, { cause, flags = '' }: Omit<Fault, 'm
       name,
     )
     .toMatch(cause);
+  return first;
 }
 
 /** Avoids the VIP, which one of the faults takes away. */
@@ -122,10 +148,9 @@ function system(lab: Lab, ...args: readonly string[]): Promise<string> {
   return kubectl(lab, `--server=https://${addressOf('cp-1')}:6443`, '--namespace=kube-system', ...args);
 }
 
-async function create(lab: Lab, object: object): Promise<Undo> {
+async function create(lab: Lab, object: object): Promise<void> {
   lab.writeFile('fault.json', JSON.stringify(object));
   await system(lab, 'create', '--filename=fault.json');
-  return () => system(lab, 'delete', '--filename=fault.json');
 }
 
 /** A further machine on the cluster's bridge announces the VIP until its standard input closes. */

@@ -1,6 +1,6 @@
 /**
  * Faults that are made on the real cluster behind Ichor's back. The first cause that `ichor doctor` names must be the true one, and it must
- * find nothing once the fault is gone. Each report is kept in tmp/scenarios/reports/; test/fixtures/doctor/ has copies.
+ * find nothing once its advice was followed. Each report is kept in tmp/scenarios/reports/; test/fixtures/doctor/ has copies.
  */
 import { cpSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -8,6 +8,8 @@ import { expect } from 'vitest';
 import { addressOf, SITE } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { ADVICE, followAdvice, type DoctorFault } from '../lab/advice.ts';
+import type { Cause } from '../../../src/health/diagnose.ts';
 
 export type Undo = () => unknown;
 
@@ -59,11 +61,7 @@ export const doctorNetwork: Scenario = {
       await talosctl(lab, 'w-1', 'service', 'kubelet', 'restart');
       return () => setMtu('1500');
     });
-    await expectCause(
-      lab,
-      'node-cordoned w-1',
-      async () => (await kubectl(lab, 'cordon', 'w-1'), () => kubectl(lab, 'uncordon', 'w-1')),
-    );
+    await expectCause(lab, 'node-cordoned w-1', async () => void (await kubectl(lab, 'cordon', 'w-1')));
     await expectCause(lab, 'node-down w-1', async () => (await lab.real.kill('w-1'), () => lab.machines.start('w-1')));
   },
 };
@@ -80,23 +78,16 @@ export const doctorSettings: Scenario = {
       patch(lab, 'cp-1', { cluster: { [part]: { extraArgs } } }, part === 'etcd');
 
     await expectCause(lab, 'kubelet-bad-setting w-1', kubelet({ 'max-pods': 'many' }));
-    await expectCause(lab, 'serving-certificate-pending w-1', async () => {
-      const undo = await kubelet({ 'rotate-server-certificates': 'true' })();
-      return async () => [await undo(), await kubectl(lab, 'delete', 'csr', '--all')];
-    });
+    await expectCause(lab, 'serving-certificate-pending w-1', kubelet({ 'rotate-server-certificates': 'true' }));
     await expectCause(lab, 'control-plane-bad-argument cp-1', plane('apiServer', { 'no-such-flag': 'true' }));
     await expectCause(lab, 'etcd-bad-argument cp-1', plane('etcd', { 'no-such-flag': 'true' }));
     await expectCause(lab, 'etcd-full', async () => {
-      const undo = await plane('etcd', { 'quota-backend-bytes': '100000' })();
-      return async () => [await undo(), await lab.eventually(() => talosctl(lab, 'cp-1', 'etcd', 'alarm', 'disarm'))];
+      const restoreQuota = await plane('etcd', { 'quota-backend-bytes': '100000' })();
+      return async () => [await restoreQuota(), await lab.eventually(() => talosctl(lab, 'cp-1', 'etcd', 'status'))];
     });
-    await expectCause(lab, 'pod-security', async () => {
-      const container = { name: 'agent', image: 'busybox' };
-      const template = { metadata: { labels: { app: 'agent' } }, spec: { hostPID: true, containers: [container] } };
-      const spec = { selector: { matchLabels: { app: 'agent' } }, template };
-      await lab.witness.put('', { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'agent' }, spec });
-      return () => kubectl(lab, 'delete', 'deployments,events', '--all');
-    });
+    const remove = await createRejectedWorkload(lab);
+    await expectCause(lab, 'pod-security', async () => undefined);
+    await remove();
   },
 };
 
@@ -112,9 +103,8 @@ export const doctorFirstDay: Scenario = {
     await expectFirst(lab, 'in-maintenance', 'in-maintenance cp-1 cp-2 cp-3');
 
     await sendConfigs(lab, '--insecure');
-    await expectFirst(lab, 'etcd-not-bootstrapped', 'etcd-not-bootstrapped');
-
-    await lab.ichor('apply --yes');
+    const waiting = await expectFirst(lab, 'etcd-not-bootstrapped', 'etcd-not-bootstrapped');
+    await followAdvice(lab, waiting, ADVICE['etcd-not-bootstrapped']);
     await expectFirst(lab, 'cni-missing', 'cni-missing cp-1 cp-2 cp-3');
     lab.write(good);
     await sendConfigs(lab);
@@ -135,35 +125,51 @@ export const doctorFirstDay: Scenario = {
   },
 };
 
-/** `cause`: the rule, then the nodes. */
+export async function createRejectedWorkload(lab: Lab): Promise<Undo> {
+  const container = { name: 'agent', image: 'busybox', command: ['sleep', '3600'] };
+  const template = { metadata: { labels: { app: 'agent' } }, spec: { hostPID: true, containers: [container] } };
+  const spec = { selector: { matchLabels: { app: 'agent' } }, template };
+  await lab.witness.put('', { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'agent' }, spec });
+  return async () => {
+    await kubectl(lab, 'delete', 'deployment/agent');
+    await kubectl(lab, 'label', 'namespace/default', 'pod-security.kubernetes.io/enforce-');
+  };
+}
+
+/** The rule, then the nodes. */
+type Expected = DoctorFault | `${DoctorFault} ${string}`;
+
+/** `make` returns the manual work, which is done only if the advice asks for it. */
 async function expectCause(
   lab: Lab,
-  cause: string,
-  make: () => Promise<Undo>,
+  cause: Expected,
+  make: () => Promise<Undo | undefined>,
   name = cause.replace(/ .*/, ''),
 ): Promise<void> {
   const undo = await make();
-  await expectFirst(lab, name, cause);
-  await undo();
+  const [, advice = {}] = Object.entries(ADVICE).find(([fault]) => fault === cause.split(' ')[0]) ?? [];
+  await followAdvice(lab, await expectFirst(lab, name, cause), advice, undo);
   await expectFirst(lab, `after-${name}`, undefined);
 }
 
 /** The kubelet waits up to five minutes before it starts a crashed controller again. */
 const PATIENCE_MS = 330_000;
 
-/** A fault takes a while to show, and to pass. A miss fails the scenario at its end, so that one run shows all of them. */
-async function expectFirst(lab: Lab, name: string, cause: string | undefined): Promise<void> {
+/** A fault takes a while to show, and to pass. */
+async function expectFirst(lab: Lab, name: string, cause: Expected | undefined): Promise<Cause | undefined> {
   const report = join(lab.real.folder, 'report.json');
   const wanted = cause ?? 'nothing';
   let first = '';
+  let found: Cause | undefined;
   for (const until = Date.now() + PATIENCE_MS; !first.startsWith(wanted) && Date.now() < until;) {
     await lab.wait(5_000);
     await lab.start('doctor --report report.json').ended;
-    const [found] = JSON.parse(readFileSync(report, 'utf8')).causes;
+    [found] = JSON.parse(readFileSync(report, 'utf8')).causes;
     first = found === undefined ? 'nothing' : [found.rule, ...found.nodes].join(' ');
   }
   cpSync(report, resolve(`tmp/scenarios/reports/${name}.json`));
   expect.soft(first.slice(0, wanted.length), name).toBe(wanted);
+  return found;
 }
 
 export function filter(lab: Lab, node: string, hook: string, rule: string): Undo {
@@ -172,7 +178,7 @@ export function filter(lab: Lab, node: string, hook: string, rule: string): Undo
   return () => lab.real.inNetworkOf(node, 'nft', 'delete table ip fault');
 }
 
-async function patch(lab: Lab, node: string, change: object, needsReboot = false): Promise<Undo> {
+export async function patch(lab: Lab, node: string, change: object, needsReboot = false): Promise<Undo> {
   const send = async (...args: readonly string[]): Promise<void> => {
     await lab.eventually(() => talosctl(lab, node, ...args, `--mode=${needsReboot ? 'staged' : 'no-reboot'}`));
     if (needsReboot) await lab.real.reboot(node);

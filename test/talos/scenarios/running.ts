@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { generateIdentity } from '../../../src/secrets/age.ts';
 import { configMap, configMapPath, jsonOf } from '../lab/facts.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { askDoctor, followAdvice } from '../lab/advice.ts';
 
 export const importCluster: Scenario = {
   name: 'import-cluster',
@@ -57,7 +58,11 @@ export const clearNoSpace: Scenario = {
     expect((await lab.ichor('etcd alarms', 3)).text).toContain('cp-1: etcd has the alarm NOSPACE');
     expect((await lab.ichor('etcd status', 3)).text).toMatch(/cp-1 .* leader .* \d{3}% of 16.0 MB/);
 
-    await lab.ichor('etcd alarms --clear --yes');
+    await followAdvice(
+      lab,
+      (await askDoctor(lab)).find(({ rule }) => rule === 'etcd-full'),
+      {},
+    );
 
     await lab.ichor('etcd alarms');
     await lab.eventually(() => lab.witness.put(configMapPath('after-alarm'), configMap('after-alarm')));

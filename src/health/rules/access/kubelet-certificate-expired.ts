@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs, onNodesWhere } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const kubeletCertificateExpired: Rule = {
   id: 'kubelet-certificate-expired',
@@ -8,7 +9,7 @@ export const kubeletCertificateExpired: Rule = {
   reads: ['logs'],
   title: "The kubelet's client certificate has expired",
   why: 'The kubelet could not renew its certificate in time, because the API server was unreachable.',
-  remedy: 'Restart the kubelet: `ichor talosctl NODE -- service kubelet restart`.',
+  remedy: ['Restart the kubelet: ', cure('ichor talosctl NODE -- service kubelet restart'), '.'],
   texts: { kubelet: ['client certificate has expired', 'bootstrap client certificate in … is expired'] },
   find: onNodesWhere(({ facts }) => facts.kubernetesNode?.ready !== true, inLogs('kubelet')),
 };

@@ -1,10 +1,11 @@
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const roleTooWeak: Rule = {
   id: 'role-too-weak',
   component: 'client',
   title: "The client certificate's role does not allow this call",
   why: 'Changes need the role os:admin, and a few calls exist only in maintenance mode.',
-  remedy: '`ichor talosconfig` writes a certificate with os:admin.',
+  remedy: [conditional('ichor talosconfig'), ' writes a certificate with os:admin.'],
   texts: { talos: ['PermissionDenied … not authorized'] },
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const configInTryMode: Rule = {
   id: 'config-in-try-mode',
@@ -7,7 +8,7 @@ export const configInTryMode: Rule = {
   reads: ['observation'],
   title: 'The node runs a config in try mode',
   why: 'Talos reverts the config when its timeout expires.',
-  remedy: '`ichor apply` checks the node and keeps the config.',
+  remedy: [conditional('ichor apply'), ' checks the node and keeps the config.'],
   severity: 'warning',
   normalDuring: ['run'],
   find: onNodes(

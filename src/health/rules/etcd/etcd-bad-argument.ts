@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inCrashes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const etcdBadArgument: Rule = {
   id: 'etcd-bad-argument',
@@ -8,7 +9,13 @@ export const etcdBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd rejects an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
-  remedy: 'Correct or remove the argument in the cluster file, and run `ichor apply`.',
+  remedy: [
+    'Correct or remove the argument in the cluster file, and run ',
+    conditional('ichor apply'),
+    '. If it was set on the node by hand, run ',
+    conditional('ichor apply --prune'),
+    '.',
+  ],
   texts: { etcd: ['flag provided but not defined', 'invalid value … for flag', 'failed to verify flags'] },
   find: inCrashes(/^etcd$/),
 };

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { hasAlarm } from '../../facts.ts';
 import { onCluster } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const etcdCorrupt: Rule = {
   id: 'etcd-corrupt',
@@ -9,8 +10,18 @@ export const etcdCorrupt: Rule = {
   restates: ['no-diagnostics'],
   title: "An etcd member's data is inconsistent with the other members",
   why: 'etcd has raised the alarm CORRUPT, and rejects writes. A failing disk or memory is the usual cause.',
-  remedy:
-    '`ichor etcd alarms` names the member. Reset that control plane, and run `ichor apply`. Do not disarm the alarm until then.',
+  remedy: [
+    inspect('ichor etcd alarms'),
+    ' names the member. Run ',
+    conditional('ichor talosctl MEMBER -- etcd leave'),
+    ', only then ',
+    conditional('ichor talosctl OTHER_MEMBER -- etcd alarm disarm'),
+    ', and rejoin it with ',
+    conditional('ichor apply'),
+    '. If it is the only member, run ',
+    conditional('ichor restore FILE'),
+    '.',
+  ],
   texts: { etcd: ['etcdserver: corrupt cluster'] },
   find: onCluster((evidence) => hasAlarm(evidence, 'CORRUPT') && { evidence: ['etcd lists the alarm CORRUPT'] }),
 };

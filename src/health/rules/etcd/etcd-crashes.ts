@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const etcdCrashes: Rule = {
   id: 'etcd-crashes',
@@ -9,6 +10,6 @@ export const etcdCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd keeps crashing',
   why: 'The last line of its log usually names the reason.',
-  remedy: '`ichor logs NODE etcd` shows its log.',
+  remedy: [inspect('ichor logs NODE etcd'), ' shows its log.'],
   find: onNodes((node) => ({ evidence: crashesOf(node, /^etcd$/) })),
 };

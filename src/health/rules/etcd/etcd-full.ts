@@ -1,6 +1,15 @@
 import type { Rule } from '../../rule.ts';
 import { hasAlarm, etcdSizeLines } from '../../facts.ts';
 import { onCluster, controlPlaneEvidence } from '../../search.ts';
+import { hasRoom } from '../../../observe/facts/etcd-room.ts';
+import type { NodeEvidence } from '../../evidence.ts';
+import { conditional, cure, type Remedy } from '../../remedy.ts';
+
+export const RAISE_QUOTA: Remedy = [
+  'The data itself fills the quota. Raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run ',
+  conditional('ichor apply'),
+  '.',
+];
 
 export const etcdFull: Rule = {
   id: 'etcd-full',
@@ -9,12 +18,12 @@ export const etcdFull: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd is over its quota, and the cluster rejects writes',
   why: 'etcd has raised the alarm NOSPACE. Its file grows with every change, and shrinks only by defragmentation.',
-  remedy:
-    'Run `ichor etcd defrag`. If the data itself is too large, raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run `ichor apply`.',
+  remedy: ['Run ', cure('ichor etcd alarms --clear'), ', which defragments the members and disarms the alarm.'],
   texts: { etcd: ['database space exceeded', 'NOSPACE'] },
   find: onCluster(
     (evidence) =>
       hasAlarm(evidence, 'NOSPACE') && {
+        ...(evidence.nodes.some(isFilledByData) && { remedy: RAISE_QUOTA }),
         evidence: [
           'etcd lists the alarm NOSPACE',
           ...controlPlaneEvidence(evidence).flatMap((node) =>
@@ -24,3 +33,7 @@ export const etcdFull: Rule = {
       },
   ),
 };
+
+function isFilledByData({ etcd, config }: NodeEvidence): boolean {
+  return etcd !== undefined && config !== undefined && !hasRoom(etcd.usedBytes, config.etcdQuotaBytes);
+}

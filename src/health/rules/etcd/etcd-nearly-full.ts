@@ -2,6 +2,8 @@ import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { hasAlarm, etcdSizeLines } from '../../facts.ts';
 import { hasRoom } from '../../../observe/facts/etcd-room.ts';
+import { RAISE_QUOTA } from './etcd-full.ts';
+import { cure } from '../../remedy.ts';
 
 const WARNING_SHARE = 0.8;
 
@@ -13,13 +15,14 @@ export const etcdNearlyFull: Rule = {
   fails: 'status',
   title: 'etcd is near its quota',
   why: 'Once etcd reaches its quota, the cluster rejects writes.',
-  remedy: 'Run `ichor etcd defrag`.',
+  remedy: ['Run ', cure('ichor etcd defrag'), '.'],
   find: onNodes((node, evidence) => {
     const [size, quota] = [node.etcd?.sizeBytes ?? 0, node.config?.etcdQuotaBytes ?? Infinity];
     return (
       !hasAlarm(evidence, 'NOSPACE') &&
       size > WARNING_SHARE * quota && {
         severity: hasRoom(size, quota) ? 'warning' : 'error',
+        ...((node.etcd?.usedBytes ?? 0) > WARNING_SHARE * quota && { remedy: RAISE_QUOTA }),
         evidence: etcdSizeLines(node),
       }
     );

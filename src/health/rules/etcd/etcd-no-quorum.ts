@@ -1,7 +1,8 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
-import { LOST_QUORUM_HINT, lostQuorumHint } from '../../../observe/symptoms/quorum.ts';
+import { canElectLeader, PEER_CHECK_HINT } from '../../../observe/symptoms/quorum.ts';
 import { lacksLeader, quorumHolders } from '../../facts.ts';
+import { conditional } from '../../remedy.ts';
 
 export const etcdNoQuorum: Rule = {
   id: 'etcd-no-quorum',
@@ -11,7 +12,13 @@ export const etcdNoQuorum: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd has no quorum',
   why: 'Most of its members are down or cut off. Kubernetes and the VIP stop working, but existing pods keep running.',
-  remedy: LOST_QUORUM_HINT,
+  remedy: [
+    'Bring the other control planes back: etcd recovers by itself. If they are gone for good, ',
+    conditional('ichor backup'),
+    ' saves what is left, and ',
+    conditional('ichor restore FILE'),
+    ' starts etcd from it.',
+  ],
   texts: { etcd: ['etcdserver: no leader'] },
   find: onCluster((evidence) => {
     if (quorumHolders(evidence).length > 0) return false;
@@ -22,7 +29,7 @@ export const etcdNoQuorum: Rule = {
     return {
       involves: namesOf(planes),
       evidence: planes.filter(lacksLeader).map(({ name }) => `${name}: its member has no leader`),
-      remedy: lostQuorumHint(running.length, planes.length),
+      ...(canElectLeader(running.length, planes.length) && { remedy: PEER_CHECK_HINT }),
     };
   }),
 };

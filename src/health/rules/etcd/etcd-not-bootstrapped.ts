@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { isUp, namesOf, onCluster, controlPlaneEvidence, preferringRestore } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const etcdNotBootstrapped: Rule = {
   id: 'etcd-not-bootstrapped',
@@ -8,7 +9,11 @@ export const etcdNotBootstrapped: Rule = {
   reads: ['observation'],
   title: 'etcd was not bootstrapped',
   why: 'The control planes are configured and are waiting for a bootstrap, since Talos never starts a new etcd cluster by itself. A cluster whose only member was wiped looks the same.',
-  remedy: 'For a new cluster, run `ichor apply`. If the cluster had data, restore it from a backup instead.',
+  remedy: [
+    'For a new cluster, run ',
+    conditional('ichor apply'),
+    '. If the cluster had data, restore it from a backup instead.',
+  ],
   texts: { talos: ['etcd is waiting to join the cluster'] },
   find: preferringRestore(
     onCluster((evidence) => {

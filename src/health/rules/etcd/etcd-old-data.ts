@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const etcdOldData: Rule = {
   id: 'etcd-old-data',
@@ -7,8 +8,11 @@ export const etcdOldData: Rule = {
   reads: ['observation'],
   title: 'The control plane already has etcd data',
   why: 'The node was bootstrapped before, or was removed from etcd and kept its data.',
-  remedy:
-    'If the node is a running etcd member, nothing is wrong. Otherwise wipe that node alone: `ichor reset NODE EPHEMERAL --no-graceful`.',
+  remedy: [
+    'If the node is a running etcd member, nothing is wrong. Otherwise wipe that node alone: ',
+    conditional('ichor reset NODE EPHEMERAL --no-graceful'),
+    '.',
+  ],
   texts: {
     talos: ['etcd data directory is not empty'],
     etcd: ['the member has been permanently removed from the cluster'],

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { isUp, logOf, namesOf, nodeAt, onNodes, controlPlaneEvidence } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const etcdPeerAddress: Rule = {
   id: 'etcd-peer-address',
@@ -7,8 +8,11 @@ export const etcdPeerAddress: Rule = {
   reads: ['connections', 'logs', 'node-state'],
   title: 'An etcd member does not have its advertised peer address',
   why: 'The member advertised an address on a network that is gone, such as a tailnet or an old DHCP lease.',
-  remedy:
-    'Bring that network back, or set `network.subnet` to the network that the control planes share, and run `ichor apply`.',
+  remedy: [
+    'Bring that network back, or set `network.subnet` to the network that the control planes share, and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   find: onNodes((node, evidence) => {
     const dialled = (node.stuckConnections ?? []).flatMap(({ peer, port }) => (port === 2380 ? peer : []));
     const logged = logOf(node, 'etcd').flatMap((line) => /dial tcp ([\d.]+):2380/.exec(line)?.[1] ?? []);

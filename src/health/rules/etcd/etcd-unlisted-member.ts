@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const etcdUnlistedMember: Rule = {
   id: 'etcd-unlisted-member',
@@ -8,6 +9,6 @@ export const etcdUnlistedMember: Rule = {
   reads: ['observation'],
   title: 'etcd has a member that is not in the cluster file',
   why: 'A machine was removed without leaving etcd. Its member still counts towards quorum.',
-  remedy: 'Remove the member with `ichor remove NAME`, or add its node to the cluster file.',
+  remedy: ['Remove the member with ', conditional('ichor remove NAME'), ', or add its node to the cluster file.'],
   find: inFindings('etcd-member-unnamed'),
 };

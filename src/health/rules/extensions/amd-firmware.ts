@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inKernelLog } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const amdFirmware: Rule = {
   id: 'amd-firmware',
@@ -7,7 +8,7 @@ export const amdFirmware: Rule = {
   reads: ['logs'],
   title: 'The AMD GPU lacks its firmware',
   why: 'The image has no `amdgpu` extension, or this Talos is too old for the chip.',
-  remedy: 'Add the GPU under `hardware` in the file, and run `ichor apply`.',
+  remedy: ['Add the GPU under `hardware` in the file, and run ', conditional('ichor apply'), '.'],
   texts: { other: ['Direct firmware load for amdgpu/… failed'] },
   find: inKernelLog,
 };

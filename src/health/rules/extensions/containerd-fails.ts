@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, combineFinders, inCrashes, onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const containerdFails: Rule = {
   id: 'containerd-fails',
@@ -9,8 +10,11 @@ export const containerdFails: Rule = {
   restates: ['no-diagnostics'],
   title: 'containerd does not start',
   why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available.',
-  remedy:
-    'Remove the containerd config fragment from the patches, and run `ichor apply`. The Talos API works without containerd.',
+  remedy: [
+    'Remove the containerd config fragment from the patches, and run ',
+    conditional('ichor apply'),
+    '. The Talos API works without containerd.',
+  ],
   texts: {
     containerd: [
       'failed to find snapshotter',

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const extensionCrashes: Rule = {
   id: 'extension-crashes',
@@ -9,6 +10,11 @@ export const extensionCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'An extension service keeps crashing',
   why: 'The last line of its log usually names the reason.',
-  remedy: '`ichor services NODE` names the service, and `ichor logs NODE SERVICE` shows its log.',
+  remedy: [
+    inspect('ichor services NODE'),
+    ' names the service, and ',
+    inspect('ichor logs NODE SERVICE'),
+    ' shows its log.',
+  ],
   find: onNodes((node) => ({ evidence: crashesOf(node, /^ext-/) })),
 };

@@ -1,6 +1,7 @@
 import { diffExtensions } from '../../../images/drift.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const extensionMissing: Rule = {
   id: 'extension-missing',
@@ -9,7 +10,7 @@ export const extensionMissing: Rule = {
   normalDuring: ['run'],
   title: 'The node lacks an extension that the cluster file lists',
   why: 'Extensions are part of the image, so only an upgrade installs them. A new config does not.',
-  remedy: 'Run `ichor apply`: it upgrades the node to the image with the extension.',
+  remedy: ['Run ', cure('ichor apply'), ': it upgrades the node to the image with the extension.'],
   find: onNodes(
     ({ facts: { extensions }, wanted, isContainer }) =>
       extensions !== undefined &&

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const extensionWaits: Rule = {
   id: 'extension-waits',
@@ -8,7 +9,11 @@ export const extensionWaits: Rule = {
   reads: ['observation'],
   title: 'An extension service is waiting to start',
   why: 'The service needs its ExtensionServiceConfig, or a device that the machine does not have. The node does not finish its boot until then.',
-  remedy: 'Add the missing feature or config to the cluster file, or remove the extension. Then run `ichor apply`.',
+  remedy: [
+    'Add the missing feature or config to the cluster file, or remove the extension. Then run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { talos: ['Waiting for … extension service config'] },
   find: onNodes((node) => ({
     evidence: (node.facts.services ?? [])

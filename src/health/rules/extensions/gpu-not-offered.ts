@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const gpuNotOffered: Rule = {
   id: 'gpu-not-offered',
@@ -8,7 +9,7 @@ export const gpuNotOffered: Rule = {
   reads: ['pods'],
   title: 'Pods are waiting for a GPU, but no node offers one',
   why: 'The driver is missing on the node, or the device plugin does not run there.',
-  remedy: '`ichor status --evidence` checks each step from the extension to the device plugin.',
+  remedy: [inspect('ichor status --evidence'), ' checks each step from the extension to the device plugin.'],
   texts: { other: ['Insufficient nvidia.com/gpu', 'Insufficient amd.com/gpu'] },
   find: onCluster(
     ({ kubernetes, nodes }, matches) =>

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inPods } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const iscsiMissing: Rule = {
   id: 'iscsi-missing',
@@ -8,7 +9,11 @@ export const iscsiMissing: Rule = {
   reads: ['pods'],
   title: 'A storage driver needs iSCSI tools that the node lacks',
   why: 'On Talos, the iSCSI tools require the extensions iscsi-tools and util-linux-tools.',
-  remedy: 'Add the storage feature, or both extensions, to every node that uses its volumes. Then run `ichor apply`.',
+  remedy: [
+    'Add the storage feature, or both extensions, to every node that uses its volumes. Then run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { other: ['make sure you have iscsiadm', 'iscsiadm: No such file', 'iscsiadm: not found'] },
   find: inPods,
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const moduleNotLoaded: Rule = {
   id: 'module-not-loaded',
@@ -7,7 +8,11 @@ export const moduleNotLoaded: Rule = {
   reads: ['logs'],
   title: 'A kernel module cannot be loaded',
   why: 'The config lists the module, but the image lacks the extension that provides it.',
-  remedy: "Add the module's extension to the cluster file, or remove the module. Then run `ichor apply`.",
+  remedy: [
+    "Add the module's extension to the cluster file, or remove the module. Then run ",
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { talos: ['KernelModuleSpecController … error loading module'] },
   find: inLogs('controller-runtime'),
 };

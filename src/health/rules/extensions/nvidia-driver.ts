@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inKernelLog, onNodes, serviceOf } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const nvidiaDriver: Rule = {
   id: 'nvidia-driver',
@@ -7,7 +8,11 @@ export const nvidiaDriver: Rule = {
   reads: ['logs'],
   title: 'The NVIDIA driver does not start',
   why: 'Its modules are not loaded, driver and toolkit are of different branches, or the card is too old for the open modules.',
-  remedy: 'Use one NVIDIA entry under `hardware`, which sets modules and both extensions, and run `ichor apply`.',
+  remedy: [
+    'Use one NVIDIA entry under `hardware`, which sets modules and both extensions, and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { other: ['NVRM: API mismatch', 'NVRM: … is not supported', '/sys/bus/pci/drivers/nvidia'] },
   find: combineFinders(
     inKernelLog,

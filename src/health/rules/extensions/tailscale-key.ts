@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const tailscaleKey: Rule = {
   id: 'tailscale-key',
@@ -7,7 +8,11 @@ export const tailscaleKey: Rule = {
   reads: ['logs'],
   title: "Tailscale rejects the node's auth key",
   why: 'The key has expired, was single-use, or is an API key.',
-  remedy: 'Store a new reusable key in the secret that `features.tailscale.authKey` refers to, and run `ichor apply`.',
+  remedy: [
+    'Store a new reusable key in the secret that `features.tailscale.authKey` refers to, and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { other: ['invalid key: API key', 'invalid key: unable to validate API key'] },
   find: inLogs('ext-tailscale'),
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inPulls } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const installerMoved: Rule = {
   id: 'installer-moved',
@@ -8,7 +9,7 @@ export const installerMoved: Rule = {
   restates: ['no-diagnostics'],
   title: 'ghcr.io has no installer for Talos 1.14',
   why: 'From 1.14 on, installers come only from the Image Factory.',
-  remedy: 'Remove `image.installer` from the file, and run `ichor apply`.',
+  remedy: ['Remove `image.installer` from the file, and run ', conditional('ichor apply'), '.'],
   texts: { other: ['ghcr.io/siderolabs/installer:v1.14…not found'] },
   find: inPulls,
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, onAnyNode, failedPulls } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const registryUnreachable: Rule = {
   id: 'registry-unreachable',
@@ -9,7 +10,11 @@ export const registryUnreachable: Rule = {
   restates: ['no-diagnostics'],
   title: 'The registry or its mirror does not answer',
   why: 'The registry is down, a firewall blocks this node, or the configured address or port is wrong. With `skipFallback` the node does not try the original registry.',
-  remedy: 'Bring the registry back, open the firewall, or correct the mirror in the file and run `ichor apply`.',
+  remedy: [
+    'Bring the registry back, open the firewall, or correct the mirror in the file and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: {
     other: [
       'failed to do request … connection refused',

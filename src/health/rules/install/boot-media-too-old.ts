@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const bootMediaTooOld: Rule = {
   id: 'boot-media-too-old',
@@ -7,7 +8,11 @@ export const bootMediaTooOld: Rule = {
   reads: ['observation'],
   title: "The boot image is too old for the node's config",
   why: 'The node in maintenance mode validates the config against its own Talos version, and rejects documents that it does not know.',
-  remedy: 'Boot the node with the Talos version in the cluster file. `ichor image urls` lists the images.',
+  remedy: [
+    'Boot the node with the Talos version in the cluster file. ',
+    inspect('ichor image urls'),
+    ' lists the images.',
+  ],
   texts: { talos: ['error decoding document … not registered'] },
   find: inFindings('boot-media-too-old'),
 };

@@ -1,10 +1,17 @@
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const bootPartitionFull: Rule = {
   id: 'boot-partition-full',
   component: 'install',
   title: 'The EFI partition has no room for the new image',
   why: 'Nodes that were installed with Talos 1.10 or earlier have a small EFI partition, which never grows.',
-  remedy: 'Use fewer extensions, or reinstall the node: `ichor reset NODE system-disk`, then `ichor apply`.',
+  remedy: [
+    'Use fewer extensions, or reinstall the node: ',
+    conditional('ichor reset NODE system-disk'),
+    ', then ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { other: ['EFI/Linux…no space left on device'] },
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const installDiskMissing: Rule = {
   id: 'install-disk-missing',
@@ -7,7 +8,7 @@ export const installDiskMissing: Rule = {
   reads: ['observation'],
   title: 'The install disk does not exist',
   why: 'No disk matches `install.disk`. Names such as /dev/sda depend on the bus, and a controller in RAID mode hides its disks. Talos then stays in its first stage without an error.',
-  remedy: '`ichor discover` lists the disks. Copy the selector of the right disk into `install.disk`.',
+  remedy: [inspect('ichor discover'), ' lists the disks. Copy the selector of the right disk into `install.disk`.'],
   texts: { talos: ['no disks matched the expression'], other: ['specified install disk does not exist'] },
   find: inFindings('install-disk-missing'),
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, onAnyNode } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const installFails: Rule = {
   id: 'install-fails',
@@ -8,8 +9,13 @@ export const installFails: Rule = {
   reads: ['observation'],
   title: 'The install has failed',
   why: "The installer's last line names the reason. Old LVM or RAID members keep a disk busy.",
-  remedy:
-    'Fix the error that the installer reports, and run `ichor apply` again. `talosctl wipe disk --insecure` removes old signatures.',
+  remedy: [
+    'Fix the error that the installer reports, and run ',
+    conditional('ichor apply'),
+    ' again. ',
+    conditional('talosctl wipe disk --insecure'),
+    ' removes old signatures.',
+  ],
   texts: { other: ['is not empty, skipping install', 'failed to lock blockdevice'] },
   find: onAnyNode(({ facts }) => ({ evidence: lastQuotedLines([facts.install?.failure ?? []].flat()) })),
 };

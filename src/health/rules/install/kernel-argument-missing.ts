@@ -1,6 +1,7 @@
 import { shownArgument } from '../../../observe/machine-config/redact.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const kernelArgumentMissing: Rule = {
   id: 'kernel-argument-missing',
@@ -10,7 +11,7 @@ export const kernelArgumentMissing: Rule = {
   normalDuring: ['run'],
   title: 'The kernel lacks an argument that the cluster file lists',
   why: 'Arguments change only with an upgrade, and belong in the schematic: systemd-boot and newer upgrades ignore `extraKernelArgs`.',
-  remedy: 'Put the argument under `image.kernelArgs`, and run `ichor apply`.',
+  remedy: ['Put the argument under `image.kernelArgs`, and run ', conditional('ichor apply'), '.'],
   find: onNodes(
     ({ facts: { kernelArgs }, wanted, isContainer }) =>
       kernelArgs !== undefined &&

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const apiServerCrashes: Rule = {
   id: 'api-server-crashes',
@@ -9,7 +10,7 @@ export const apiServerCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The API server keeps crashing',
   why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
-  remedy: '`ichor logs NODE kube-apiserver` shows its log, even while the Kubernetes API is down.',
+  remedy: [inspect('ichor logs NODE kube-apiserver'), ' shows its log, even while the Kubernetes API is down.'],
   find: onNodes((node, evidence) => ({
     involves: node.facts.etcd?.kind === 'silent' ? namesOf(controlPlaneEvidence(evidence)) : [],
     evidence: crashesOf(node, /^kube-apiserver/),

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { isTimeout } from '../../facts.ts';
+import { inspect } from '../../remedy.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
@@ -23,7 +24,12 @@ export const apiServerDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The API server does not answer',
   why: 'The API server needs up to two minutes to start. If it is running but unreachable, its `bind-address` or port is wrong, or a firewall blocks it.',
-  remedy: '`ichor logs NODE kube-apiserver` shows its log, and `ichor services NODE` shows what the node waits for.',
+  remedy: [
+    inspect('ichor logs NODE kube-apiserver'),
+    ' shows its log, and ',
+    inspect('ichor services NODE'),
+    ' shows what the node waits for.',
+  ],
   find: combineFinders(
     onCluster(
       (evidence) =>
@@ -31,7 +37,11 @@ export const apiServerDown: Rule = {
           message: 'The Kubernetes API does not answer',
           mayPass: evidence.unread.some(isTimeout),
           involves: namesOf(controlPlaneEvidence(evidence)),
-          remedy: 'Wait two minutes after a start. `ichor logs` shows the log of kube-apiserver on each control plane.',
+          remedy: [
+            'Wait two minutes after a start. ',
+            inspect('ichor logs CONTROL_PLANE kube-apiserver'),
+            ' shows the log of an API server.',
+          ],
           evidence: evidence.unread.filter((line) => line.startsWith('Kubernetes: ')),
         },
     ),

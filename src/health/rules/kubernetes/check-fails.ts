@@ -2,6 +2,7 @@ import { optional } from '../../../base/record.ts';
 import { COMPONENTS, type Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
 import { isTimeout } from '../../facts.ts';
+import { inspect } from '../../remedy.ts';
 
 /** A fallback, so that the doctor always reports something when `ichor status` fails. */
 export const checkFails: Rule = {
@@ -13,7 +14,7 @@ export const checkFails: Rule = {
   reads: ['observation'],
   title: 'A health check fails',
   why: 'The doctor has no rule that identifies the cause.',
-  remedy: '`ichor status --evidence` shows what the check saw.',
+  remedy: [inspect('ichor status --evidence'), ' shows what the check saw.'],
   find: ({ conditions, nodes }) =>
     conditions
       .filter(({ state }) => state === 'failed')

@@ -1,6 +1,18 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
 import { optional } from '../../../base/record.ts';
+import { inspect, conditional, type Remedy } from '../../remedy.ts';
+
+const REMEDIES: ReadonlyMap<string, Remedy> = new Map([
+  [
+    'firmware',
+    [
+      'If the device is in use, add the extension with its firmware to `image.extensions`, and run ',
+      conditional('ichor apply'),
+      '.',
+    ],
+  ],
+]);
 
 export const checkWaits: Rule = {
   id: 'check-waits',
@@ -8,7 +20,7 @@ export const checkWaits: Rule = {
   reads: ['observation'],
   title: 'A health check needs attention',
   why: 'The cluster works, but something in it is not in the expected state.',
-  remedy: '`ichor status --evidence` shows the details.',
+  remedy: [inspect('ichor status --evidence'), ' shows the details.'],
   severity: 'warning',
   follows: ['machine', 'cni'],
   normalDuring: ['boot', 'run'],
@@ -20,6 +32,6 @@ export const checkWaits: Rule = {
         message: `A health check is not met: ${title}`,
         involves: namesOf(nodes),
         evidence: [message],
-        ...optional('remedy', hint),
+        ...optional('remedy', hint ?? REMEDIES.get(name)),
       })),
 };

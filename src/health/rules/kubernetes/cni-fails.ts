@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { CNI_AGENT } from '../../facts.ts';
 import { combineFinders, inPods, onPods } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
+import { inspect } from '../../remedy.ts';
 
 export const cniFails: Rule = {
   id: 'cni-fails',
@@ -23,7 +24,7 @@ export const cniFails: Rule = {
   normalDuring: ['boot'],
   title: 'The pod network does not work on the node',
   why: "The CNI's agent there is not ready, so new pods get no network. Existing pods may keep working.",
-  remedy: "Read the agent's log with `kubectl logs`. If its version has just changed, roll it back.",
+  remedy: ["Read the agent's log with ", inspect('kubectl logs'), '. If its version has just changed, roll it back.'],
   texts: { containerd: ['failed to setup network for sandbox'] },
   find: combineFinders(
     onPods((pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { CNI_AGENT } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const cniMissing: Rule = {
   id: 'cni-missing',
@@ -9,7 +10,7 @@ export const cniMissing: Rule = {
   reads: ['system-workloads'],
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none`, Talos does not install a CNI.',
-  remedy: '`ichor apply` installs the CNI that `network.cni` names. With `none`, install your own.',
+  remedy: [conditional('ichor apply'), ' installs the CNI that `network.cni` names. With `none`, install your own.'],
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(
     ({ facts, config }, { kubernetes }) =>

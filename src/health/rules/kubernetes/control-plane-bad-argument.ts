@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inCrashes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const controlPlaneBadArgument: Rule = {
   id: 'control-plane-bad-argument',
@@ -8,8 +9,13 @@ export const controlPlaneBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'A control plane component rejects an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
-  remedy:
-    'Correct or remove the argument in the cluster file, and run `ichor apply`. That works while the Kubernetes API is down.',
+  remedy: [
+    'Correct or remove the argument in the cluster file, and run ',
+    conditional('ichor apply'),
+    '. If it was set on the node by hand, run ',
+    conditional('ichor apply --prune'),
+    '. Both work while the Kubernetes API is down.',
+  ],
   texts: {
     apiserver: [
       'unknown flag: --',

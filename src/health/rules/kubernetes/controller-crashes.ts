@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const controllerCrashes: Rule = {
   id: 'controller-crashes',
@@ -9,6 +10,11 @@ export const controllerCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The scheduler or the controller manager keeps crashing',
   why: 'Both exit when they lose the API server. Once the API server is back, the kubelet may take five minutes to restart them.',
-  remedy: '`ichor logs NODE kube-scheduler` and `ichor logs NODE kube-controller-manager` show their logs.',
+  remedy: [
+    inspect('ichor logs NODE kube-scheduler'),
+    ' and ',
+    inspect('ichor logs NODE kube-controller-manager'),
+    ' show their logs.',
+  ],
   find: onNodes((node) => ({ evidence: crashesOf(node, /^kube-(scheduler|controller-manager)/) })),
 };

@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { whyTroubled } from '../../object-facts.ts';
+import { conditional, cure, inspect } from '../../remedy.ts';
 
 export const corednsDown: Rule = {
   id: 'coredns-down',
@@ -24,7 +25,7 @@ export const corednsDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'No CoreDNS pod is ready',
   why: 'Pods cannot resolve any name, not even those of services.',
-  remedy: '`kubectl -n kube-system describe deployment coredns` shows why.',
+  remedy: [inspect('kubectl -n kube-system describe deployment coredns'), ' shows why.'],
   find: onCluster(({ kubernetes, nodes }) => {
     const dns = kubernetes?.workloads.find(({ name }) => name === 'coredns');
     if (dns?.ready !== 0) return false;
@@ -33,9 +34,11 @@ export const corednsDown: Rule = {
     return {
       involves: namesOf(nodes),
       evidence: [`0 of ${dns.desired} replicas are ready`, ...reasons],
-      ...(dns.desired === 0 && { remedy: 'Run `kubectl -n kube-system scale deployment coredns --replicas=2`.' }),
+      ...(dns.desired === 0 && {
+        remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'],
+      }),
       ...(reasons.some((line) => /Corefile|plugin\/loop/.test(line)) && {
-        remedy: 'Correct the Corefile with `kubectl -n kube-system edit configmap coredns`.',
+        remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
       }),
     };
   }),

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const drainBlocked: Rule = {
   id: 'drain-blocked',
@@ -8,8 +9,11 @@ export const drainBlocked: Rule = {
   reads: ['pods'],
   title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',
   why: 'A drain waits until another replica is ready. With a single replica it waits forever.',
-  remedy:
-    'Scale the workload up, or relax its budget. `ichor reboot NODE --dry-run` shows which budgets block the drain.',
+  remedy: [
+    'Scale the workload up, or relax its budget. ',
+    inspect('ichor reboot NODE --dry-run'),
+    ' shows which budgets block the drain.',
+  ],
   texts: { apiserver: ["Cannot evict pod as it would violate the pod's disruption budget"] },
   find: onCluster(
     ({ nodes, kubernetes }) =>

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const gitopsNotInSync: Rule = {
   id: 'gitops-not-in-sync',
@@ -7,7 +8,7 @@ export const gitopsNotInSync: Rule = {
   reads: ['observation'],
   title: 'GitOps is not in sync',
   why: 'Argo CD or Flux cannot fetch its source, or cannot apply it.',
-  remedy: '`flux get all -A` or `kubectl get applications -A` says why.',
+  remedy: [inspect('flux get all -A'), ' or ', inspect('kubectl get applications -A'), ' says why.'],
   severity: 'warning',
   restates: ['gitops'],
   find: onCluster(({ conditions }) => ({

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inCrashes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const kubeletBadSetting: Rule = {
   id: 'kubelet-bad-setting',
@@ -8,8 +9,13 @@ export const kubeletBadSetting: Rule = {
   restates: ['no-diagnostics'],
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
-  remedy:
-    'Correct or remove the setting in the cluster file, and run `ichor apply`. If it was set on the node by hand, add `--prune`.',
+  remedy: [
+    'Correct or remove the setting in the cluster file, and run ',
+    conditional('ichor apply'),
+    '. If it was set on the node by hand, run ',
+    conditional('ichor apply --prune'),
+    '.',
+  ],
   texts: {
     kubelet: [
       'failed to parse kubelet flag',

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, onNodes, serviceOf } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const kubeletCrashes: Rule = {
   id: 'kubelet-crashes',
@@ -9,6 +10,6 @@ export const kubeletCrashes: Rule = {
   restates: ['no-diagnostics'],
   title: 'The kubelet keeps crashing',
   why: 'The last line of its log usually names the reason.',
-  remedy: '`ichor logs NODE kubelet` shows its log.',
+  remedy: [inspect('ichor logs NODE kubelet'), ' shows its log.'],
   find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && { evidence: crashesOf(node, /^kubelet$/) }),
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes, serviceOf } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const kubeletStopped: Rule = {
   id: 'kubelet-stopped',
@@ -8,7 +9,7 @@ export const kubeletStopped: Rule = {
   reads: ['observation'],
   title: 'The kubelet has stopped, and Talos no longer restarts it',
   why: 'Its container is left over after a crash of containerd. Kubernetes may still show the Node as Ready, while new pods stay Pending.',
-  remedy: 'Run `ichor reboot NODE`.',
+  remedy: ['Run ', cure('ichor reboot NODE'), '.'],
   texts: { containerd: ['cannot delete running task'] },
   find: onNodes((node) => {
     const kubelet = serviceOf(node, 'kubelet');

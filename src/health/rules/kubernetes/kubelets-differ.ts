@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const kubeletsDiffer: Rule = {
   id: 'kubelets-differ',
@@ -9,7 +10,7 @@ export const kubeletsDiffer: Rule = {
   normalDuring: ['run'],
   title: 'The kubelets run different versions',
   why: 'An upgrade of Kubernetes is under way, or was interrupted.',
-  remedy: 'Run `ichor apply`: it resumes where the upgrade stopped.',
+  remedy: ['Run ', cure('ichor apply'), ': it resumes where the upgrade stopped.'],
   texts: { talosctl: ['config version mismatch'] },
   find: onCluster(({ kubernetes, kubernetesUpgrade }) => {
     const nodes = kubernetes?.nodes ?? [];

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const manifestFails: Rule = {
   id: 'manifest-fails',
@@ -8,7 +9,7 @@ export const manifestFails: Rule = {
   reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
-  remedy: 'Correct the manifest in the file, and run `ichor apply`.',
+  remedy: ['Correct the manifest in the file, and run ', conditional('ichor apply'), '.'],
   texts: { talos: ['k8s.ExtraManifestController … error downloading', 'k8s.ManifestApplyController … error creating'] },
   find: inLogs('controller-runtime'),
 };

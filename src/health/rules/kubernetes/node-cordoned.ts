@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional, cure } from '../../remedy.ts';
 
 export const nodeCordoned: Rule = {
   id: 'node-cordoned',
@@ -8,7 +9,12 @@ export const nodeCordoned: Rule = {
   restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',
   why: 'No new pods are scheduled on it. Somebody cordoned it, or a drain was interrupted.',
-  remedy: '`ichor apply` resumes an interrupted Ichor run. Otherwise run `kubectl uncordon NODE`.',
+  remedy: [
+    conditional('ichor apply'),
+    ' resumes an interrupted Ichor run. Otherwise run ',
+    conditional('kubectl uncordon NODE'),
+    '.',
+  ],
   texts: { other: ['SchedulingDisabled'] },
   find: onNodes(
     ({ facts: { kubernetesNode } }, { run }) =>
@@ -16,6 +22,10 @@ export const nodeCordoned: Rule = {
         // Talos cordons a node at shutdown, and uncordons it at the end of the next boot.
         normalDuring:
           kubernetesNode.cordonedBy === undefined ? ['boot'] : kubernetesNode.cordonedBy === run?.holder ? ['run'] : [],
+        remedy:
+          kubernetesNode.cordonedBy === undefined
+            ? ['Run ', cure('kubectl uncordon', kubernetesNode.name), '.']
+            : ['Run ', cure('ichor apply'), ', which finishes the interrupted run.'],
         evidence: [kubernetesNode.cordonedBy === undefined ? 'not by Ichor' : `by ${kubernetesNode.cordonedBy}`],
       },
   ),

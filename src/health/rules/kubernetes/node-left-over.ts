@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const nodeLeftOver: Rule = {
   id: 'node-left-over',
@@ -8,6 +9,6 @@ export const nodeLeftOver: Rule = {
   reads: ['observation'],
   title: 'Kubernetes has a Node that is not in the cluster file',
   why: 'Talos never deletes Nodes. A Node stays behind when a machine is removed or its hostname changes.',
-  remedy: 'Remove the Node with `ichor remove NAME`, or add it to the cluster file.',
+  remedy: ['Remove the Node with ', conditional('ichor remove NAME'), ', or add it to the cluster file.'],
   find: inFindings('node-unnamed'),
 };

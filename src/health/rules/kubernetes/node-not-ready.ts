@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const nodeNotReady: Rule = {
   id: 'node-not-ready',
@@ -27,7 +28,7 @@ export const nodeNotReady: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The Node is not Ready',
   why: 'Its kubelet reports a problem, or cannot reach the API server.',
-  remedy: '`ichor logs NODE kubelet` shows the kubelet log.',
+  remedy: [inspect('ichor logs NODE kubelet'), ' shows the kubelet log.'],
   find: onAnyNode(
     ({ facts: { kubernetesNode } }) =>
       kubernetesNode?.ready === false && { evidence: [kubernetesNode.why ?? 'Ready is not True'] },

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const nodeNotRegistered: Rule = {
   id: 'node-not-registered',
@@ -25,7 +26,12 @@ export const nodeNotRegistered: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'Kubernetes has no Node for this machine',
   why: 'The kubelet has not registered: it cannot reach the endpoint, its token is refused, or its Node was deleted.',
-  remedy: '`ichor logs NODE kubelet` shows why. If the Node was deleted, `ichor apply` restarts the kubelet.',
+  remedy: [
+    inspect('ichor logs NODE kubelet'),
+    ' shows why. If the Node was deleted, ',
+    conditional('ichor apply'),
+    ' restarts the kubelet.',
+  ],
   find: onNodes(
     (node) =>
       node.facts.kubernetesNode === null && {

@@ -1,6 +1,6 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import type { Rule } from '../../rule.ts';
-import { onCluster } from '../../search.ts';
+import { conditional, type Remedy } from '../../remedy.ts';
 
 export const podSecurity: Rule = {
   id: 'pod-security',
@@ -8,12 +8,21 @@ export const podSecurity: Rule = {
   reads: ['pods'],
   title: 'Pod Security rejects pods',
   why: 'Outside kube-system, Talos enforces the baseline level, which forbids host paths and privileged pods.',
-  remedy:
-    'If the workload needs host paths or privileges, run `kubectl label namespace NAME pod-security.kubernetes.io/enforce=privileged`.',
+  remedy: remedyFor('NAME'),
   texts: { apiserver: ['violates PodSecurity'] },
-  find: onCluster(({ kubernetes }, matches) => ({
-    evidence: (kubernetes?.events ?? [])
+  find: ({ kubernetes }, matches) =>
+    (kubernetes?.events ?? [])
       .filter(({ message }) => matches(message))
-      .map(({ object, message }) => `${object}: ${condenseMessage(message.replace(/.*(?=violates)/, ''))}`),
-  })),
+      .map(({ object, message }) => ({
+        evidence: [`${object}: ${condenseMessage(message.replace(/.*(?=violates)/, ''))}`],
+        remedy: remedyFor(object.split(/[ /]/)[1] ?? 'NAME'),
+      })),
 };
+
+function remedyFor(namespace: string): Remedy {
+  return [
+    'If the workload needs host paths or privileges, run ',
+    conditional('kubectl label --overwrite namespace', namespace, 'pod-security.kubernetes.io/enforce=privileged'),
+    '. Its controller may take some minutes to try again.',
+  ];
+}

@@ -1,6 +1,7 @@
 import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, onPods } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
+import { conditional } from '../../remedy.ts';
 
 export const podUnschedulable: Rule = {
   id: 'pod-unschedulable',
@@ -10,8 +11,11 @@ export const podUnschedulable: Rule = {
   normalDuring: ['run'],
   title: 'A pod cannot be scheduled on any node',
   why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
-  remedy:
-    "Add a worker, or set `scheduling: true` in the file, and run `ichor apply`. Otherwise lower the pod's requests.",
+  remedy: [
+    'Add a worker, or set `scheduling: true` in the file, and run ',
+    conditional('ichor apply'),
+    ". Otherwise lower the pod's requests.",
+  ],
   texts: { other: ['nodes are available'] },
   find: (evidence) =>
     onPods(({ reason, messages }) => (reason === 'Unschedulable' ? messages : []))(evidence, () => true).map(

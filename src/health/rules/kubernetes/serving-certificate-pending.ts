@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inDiagnostics, onNodes } from '../../search.ts';
+import { conditional, inspect, type Remedy } from '../../remedy.ts';
 
 export const servingCertificatePending: Rule = {
   id: 'serving-certificate-pending',
@@ -8,19 +9,32 @@ export const servingCertificatePending: Rule = {
   restates: ['no-diagnostics', 'certificates'],
   title: "The kubelet's serving certificate has not been approved",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
-  remedy:
-    'Approve the request with `kubectl certificate approve`, and install kubelet-serving-cert-approver so that renewals work.',
+  remedy: remedyFor('NAME'),
   texts: {
     apiserver: ['remote error: …tls: …internal error'],
     talos: ['kubelet server certificate rotation is enabled, but CSR is not approved'],
   },
   find: combineFinders(
-    inDiagnostics('kubelet-csr'),
-    onNodes(({ facts }, { kubernetes }) => ({
-      evidence: (kubernetes?.pendingCertificates ?? [])
-        .filter(({ node, signer }) => node === facts.kubernetesNode?.name && signer.endsWith('kubelet-serving'))
-        .slice(-1)
-        .map(({ name }) => `the request ${name} is pending`),
-    })),
+    onNodes(({ facts }, { kubernetes }) => {
+      const request = kubernetes?.pendingCertificates.findLast(
+        ({ node, signer }) => node === facts.kubernetesNode?.name && signer.endsWith('kubelet-serving'),
+      );
+      return request && { evidence: [`the request ${request.name} is pending`], remedy: remedyFor(request.name) };
+    }),
+    (evidence, matches) =>
+      inDiagnostics('kubelet-csr')(evidence, matches).map((one) => ({
+        ...one,
+        remedy: ['Install kubelet-serving-cert-approver. ', inspect('kubectl get csr'), ' lists the requests.'],
+      })),
   ),
 };
+
+function remedyFor(request: string): Remedy {
+  return [
+    'Approve the request with ',
+    conditional('kubectl certificate approve', request),
+    ', and install kubelet-serving-cert-approver so that renewals work. Or keep `rotate-server-certificates` out of the cluster file, and run ',
+    conditional('ichor apply --prune'),
+    '.',
+  ];
+}

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onPods } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
+import { inspect } from '../../remedy.ts';
 
 /** Matches pods in `*-system` namespaces, except the control plane's static pods, which have their own rules. */
 const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|scheduler)-)/;
@@ -28,7 +29,7 @@ export const systemPodCrashes: Rule = {
   reads: ['pods'],
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
-  remedy: '`kubectl logs --previous` shows the log of the crashed container.',
+  remedy: [inspect('kubectl logs --previous'), ' shows the log of the crashed container.'],
   find: onPods((pod) =>
     SYSTEM_POD.test(pod.name) && /^(CrashLoopBackOff|Error)$/.test(pod.reason) ? [whyTroubled(pod)] : [],
   ),

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const twoProxies: Rule = {
   id: 'two-proxies',
@@ -8,7 +9,11 @@ export const twoProxies: Rule = {
   reads: ['system-workloads'],
   title: "kube-proxy runs beside Cilium's replacement for it",
   why: 'Both write forwarding rules for the same Services. Switching kube-proxy off in the config does not delete its DaemonSet.',
-  remedy: 'Run `kubectl -n kube-system delete daemonset kube-proxy`, and keep `kubeProxy: false` in the file.',
+  remedy: [
+    'Run ',
+    cure('kubectl -n kube-system delete daemonset kube-proxy'),
+    ', and keep `kubeProxy: false` in the file.',
+  ],
   find: onCluster(
     ({ kubernetes }) =>
       kubernetes?.ciliumReplacesKubeProxy === true &&

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const bootStuck: Rule = {
   id: 'boot-stuck',
@@ -7,7 +8,12 @@ export const bootStuck: Rule = {
   reads: ['observation'],
   title: 'The boot stops before the kubelet starts',
   why: 'A task of the boot sequence has failed or hangs: often a file of `machine.files` that cannot be written.',
-  remedy: '`ichor logs NODE machined` names the task.',
+  remedy: [
+    inspect('ichor logs NODE machined'),
+    ' names the task. Remove its cause, and run ',
+    conditional('ichor reboot NODE'),
+    '.',
+  ],
   follows: ['link', 'time', 'disk', 'images', 'install', 'runtime'],
   normalDuring: ['boot'],
   restates: ['boot-finished', 'kubelet-healthy'],

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes, nodesWithSameValue } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const duplicateHostname: Rule = {
   id: 'duplicate-hostname',
@@ -7,7 +8,7 @@ export const duplicateHostname: Rule = {
   reads: ['observation'],
   title: 'Several machines have the same hostname',
   why: 'Their kubelets write to one Node, which then flips between them.',
-  remedy: 'Remove the patch or DHCP option that sets the hostname, and run `ichor apply`.',
+  remedy: ['Remove the patch or DHCP option that sets the hostname, and run ', conditional('ichor apply'), '.'],
   find: onNodes((node, evidence) => ({
     involves: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname),
     evidence: nodesWithSameValue(node, evidence, ({ facts }) => facts.identity?.hostname).map(

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode, preferringRestore } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const inMaintenance: Rule = {
   id: 'in-maintenance',
@@ -8,7 +9,7 @@ export const inMaintenance: Rule = {
   restates: ['talos-api'],
   title: 'The node is in maintenance mode',
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
-  remedy: 'Run `ichor apply` to send the machine config.',
+  remedy: ['Run ', cure('ichor apply'), ' to send the machine config.'],
   texts: { talos: ['entering maintenance service'] },
   find: preferringRestore(
     onAnyNode(

@@ -2,9 +2,13 @@ import { describePort } from '../../../observe/facts/port-state.ts';
 import type { Rule } from '../../rule.ts';
 import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
-const CHECKS =
-  'Check power, cable and firewall rules for TCP port 50000. Then read the console: `ichor runbook NODE` has the steps.';
+const CHECKS = [
+  'Check power, cable and firewall rules for TCP port 50000. Then read the console: ',
+  inspect('ichor runbook NODE'),
+  ' has the steps.',
+];
 
 export const nodeDown: Rule = {
   id: 'node-down',
@@ -14,7 +18,12 @@ export const nodeDown: Rule = {
   restates: ['talos-api'],
   title: 'The node does not answer',
   why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, or has another address.',
-  remedy: `${CHECKS} To replace a dead machine, write the new one's identity into the file and run \`ichor apply\`.`,
+  remedy: [
+    ...CHECKS,
+    " To replace a dead machine, write the new one's identity into the file and run ",
+    conditional('ichor apply'),
+    '.',
+  ],
   find: onAnyNode((node, evidence) => {
     const { reached } = node;
     const planes = controlPlaneEvidence(evidence);
@@ -23,7 +32,12 @@ export const nodeDown: Rule = {
       reached.kind === 'unreachable' &&
       reached.ports?.some(({ state }) => state === 'refused' || state === 'open') !== true && {
         ...(hasOnlyEtcd && {
-          remedy: `${CHECKS} If its disk is lost, run \`ichor restore FILE\`: \`ichor apply\` would create an empty cluster.`,
+          remedy: [
+            ...CHECKS,
+            ' If its disk is lost, run ',
+            conditional('ichor restore FILE'),
+            ': `ichor apply` would create an empty cluster.',
+          ],
         }),
         ...asUnreachable(node, evidence),
         evidence: [reached.ports?.map(describePort) ?? reached.why, reached.hint ?? []].flat(),

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
 import { isOutdated } from '../../../observe/facts/bundle-state.ts';
+import { conditional } from '../../remedy.ts';
 
 export const otherCluster: Rule = {
   id: 'other-cluster',
@@ -9,8 +10,11 @@ export const otherCluster: Rule = {
   restates: ['talos-api'],
   title: 'The machine belongs to another cluster',
   why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was regenerated or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
-  remedy:
-    'Check that `secrets` names the current bundle. If the disk is from another cluster and may be wiped, choose "Reset Talos installation" in the machine\'s boot menu, and run `ichor apply`.',
+  remedy: [
+    'Check that `secrets` names the current bundle. If the disk is from another cluster and may be wiped, choose "Reset Talos installation" in the machine\'s boot menu, and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { talos: ['certificate signed by unknown authority'] },
   find: onAnyNode(
     ({ reached }, { bundle }) =>

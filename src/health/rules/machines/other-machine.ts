@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inFindings, onAnyNode } from '../../search.ts';
+import { inspect } from '../../remedy.ts';
 
 export const otherMachine: Rule = {
   id: 'other-machine',
@@ -8,8 +9,10 @@ export const otherMachine: Rule = {
   restates: ['talos-api'],
   title: "Another machine has the node's address",
   why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
-  remedy:
-    "`ichor discover` shows which machine has which address. Free the address, or correct the node's identity in the file.",
+  remedy: [
+    inspect('ichor discover'),
+    " shows which machine has which address. Free the address, or correct the node's identity in the file.",
+  ],
   find: combineFinders(
     onAnyNode(({ reached }) => reached.kind === 'mistaken' && { evidence: [`${reached.address}: ${reached.why}`] }),
     inFindings('address-taken'),

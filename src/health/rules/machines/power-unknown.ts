@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
 import { powerOf } from '../../facts.ts';
+import { inspect } from '../../remedy.ts';
 
 export const powerUnknown: Rule = {
   id: 'power-unknown',
@@ -8,7 +9,7 @@ export const powerUnknown: Rule = {
   reads: ['observation'],
   title: 'Ichor cannot tell whether the node is powered on',
   why: 'Its BMC or smart plug does not answer, or controls another machine.',
-  remedy: 'Run `ichor power status NODE`.',
+  remedy: ['Run ', inspect('ichor power status NODE'), '.'],
   severity: 'warning',
   find: onAnyNode((node) => {
     const failure = node.facts.power?.methods.find(

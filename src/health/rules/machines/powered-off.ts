@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
 import { isDisruptedByRun, powerOf, quorumNote } from '../../facts.ts';
+import { cure } from '../../remedy.ts';
 
 export const poweredOff: Rule = {
   id: 'powered-off',
@@ -9,7 +10,7 @@ export const poweredOff: Rule = {
   restates: ['talos-api'],
   title: 'The node is powered off',
   why: 'Its BMC, smart plug or hypervisor reports the machine as off. `ichor apply` does not power on an installed bare-metal node, since it may be off for a reason.',
-  remedy: 'Run `ichor power on NODE`.',
+  remedy: ['Run ', cure('ichor power on NODE'), '.'],
   find: onAnyNode((node, evidence) => {
     const [power, vm] = [powerOf(node), node.facts.virtualMachine];
     const isStopped = vm?.kind === 'there' && vm.isOurs && !vm.isRunning;

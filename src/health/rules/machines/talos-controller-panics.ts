@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { logOf, onNodes } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const talosControllerPanics: Rule = {
   id: 'talos-controller-panics',
@@ -7,7 +8,13 @@ export const talosControllerPanics: Rule = {
   reads: ['logs'],
   title: 'A Talos controller keeps crashing',
   why: 'This is a bug in Talos. The resources that the controller manages, such as volumes or links, are no longer updated.',
-  remedy: 'Save `ichor logs NODE controller-runtime` for a bug report to Talos, and run `ichor reboot NODE`.',
+  remedy: [
+    'Save ',
+    inspect('ichor logs NODE controller-runtime'),
+    ' for a bug report to Talos, and run ',
+    conditional('ichor reboot NODE'),
+    '.',
+  ],
   texts: { talos: ['controller failed … panicked'] },
   find: onNodes((node, _, matches) => {
     const [, again] = logOf(node, 'controller-runtime').filter(matches);

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const timeNotSynced: Rule = {
   id: 'time-not-synced',
@@ -9,7 +10,7 @@ export const timeNotSynced: Rule = {
   restates: ['no-diagnostics'],
   title: "The node's time is not in sync",
   why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong.',
-  remedy: 'Set `network.timeservers` to servers that the node can reach, and run `ichor apply`.',
+  remedy: ['Set `network.timeservers` to servers that the node can reach, and run ', conditional('ichor apply'), '.'],
   texts: { talos: ['time is not in sync yet', 'time query error with server', 'Waiting for … time sync'] },
   find: onNodes(({ problems = [] }) => ({
     evidence: problems.flatMap(({ kind, message }) => (kind === 'time' ? message : [])),

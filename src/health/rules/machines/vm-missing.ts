@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onAnyNode } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const vmMissing: Rule = {
   id: 'vm-missing',
@@ -7,7 +8,7 @@ export const vmMissing: Rule = {
   reads: ['observation'],
   title: 'The node has no VM in Proxmox',
   why: 'The VM was not created yet, or was deleted.',
-  remedy: 'Run `ichor apply`.',
+  remedy: ['Run ', cure('ichor apply'), '.'],
   restates: ['talos-api'],
   find: onAnyNode(
     ({ reached, facts: { virtualMachine: vm } }) =>

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { ipsOf, onNodes } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const addressMissing: Rule = {
   id: 'address-missing',
@@ -9,7 +10,7 @@ export const addressMissing: Rule = {
   fails: 'run',
   title: 'The node does not have the address that the cluster file specifies',
   why: 'Its config is for a link that is down or missing, or was never applied.',
-  remedy: '`ichor plan` shows the difference, and `ichor apply` changes the address.',
+  remedy: [inspect('ichor plan'), ' shows the difference, and ', conditional('ichor apply'), ' changes the address.'],
   find: onNodes((node) => {
     const { address } = node.wanted;
     if (address === undefined || node.addresses === undefined || ipsOf(node).includes(address)) return false;
@@ -22,7 +23,11 @@ export const addressMissing: Rule = {
         ? {
             severity: 'error',
             mayPass: true,
-            remedy: 'Check `link` in the file, and the cable. `ichor discover` lists the links of the machine.',
+            remedy: [
+              'Check `link` in the file, and the cable. ',
+              inspect('ichor discover'),
+              ' lists the links of the machine.',
+            ],
           }
         : { normalDuring: ['run'] }),
       evidence: [`the file says ${address}; the node has ${ipsOf(node).join(', ')}`],

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const addressOnTwoLinks: Rule = {
   id: 'address-on-two-links',
@@ -7,7 +8,7 @@ export const addressOnTwoLinks: Rule = {
   reads: ['node-state'],
   title: 'One address is on several links',
   why: 'A link selector matches more than one network card, so replies leave by the wrong one.',
-  remedy: 'Select the link by `mac` in the file, and run `ichor apply`.',
+  remedy: ['Select the link by `mac` in the file, and run ', conditional('ichor apply'), '.'],
   find: onNodes(({ addresses = [] }) => ({
     evidence: addresses.flatMap(({ address, linkName }, index) => {
       const first = addresses.slice(0, index).find((other) => other.address === address);

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const checksumErrors: Rule = {
   id: 'checksum-errors',
@@ -7,8 +8,11 @@ export const checksumErrors: Rule = {
   reads: ['connections'],
   title: 'TCP packets arrive with wrong checksums',
   why: 'With virtio and VXLAN, checksum offload leaves inner packets incomplete. TCP between pods on different nodes fails, while ping works and all Nodes are Ready.',
-  remedy:
-    "Switch `tx-checksum-ip-generic` off for the nodes' links with an EthernetConfig patch, and run `ichor apply`.",
+  remedy: [
+    "Switch `tx-checksum-ip-generic` off for the nodes' links with an EthernetConfig patch, and run ",
+    conditional('ichor apply'),
+    '.',
+  ],
   find: onNodes(
     ({ checksumErrors = 0 }) =>
       checksumErrors >= 3 && { evidence: [`InCsumErrors rose by ${checksumErrors} within three seconds`] },

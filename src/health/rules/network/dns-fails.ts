@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 const SOURCES: Readonly<Record<string, string>> = {
   configuration: 'the machine config',
@@ -14,7 +15,11 @@ export const dnsFails: Rule = {
   reads: ['connections'],
   title: 'No name server answers the node',
   why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods cannot resolve external names either.",
-  remedy: 'Let the node reach its name servers on port 53, or set other `network.nameservers` and run `ichor apply`.',
+  remedy: [
+    'Let the node reach its name servers on port 53, or set other `network.nameservers` and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { talos: ['lookup … server misbehaving', 'lookup … i/o timeout'] },
   find: onNodes(
     ({ dnsError, resolvers }) =>

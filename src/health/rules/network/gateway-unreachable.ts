@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const gatewayUnreachable: Rule = {
   id: 'gateway-unreachable',
@@ -8,7 +9,7 @@ export const gatewayUnreachable: Rule = {
   reads: ['connections'],
   title: 'The gateway does not answer',
   why: "The node reaches only its own subnet, so name servers, time servers and registries outside it are unreachable. The gateway's address is wrong, or the router is down.",
-  remedy: 'Correct `network.gateway` and run `ichor apply`, or bring the router back.',
+  remedy: ['Correct `network.gateway` and run ', conditional('ichor apply'), ', or bring the router back.'],
   find: onNodes(({ routes = [], silentNeighbours = [] }) => ({
     evidence: routes.flatMap(({ destination, gateway }) =>
       destination === '' && silentNeighbours.includes(gateway)

@@ -1,6 +1,7 @@
 import { namesOf, nodeNamed } from '../../search.ts';
 import { blameNodes } from '../paths.ts';
 import type { Rule } from '../../rule.ts';
+import { inspect } from '../../remedy.ts';
 
 export const kubespanPeerDown: Rule = {
   id: 'kubespan-peer-down',
@@ -10,8 +11,11 @@ export const kubespanPeerDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A KubeSpan peer is down',
   why: 'The two nodes have had no WireGuard handshake at any known endpoint, so the traffic between them is lost.',
-  remedy:
-    'Allow UDP port 51820 to at least one of the two nodes. `ichor talosctl NODE -- get kubespanpeerstatuses` shows the endpoints.',
+  remedy: [
+    'Allow UDP port 51820 to at least one of the two nodes. ',
+    inspect('ichor talosctl NODE -- get kubespanpeerstatuses'),
+    ' shows the endpoints.',
+  ],
   fails: 'status',
   find: (evidence) => {
     // Ignore stale peers: discovery keeps a removed machine for 30 minutes, and lists a reinstalled machine twice.

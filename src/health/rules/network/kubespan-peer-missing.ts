@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
 import { blameNodes } from '../paths.ts';
+import { inspect } from '../../remedy.ts';
 
 export const kubespanPeerMissing: Rule = {
   id: 'kubespan-peer-missing',
@@ -11,8 +12,11 @@ export const kubespanPeerMissing: Rule = {
   severity: 'warning',
   title: 'A node cannot contact a KubeSpan peer',
   why: 'Discovery has not reported the peer or any of its endpoints, so the node never tries a handshake.',
-  remedy:
-    'Check that both nodes reach the discovery service, and that `filters.endpoints` does not exclude every address. `ichor talosctl NODE -- get kubespanpeerspecs` shows what a node knows.',
+  remedy: [
+    'Check that both nodes reach the discovery service, and that `filters.endpoints` does not exclude every address. ',
+    inspect('ichor talosctl NODE -- get kubespanpeerspecs'),
+    ' shows what a node knows.',
+  ],
   find: (evidence) => {
     const meshed = evidence.nodes.filter(({ kubeSpanPeers }) => kubeSpanPeers !== undefined);
     const gaps = meshed.flatMap(({ name: from, kubeSpanPeers = [] }) => {

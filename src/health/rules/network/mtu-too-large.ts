@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { blockedInboundPorts, isLossy } from '../../facts.ts';
 import { ipsOf, nodeAt, onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 /** The payload size from which a packet counts as full: the smallest MTU that IPv6 allows, minus the headers. */
 const FULL_PACKET = 1_200;
@@ -12,8 +13,11 @@ export const mtuTooLarge: Rule = {
   reads: ['connections', 'node-state'],
   title: 'Large packets get lost between nodes',
   why: "Connections are established, but stall at the first full-size packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
-  remedy:
-    'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file and run `ichor apply`.',
+  remedy: [
+    'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   find: onNodes((node, evidence) => {
     const stalled = (node.stuckConnections ?? []).flatMap(({ local, peer, isOpen, unsentBytes, retransmits }) => {
       // Skip sockets on the VIP or a former address: they linger for minutes after the address moves. A wrong MTU still shows on the client

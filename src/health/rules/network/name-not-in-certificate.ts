@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const nameNotInCertificate: Rule = {
   id: 'name-not-in-certificate',
@@ -7,7 +8,11 @@ export const nameNotInCertificate: Rule = {
   reads: ['logs'],
   title: "The API's certificate lacks the name that the client connects to",
   why: "The name or address was added after the certificate's names were set.",
-  remedy: 'Add the name to `certSANs` in the cluster file, and run `ichor apply`. No reboot is needed.',
+  remedy: [
+    'Add the name to `certSANs` in the cluster file, and run ',
+    conditional('ichor apply'),
+    '. No reboot is needed.',
+  ],
   texts: { talos: ['certificate is valid for …, not'] },
   find: inLogs('kubelet', 'controller-runtime'),
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const tailnetAddress: Rule = {
   id: 'tailnet-address',
@@ -8,7 +9,7 @@ export const tailnetAddress: Rule = {
   reads: ['node-state'],
   title: "Kubernetes or etcd uses the node's tailnet address",
   why: 'Talos chose the tailnet address because no subnet is pinned. The cluster then fails whenever the tailnet does.',
-  remedy: 'Set `network.subnet` in the file, and run `ichor apply`.',
+  remedy: ['Set `network.subnet` in the file, and run ', conditional('ichor apply'), '.'],
   find: onNodes(({ addresses = [], facts, wanted }) => ({
     evidence: addresses.flatMap(({ linkName, address }) => {
       const ip = address.replace(/\/.*/, '');

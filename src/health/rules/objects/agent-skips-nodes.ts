@@ -1,6 +1,7 @@
 import { CNI_AGENT } from '../../facts.ts';
 import { namesOf } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const agentSkipsNodes: Rule = {
   id: 'agent-skips-nodes',
@@ -10,7 +11,7 @@ export const agentSkipsNodes: Rule = {
   normalDuring: ['boot', 'run'],
   title: "kube-proxy or the CNI's agent is not scheduled on every node",
   why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Service rules or routes on those nodes are no longer updated.',
-  remedy: 'Remove the restriction with `kubectl -n kube-system edit daemonset NAME`.',
+  remedy: ['Remove the restriction with ', conditional('kubectl -n kube-system edit daemonset NAME'), '.'],
   fails: 'status',
   find: ({ kubernetes, nodes }) => {
     const { workloads = [], placements = [], ciliumReplacesKubeProxy } = kubernetes ?? {};
@@ -23,6 +24,11 @@ export const agentSkipsNodes: Rule = {
       const lacking = placements.filter(({ daemonSets }) => !daemonSets.some((name) => pattern.test(name)));
       return {
         mayPass: true,
+        remedy: [
+          'Remove the restriction with ',
+          conditional('kubectl -n kube-system edit daemonset', ...namesOf(sets)),
+          '.',
+        ],
         message: `The DaemonSet ${namesOf(sets).join(', ')} skips some nodes`,
         evidence: [
           `it schedules pods on ${wanted} of ${ready} ready nodes`,

@@ -2,6 +2,7 @@ import ipaddr from 'ipaddr.js';
 import { serviceNamed } from '../../object-facts.ts';
 import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const apiAdvertisedWrongly: Rule = {
   id: 'api-advertised-wrongly',
@@ -11,7 +12,7 @@ export const apiAdvertisedWrongly: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'An API server advertises an address that no node has',
   why: 'Pods reach the API through the Service `kubernetes`, which sends a share of their connections to that address.',
-  remedy: "Remove `advertise-address` from the API server's `extraArgs`, and run `ichor apply`.",
+  remedy: ["Remove `advertise-address` from the API server's `extraArgs`, and run ", conditional('ichor apply'), '.'],
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];
     const unlisted = controlPlaneEvidence(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));

@@ -1,6 +1,7 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { isControlPlaneSettled, nodesBehind, serviceNamed, STARTING_MS } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional, type Remedy } from '../../remedy.ts';
 
 export const apiServiceDown: Rule = {
   id: 'api-service-down',
@@ -10,7 +11,7 @@ export const apiServiceDown: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'An APIService is not available',
   why: 'The API server forwards this API group to a Service. While that fails, discovery is incomplete, and no namespace can be deleted.',
-  remedy: 'Restore the pods behind the APIService. If that software was removed, run `kubectl delete apiservice NAME`.',
+  remedy: remedyFor('NAME'),
   texts: { other: ['unable to retrieve the complete list of server APIs', 'stale GroupVersion discovery'] },
   find: (evidence) =>
     (evidence.kubernetes?.unavailableApis ?? []).flatMap(({ name, service, reason, message, since }) => {
@@ -19,7 +20,19 @@ export const apiServiceDown: Rule = {
         evidence.at - since > STARTING_MS ||
         (serviceNamed(evidence, service)?.isStarting === false && isControlPlaneSettled(evidence));
       return isLasting
-        ? { involves: nodesBehind(evidence, service), evidence: [`${name}: ${condenseMessage(message)} (${reason})`] }
+        ? {
+            remedy: remedyFor(name),
+            involves: nodesBehind(evidence, service),
+            evidence: [`${name}: ${condenseMessage(message)} (${reason})`],
+          }
         : [];
     }),
 };
+
+function remedyFor(name: string): Remedy {
+  return [
+    'Restore the pods behind the APIService. If that software was removed, run ',
+    conditional('kubectl delete apiservice', name),
+    '.',
+  ];
+}

@@ -1,5 +1,6 @@
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 const ESSENTIAL =
   /^(deployment|replicaset|daemonset|statefulset|(cron)?job|endpointslice|namespace|garbagecollector|serviceaccount|nodelifecycle)(controller)?$/;
@@ -10,7 +11,7 @@ export const controllerDisabled: Rule = {
   reads: ['objects'],
   title: 'An essential controller is switched off',
   why: 'The API server accepts the objects that this controller manages, but nothing acts on them.',
-  remedy: "Correct `controllers` in the controller manager's `extraArgs`, and run `ichor apply`.",
+  remedy: ["Correct `controllers` in the controller manager's `extraArgs`, and run ", conditional('ichor apply'), '.'],
   find: onCluster(({ kubernetes }) => ({
     evidence: (kubernetes?.disabledControllers ?? []).flatMap((name) =>
       ESSENTIAL.test(name.replaceAll('-', '')) ? `kube-controller-manager has -${name} in --controllers` : [],

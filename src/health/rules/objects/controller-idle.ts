@@ -1,6 +1,7 @@
 import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { namesOf, controlPlaneEvidence } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { inspect } from '../../remedy.ts';
 
 export const controllerIdle: Rule = {
   id: 'controller-idle',
@@ -10,8 +11,11 @@ export const controllerIdle: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The scheduler or the controller manager is inactive',
   why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
-  remedy:
-    "Read the component's log on each control plane with `ichor logs`. If the holder is not a control plane, delete the Lease in kube-system.",
+  remedy: [
+    "Read the component's log on each control plane with ",
+    inspect('ichor logs CONTROL_PLANE COMPONENT'),
+    '. If the holder is not a control plane, delete the Lease in kube-system.',
+  ],
   find: (evidence) =>
     ['kube-controller-manager', 'kube-scheduler'].flatMap((subject) => {
       const { leases = [], backlog = [] } = evidence.kubernetes ?? {};

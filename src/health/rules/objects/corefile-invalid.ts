@@ -1,6 +1,7 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const corefileInvalid: Rule = {
   id: 'corefile-invalid',
@@ -8,7 +9,7 @@ export const corefileInvalid: Rule = {
   reads: ['objects'],
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',
-  remedy: 'Correct the Corefile with `kubectl -n kube-system edit configmap coredns`.',
+  remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
   texts: { other: ['Corefile changed but reload failed', 'Corefile parse failed', 'Corefile: … Error during parsing'] },
   find: onCluster(({ kubernetes }, matches) => ({
     evidence: (kubernetes?.podLogs ?? []).flatMap(({ pod, lines }) => {

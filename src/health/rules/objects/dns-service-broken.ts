@@ -1,6 +1,7 @@
 import { DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const dnsServiceBroken: Rule = {
   id: 'dns-service-broken',
@@ -10,8 +11,11 @@ export const dnsServiceBroken: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The Service kube-dns does not route to CoreDNS',
   why: 'Pods send every DNS query to this Service, so they cannot resolve any name.',
-  remedy:
-    "Run `kubectl -n kube-system edit service kube-dns`. Talos' default Service has the selector k8s-app=kube-dns, and the port and target port 53.",
+  remedy: [
+    'Run ',
+    conditional('kubectl -n kube-system edit service kube-dns'),
+    ". Talos' default Service has the selector k8s-app=kube-dns, and the port and target port 53.",
+  ],
   find: onCluster((evidence) => {
     const service = serviceNamed(evidence, DNS_SERVICE);
     if (service === undefined) return false;

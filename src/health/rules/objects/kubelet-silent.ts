@@ -1,6 +1,7 @@
 import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { inspect } from '../../remedy.ts';
 
 export const kubeletSilent: Rule = {
   id: 'kubelet-silent',
@@ -10,7 +11,7 @@ export const kubeletSilent: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The kubelet has stopped reporting',
   why: 'The kubelet hangs, or the API server does not accept its requests. Its Node still shows as Ready, and will soon be NotReady.',
-  remedy: '`ichor logs NODE kubelet` shows why.',
+  remedy: [inspect('ichor logs NODE kubelet'), ' shows why.'],
   find: onNodes((node, evidence) => {
     const { name, ready } = node.facts.kubernetesNode ?? {};
     const { ageMs = 0 } = evidence.kubernetes?.leases?.find((lease) => lease.name === `kube-node-lease/${name}`) ?? {};

@@ -3,6 +3,7 @@ import { hasActiveWorkload } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
+import { cure } from '../../remedy.ts';
 
 export const manifestObjectMissing: Rule = {
   id: 'manifest-object-missing',
@@ -11,7 +12,11 @@ export const manifestObjectMissing: Rule = {
   normalDuring: ['boot', 'run'],
   title: "An object of Talos' own manifests is missing",
   why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate deleted objects.',
-  remedy: 'Run `ichor apply`, which restores it. If it was deleted on purpose, disable it in the cluster file.',
+  remedy: [
+    'Run ',
+    cure('ichor apply'),
+    ', which restores it. If it was deleted on purpose, disable it in the cluster file.',
+  ],
   fails: 'status',
   find: onCluster((evidence) => {
     const missing = (evidence.missingObjects ?? []).filter(({ manifest }) => !isReplaced(manifest, evidence));

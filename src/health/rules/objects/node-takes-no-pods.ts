@@ -1,6 +1,7 @@
 import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { inspect } from '../../remedy.ts';
 
 export const nodeTakesNoPods: Rule = {
   id: 'node-takes-no-pods',
@@ -10,8 +11,10 @@ export const nodeTakesNoPods: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'The Node is Ready, but cannot accept new pods',
   why: 'The node is short of memory or process ids, has reached `maxPods`, has no pod range, or waits for a cloud controller or a CNI.',
-  remedy:
-    "`kubectl describe node NODE` shows its conditions, taints and pods. Check the kubelet's `maxPods`, reserved resources and eviction thresholds.",
+  remedy: [
+    inspect('kubectl describe node NODE'),
+    " shows its conditions, taints and pods. Check the kubelet's `maxPods`, reserved resources and eviction thresholds.",
+  ],
   find: onNodes((node, evidence) => {
     const placement = placementOf(node, evidence);
     if (placement === undefined || node.facts.kubernetesNode?.ready !== true) return false;

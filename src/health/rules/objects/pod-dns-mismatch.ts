@@ -1,6 +1,7 @@
 import { DNS_SERVICE, hasActiveWorkload, serviceNamed } from '../../object-facts.ts';
 import { nodeAt, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const podDnsMismatch: Rule = {
   id: 'pod-dns-mismatch',
@@ -9,8 +10,13 @@ export const podDnsMismatch: Rule = {
   normalDuring: ['boot', 'run'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
-  remedy:
-    "Correct the kubelet's `clusterDNS` and run `ichor apply`, or correct the Corefile with `kubectl -n kube-system edit configmap coredns`.",
+  remedy: [
+    "Correct the kubelet's `clusterDNS` and run ",
+    conditional('ichor apply'),
+    ', or correct the Corefile with ',
+    conditional('kubectl -n kube-system edit configmap coredns'),
+    '.',
+  ],
   find: onNodes(({ podDns }, evidence) => {
     if (podDns === undefined || !hasActiveWorkload(evidence, 'coredns')) return false;
     const { services = [], dnsZones } = evidence.kubernetes ?? {};

@@ -1,6 +1,7 @@
 import { isSystem, OVERDUE_MS, STARTING_MS, whyTroubled } from '../../object-facts.ts';
 import { onPods } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { inspect } from '../../remedy.ts';
 
 const NOT_CREATED =
   /^(ContainerCreating|CreateContainer(Config)?Error|RunContainerError|StartError|InvalidImageName|ErrImageNeverPull)$/;
@@ -34,7 +35,7 @@ export const podStuck: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A pod does not start, or a system pod does not become ready',
   why: 'The pod is missing a volume, a ConfigMap, a sandbox or the like, or its readiness probe fails.',
-  remedy: "`kubectl describe pod` shows the pod's events.",
+  remedy: [inspect('kubectl describe pod'), " shows the pod's events."],
   find: onPods((pod) => {
     const { name, reason, messages, unreadyMs = 0 } = pod;
     const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');

@@ -1,6 +1,7 @@
 import { nodesBehind, refusalText, serviceNamed, whyNoEndpoint } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const webhookDown: Rule = {
   id: 'webhook-down',
@@ -24,6 +25,16 @@ export const webhookDown: Rule = {
       ({ message }) => matches(message) && !starting.some(({ name }) => message.includes(`"${name}"`)),
     );
     return {
+      ...(down.length > 0 && {
+        remedy: [
+          "Restore the webhook's pods. If its software was removed, run ",
+          conditional(
+            'kubectl delete',
+            ...new Set(down.map(({ configuration }) => configuration.replace(' ', '/').toLowerCase())),
+          ),
+          '.',
+        ],
+      }),
       involves: down.flatMap(({ service }) => nodesBehind(evidence, service)),
       evidence: [
         ...down.map(

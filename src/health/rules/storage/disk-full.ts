@@ -1,7 +1,10 @@
 import { binarySize } from '../../../base/byte-size.ts';
-import { EVICTION_THRESHOLD_PERCENT } from '../../../catalog/image-space.ts';
+import { EVICTION_THRESHOLD_PERCENT, EARLY_IMAGE_CLEARING } from '../../../catalog/image-space.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
+
+const THRESHOLDS = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `\`${key}: ${value}\``);
 
 export const diskFull: Rule = {
   id: 'disk-full',
@@ -9,7 +12,12 @@ export const diskFull: Rule = {
   reads: ['observation'],
   title: "The node's disk is full",
   why: "Images, logs and pods' files share EPHEMERAL. The kubelet evicts pods once it is 90% full.",
-  remedy: "`ichor status --evidence` shows what fills it. Move pods' data to a volume of its own.",
+  remedy: [
+    inspect('ichor status --evidence'),
+    ` shows what fills it. If unused images do, give the kubelet ${THRESHOLDS.join(' and ')} in a patch, and run `,
+    conditional('ichor apply'),
+    ". Otherwise enlarge the disk, or move pods' data to a volume of its own.",
+  ],
   texts: { kubelet: ['DiskPressure', 'no space left on device'] },
   find: onNodes(({ mounts = [], facts }) => {
     const isPressed = facts.kubernetesNode?.hasDiskPressure === true;

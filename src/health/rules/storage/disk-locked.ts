@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inLogs, inVolumes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const diskLocked: Rule = {
   id: 'disk-locked',
@@ -7,7 +8,7 @@ export const diskLocked: Rule = {
   reads: ['observation'],
   title: 'A disk is locked, so its volume is not created',
   why: 'A wipe is still writing to the disk.',
-  remedy: 'Wait for the wipe to end, or end it with `ichor reboot NODE`.',
+  remedy: ['Wait for the wipe to end, or end it with ', conditional('ichor reboot NODE'), '.'],
   texts: { talos: ['failed to acquire shared lock while probing blockdevice'] },
   find: combineFinders(inVolumes, inLogs('controller-runtime')),
 };

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
+import { conditional } from '../../remedy.ts';
 
 export const volumeMismatch: Rule = {
   id: 'volume-mismatch',
@@ -8,7 +9,7 @@ export const volumeMismatch: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: "A volume's format on disk differs from the config",
   why: 'A partition of that name is left over from earlier use, or the config has lost its encryption settings.',
-  remedy: 'Put the old settings back. If the data is not needed, run `ichor wipe NODE VOLUME`.',
+  remedy: ['Put the old settings back. If the data is not needed, run ', conditional('ichor wipe NODE VOLUME'), '.'],
   texts: { talos: ['filesystem type mismatch', 'no encryption config provided'] },
   find: inVolumes,
 };

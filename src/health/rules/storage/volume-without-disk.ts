@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const volumeWithoutDisk: Rule = {
   id: 'volume-without-disk',
@@ -8,7 +9,12 @@ export const volumeWithoutDisk: Rule = {
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk matches a volume',
   why: 'The disk is missing, or the selector is too strict.',
-  remedy: "`ichor status` lists the disks. Correct the volume's `disk` in the file, and run `ichor apply`.",
+  remedy: [
+    inspect('ichor status'),
+    " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file, and run ",
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { talos: ['no disks matched selector for volume'] },
   find: inVolumes,
 };

@@ -1,5 +1,6 @@
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const conntrackFull: Rule = {
   id: 'conntrack-full',
@@ -7,8 +8,11 @@ export const conntrackFull: Rule = {
   reads: ['connections'],
   title: 'The connection tracking table is full',
   why: 'The kernel drops the first packet of each new connection.',
-  remedy:
-    'Find the pod that opens so many connections, or raise the sysctl `net.netfilter.nf_conntrack_max` and run `ichor apply`.',
+  remedy: [
+    'Find the pod that opens so many connections, or raise the sysctl `net.netfilter.nf_conntrack_max` and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { other: ['nf_conntrack: table full'] },
   find: onNodes((node, _, matches) => {
     const [count = 0, max = 0] = ['count', 'max'].map((name) => node.sysctls?.[`net.netfilter.nf_conntrack_${name}`]);

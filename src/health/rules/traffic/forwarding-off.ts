@@ -1,6 +1,7 @@
 import { hasActiveWorkload } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const forwardingOff: Rule = {
   id: 'forwarding-off',
@@ -9,8 +10,13 @@ export const forwardingOff: Rule = {
   normalDuring: ['boot', 'run'],
   title: 'A kernel setting that pod traffic needs is off',
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
-  remedy:
-    "Remove the setting from the node's sysctls, and run `ichor apply`. If a pod has changed it, run `ichor reboot NODE`.",
+  remedy: [
+    "Remove the setting from the node's sysctls, and run ",
+    conditional('ichor apply'),
+    '. If a pod has changed it, run ',
+    conditional('ichor reboot NODE'),
+    '.',
+  ],
   find: onNodes(({ sysctls = {} }, evidence) => ({
     evidence: [
       'net.ipv4.ip_forward',

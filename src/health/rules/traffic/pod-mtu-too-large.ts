@@ -1,5 +1,6 @@
 import { onNodes } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
+import { conditional } from '../../remedy.ts';
 
 export const podMtuTooLarge: Rule = {
   id: 'pod-mtu-too-large',
@@ -7,7 +8,7 @@ export const podMtuTooLarge: Rule = {
   reads: ['connections', 'node-state'],
   title: "The pod network has a larger MTU than the node's link",
   why: "The CNI chose its MTU before the link's MTU was lowered, so large packets from pods no longer fit.",
-  remedy: "Restore the link's MTU, or run `ichor reboot NODE` so that the CNI adopts it.",
+  remedy: ["Restore the link's MTU, or run ", conditional('ichor reboot NODE'), ' so that the CNI adopts it.'],
   severity: 'warning',
   find: onNodes(({ addresses = [], links = [], facts }) => {
     const name =

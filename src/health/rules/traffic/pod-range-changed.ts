@@ -2,6 +2,7 @@ import ipaddr from 'ipaddr.js';
 import { placementOf, hasActiveWorkload } from '../../object-facts.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const podRangeChanged: Rule = {
   id: 'pod-range-changed',
@@ -10,7 +11,7 @@ export const podRangeChanged: Rule = {
   normalDuring: ['run'],
   title: "The node's pod bridge is not in its pod range",
   why: "A Node that is deleted and registers again gets a new range. flannel's bridge keeps the old one until a reboot, and new pods get no network.",
-  remedy: 'Run `ichor reboot NODE`.',
+  remedy: ['Run ', cure('ichor reboot NODE'), '.'],
   texts: { other: ['already has an IP address different from'] },
   find: onNodes((node, evidence) => {
     const range = placementOf(node, evidence)?.podRanges.find((one) => one.includes('.'));

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { ageText, goodBackups } from '../../../backup/names.ts';
+import { cure } from '../../remedy.ts';
 
 export const backupOld: Rule = {
   id: 'backup-old',
@@ -8,7 +9,7 @@ export const backupOld: Rule = {
   reads: ['upkeep'],
   title: 'The newest backup is older than `backup.maxAge`',
   why: 'A restore loses everything written since the backup.',
-  remedy: 'Run `ichor backup`.',
+  remedy: ['Run ', cure('ichor backup'), '.'],
   severity: 'warning',
   find: onCluster(({ backups, at }) => {
     if (backups?.maxAgeMs === undefined || backups.listed.kind === 'unread') return false;

@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { expiryText } from '../../expiry.ts';
+import { cure, inspect } from '../../remedy.ts';
 
 export const certificateExpires: Rule = {
   id: 'certificate-expires',
@@ -7,7 +8,7 @@ export const certificateExpires: Rule = {
   reads: ['upkeep'],
   title: 'A certificate has expired, or will soon',
   why: 'TLS connections that use an expired certificate fail.',
-  remedy: '`ichor certificates` lists all certificates.',
+  remedy: [inspect('ichor certificates'), ' lists all certificates.'],
   severity: 'warning',
   find: ({ certificates = [] }) =>
     certificates
@@ -20,6 +21,6 @@ export const certificateExpires: Rule = {
         severity: one.state === 'expired' && one.source !== 'client' ? 'error' : 'warning',
         summary: () => expiryText(one),
         evidence: [`renewal: ${one.renewal}`],
-        remedy: `Run \`${one.fix}\`.`,
+        remedy: ['Run ', cure(one.source === 'node' ? 'ichor reboot NODE' : one.fix), '.'],
       })),
 };

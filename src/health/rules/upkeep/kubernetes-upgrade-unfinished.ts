@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
+import { cure } from '../../remedy.ts';
 
 export const kubernetesUpgradeUnfinished: Rule = {
   id: 'kubernetes-upgrade-unfinished',
@@ -8,7 +9,7 @@ export const kubernetesUpgradeUnfinished: Rule = {
   reads: ['observation'],
   title: 'The Kubernetes upgrade is incomplete',
   why: 'The components run different versions.',
-  remedy: 'Run `ichor apply`.',
+  remedy: ['Run ', cure('ichor apply'), '.'],
   fails: 'status',
   normalDuring: ['run'],
   find: onCluster((evidence) => {

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
+import { inspect } from '../../remedy.ts';
 
 export const kubernetesVersionDiffers: Rule = {
   id: 'kubernetes-version-differs',
@@ -8,7 +9,7 @@ export const kubernetesVersionDiffers: Rule = {
   reads: ['observation'],
   title: 'The Kubernetes version differs from the cluster file',
   why: 'The cluster file was changed, but the upgrade has not begun.',
-  remedy: '`ichor plan` shows the upgrade.',
+  remedy: [inspect('ichor plan'), ' shows the upgrade.'],
   severity: 'warning',
   normalDuring: ['run'],
   find: onCluster((evidence) => {

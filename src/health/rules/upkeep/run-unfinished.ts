@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, onCluster } from '../../search.ts';
+import { cure } from '../../remedy.ts';
 
 export const runUnfinished: Rule = {
   id: 'run-unfinished',
@@ -7,7 +8,7 @@ export const runUnfinished: Rule = {
   reads: ['observation'],
   title: 'An Ichor run has not finished',
   why: 'The run was stopped or failed before it could revert its temporary changes.',
-  remedy: 'Run `ichor apply`.',
+  remedy: ['Run ', cure('ichor apply'), '.'],
   severity: 'warning',
   find: combineFinders(
     onCluster(({ leftovers = [] }) => ({ evidence: leftovers, normalDuring: ['run'] })),
@@ -17,7 +18,7 @@ export const runUnfinished: Rule = {
           subject: 'rotation',
           evidence: [`${bundle.file} holds old and new secrets`],
           summary: () => `A rotation (${bundle.rotation}) has not finished`,
-          remedy: `Run \`ichor rotate ${bundle.rotation}\`.`,
+          remedy: ['Run ', cure(`ichor rotate ${bundle.rotation}`), '.'],
         },
     ),
   ),

@@ -1,0 +1,87 @@
+/** Does what the doctor has printed, as a user would. */
+import { expect } from 'vitest';
+import { shellWord } from '../../../src/base/shell-word.ts';
+import type { Cause } from '../../../src/health/diagnose.ts';
+import type { Lab } from './lab.ts';
+
+/** How a user reads a remedy. Its cures always run. */
+export interface Advice {
+  /** What the remedy must tell the user to do by hand, before any command. */
+  readonly byHand?: RegExp;
+  /** Selects the conditional commands that apply. */
+  readonly choose?: RegExp;
+  /** What the user types for the upper-case words. */
+  readonly values?: Readonly<Record<string, string>>;
+  /** The consents that the user gives when a command asks. */
+  readonly confirm?: string;
+}
+
+export const APPLY = /^ichor apply$/;
+const PRUNE = /^ichor apply --prune$/;
+
+/** Every fault of a doctor scenario. The scenarios accept no other name, and `test/contract/cures.test.ts` needs a row for each. */
+export const ADVICE = {
+  'dns-fails': { byHand: /reach its name servers on port 53/ },
+  'gateway-unreachable': { byHand: /bring the router back/ },
+  'registry-unreachable': { byHand: /Bring the registry back, open the firewall/ },
+  'image-not-found': { byHand: /in the pod's manifest/ },
+  'port-blocked': { byHand: /Allow (the )?port/ },
+  'mtu-too-large': { byHand: /Check the MTU/ },
+  'packet-loss': { byHand: /cable, switch port/ },
+  'pod-traffic-fails': { byHand: /Allow the CNI's traffic/ },
+  'address-taken': { byHand: /another address/ },
+  'node-down': { byHand: /Check power/ },
+  corefile: { byHand: /Correct the Corefile/ },
+  'node-cordoned': {},
+  'coredns-down': {},
+  'manifest-object-missing': {},
+  'in-maintenance': {},
+  'etcd-not-bootstrapped': { choose: APPLY },
+  'cni-missing': { byHand: /the CNI that `network.cni` names/, choose: APPLY },
+  'node-not-registered': { choose: APPLY },
+  'kubelet-bad-setting': { choose: PRUNE },
+  'serving-certificate-pending': { choose: PRUNE },
+  'control-plane-bad-argument': { choose: PRUNE },
+  'etcd-bad-argument': { choose: PRUNE, confirm: 'reboot:cp-1' },
+  'etcd-full': { byHand: /Raise `quota-backend-bytes`/, choose: APPLY },
+  'pod-security': { choose: /^kubectl label/ },
+  'api-service-down': { choose: /^kubectl delete/ },
+  'webhook-down': { choose: /^kubectl delete/ },
+} as const satisfies Record<string, Advice>;
+
+export type DoctorFault = keyof typeof ADVICE;
+
+export async function askDoctor(lab: Lab): Promise<readonly Cause[]> {
+  const { code, text } = await lab.start('doctor --report advice.json').ended;
+  expect([0, 3], text).toContain(code);
+  return JSON.parse(lab.readFile('advice.json')).causes;
+}
+
+/** The commands to run. Fails unless the printed remedy has each of them, and asks for the manual work. */
+export function advisedCommands(
+  cause: Cause | undefined,
+  { byHand, choose, values = {} }: Advice,
+): readonly (readonly string[])[] {
+  const { remedy = 'no remedy', commands = [] } = cause ?? {};
+  const chosen = commands.filter(({ role, argv }) => role === 'cure' || choose?.test(argv.join(' ')));
+  if (byHand !== undefined) expect(remedy).toMatch(byHand);
+  if (byHand === undefined || choose !== undefined) expect(chosen, remedy).not.toEqual([]);
+  for (const { argv } of chosen) expect(remedy).toContain(`\`${argv.map(shellWord).join(' ')}\``);
+  return chosen.map(({ argv }) => argv.map((word) => values[word] ?? word));
+}
+
+/** `work` is done only if the advice asks for manual work. Every command must succeed. */
+export async function followAdvice(
+  lab: Lab,
+  cause: Cause | undefined,
+  advice: Advice,
+  work?: () => unknown,
+): Promise<void> {
+  const commands = advisedCommands(cause, advice);
+  if (advice.byHand !== undefined) await work?.();
+  for (const [program, ...args] of commands) {
+    const answers = advice.confirm === undefined ? '--yes' : `--yes --confirm ${advice.confirm}`;
+    if (program === 'kubectl') await lab.witness.kubectl(...args);
+    else await lab.ichor(`${args.join(' ')} ${args[0] === 'talosctl' ? '' : answers}`);
+  }
+}
