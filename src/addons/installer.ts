@@ -25,12 +25,13 @@ import type { Recipe } from './recipe.ts';
 import { buildChartRequest, wantedVersion } from './release-changes.ts';
 import type { AddonSources } from './sources.ts';
 import { isSyncObject, syncNow } from './sync-now.ts';
+import type { Report } from '../base/report.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
   readonly signal: AbortSignal;
   readonly readNodeFile?: ReadNodeFile;
-  report(message: string): void;
+  readonly report: Report;
 }
 
 /** The time limit for a preview, so that a slow chart repository cannot stall a plan. */
@@ -160,7 +161,7 @@ export class AddonInstaller {
     if (recipe.name !== 'gitops' || secretsOf(before) === secretsOf(after) || !known.some(isSyncObject)) return;
     const syncs = await findReleaseObjects(new KindResolver(server), recipe.objects, recipe.source.namespace, signal);
     if (!(await syncNow(server, syncs, this.#clock, signal)))
-      call.report(`warning: ${recipe.title} has not tried the new credentials yet`);
+      call.report(`warning: ${recipe.title} has not tried the new credentials yet`, 'notice');
   }
 
   async #read(name: string, recipe: Recipe | undefined, { session, signal }: AddonCall): Promise<LiveAddon> {

@@ -23,7 +23,7 @@ import {
 } from '../kubernetes/addons/stale-pods.ts';
 import { stateOf } from '../kubernetes/addons/state.ts';
 import { texts } from '../kubernetes/objects.ts';
-import type { ObjectServer } from '../kubernetes/port.ts';
+import type { ObjectServer, FieldConflict } from '../kubernetes/port.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
 import type { Recipe } from './recipe.ts';
 import { changedValues, isOtherVersion, releaseChanges } from './release-changes.ts';
@@ -52,14 +52,17 @@ export async function observeAddon(
   );
   const live = objects.flatMap((object) => object.live ?? []);
   const extras = await compareExtras(addon, recipe, tools);
-  const edits = [...objects.flatMap((object) => describeEdits(addon, object, recipe)), ...extras.edits];
+  const edits = [...objects.flatMap((object) => findEdits(addon, object, recipe)), ...extras.edits];
   // A restart would roll out a manual edit that is not in the cluster file.
   const stale = edits.length > 0 ? [] : await staleReaders(addon, tools);
   const handedOver = describeHandovers(addon);
   const details = {
     changes: recipe === undefined || otherOwner !== undefined ? [] : releaseChanges(recipe, addon),
     ...extras,
-    edits,
+    edits: edits.map(({ reference, fields }) => editText(reference, fields)),
+    editedObjects: edits.map(({ reference }) => objectText(reference)),
+    foreignSecrets: extras.foreignSecrets.map(({ object, owner }) => `${object} belongs to ${owner}`),
+    foreignSecretObjects: extras.foreignSecrets.map(({ object }) => object),
     readers: addonConfigReaders(addon)
       .filter(rollsOutAutomatically)
       .map((reader) => reader.name),
@@ -168,17 +171,23 @@ function describeHandovers(addon: LiveAddon): readonly string[] {
 }
 
 /** Describes manual edits of an object. Reports none during an unfinished change, when objects match neither the old nor the new manifests. */
-function describeEdits(
-  addon: LiveAddon,
-  { applied, live, reference }: AddonObject,
-  recipe?: Recipe,
-): readonly string[] {
+function findEdits(addon: LiveAddon, { applied, live, reference }: AddonObject, recipe?: Recipe): readonly Edit[] {
   if (!applied || !live || addon.inventory?.digest === undefined || !isOwnObject(addon, live)) return [];
   const fields = editedFields(applied, live, recipe?.defaultedBy);
-  return fields.length === 0 ? [] : [editText(reference, fields)];
+  return fields.length === 0 ? [] : [{ reference, fields }];
 }
 
-type ExtrasState = Record<'extraChanges' | 'edits' | 'notCompared' | 'foreignSecrets', string[]>;
+interface Edit {
+  readonly reference: ObjectReference;
+  readonly fields: readonly FieldConflict[];
+}
+
+interface ExtrasState {
+  readonly extraChanges: string[];
+  readonly edits: Edit[];
+  readonly notCompared: string[];
+  readonly foreignSecrets: { readonly object: string; readonly owner: string }[];
+}
 
 async function compareExtras(addon: LiveAddon, recipe: Recipe | undefined, tools: ObserveDeps): Promise<ExtrasState> {
   const state: ExtrasState = { extraChanges: [], edits: [], notCompared: [], foreignSecrets: [] };
@@ -194,11 +203,11 @@ async function compareExtras(addon: LiveAddon, recipe: Recipe | undefined, tools
     const name = objectText(reference);
     const keys = Object.keys(data).filter((key) => texts(live, 'data')[key] !== data[key]);
     if (!isOwnObject(addon, live)) {
-      if (keys.length > 0) state.foreignSecrets.push(`${name} belongs to ${ownerText(ownerOf(live))}`);
+      if (keys.length > 0) state.foreignSecrets.push({ object: name, owner: ownerText(ownerOf(live)) });
       continue;
     }
     const edited = editedFields(wanted, live).filter(({ manager }) => manager !== UNKNOWN_EDITOR);
-    if (edited.length > 0) state.edits.push(editText(reference, edited));
+    if (edited.length > 0) state.edits.push({ reference, fields: edited });
     else state.extraChanges.push(...keys.map((key) => `change ${key} in ${name}`));
     state.notCompared.push(...[...unread].map(([key, error]) => `${key} in ${name} is not compared: ${error.message}`));
   }

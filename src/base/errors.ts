@@ -77,6 +77,16 @@ export class BusyError extends IchorError {
   }
 }
 
+/** A server has answered with an HTTP error. `reply` has its status and its own words. */
+export class ReplyError extends IchorError {
+  readonly reply: { readonly status: number; readonly text: string };
+
+  constructor(code: IchorErrorCode, message: string, options: IchorErrorOptions & Pick<ReplyError, 'reply'>) {
+    super(code, message, options);
+    this.reply = options.reply;
+  }
+}
+
 /** The message of any thrown value, without a stack. */
 export function messageOf(reason: unknown): string {
   return reason instanceof Error ? reason.message : String(reason);

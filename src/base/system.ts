@@ -95,9 +95,7 @@ export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): De
   const controller = new AbortController();
   // Many concurrent calls may share one deadline. Node.js 20 would warn of a leak above ten listeners.
   setMaxListeners(0, controller.signal);
-  const cancel = clock.setTimer(ms, () =>
-    controller.abort(new DeadlineExceeded(`no answer within ${Math.round(ms)} ms`)),
-  );
+  const cancel = clock.setTimer(ms, () => controller.abort(new DeadlineExceeded(timeoutText(ms))));
   const onParent = (): void => controller.abort(parent?.reason);
   if (parent?.aborted) onParent();
   parent?.addEventListener('abort', onParent, { once: true });
@@ -121,4 +119,15 @@ export function timeoutSignal(ms: number, parent?: AbortSignal): AbortSignal {
     Math.min(ms, 2 ** 31 - 1),
   ).unref();
   return parent === undefined ? controller.signal : AbortSignal.any([parent, controller.signal]);
+}
+
+const NO_ANSWER = 'no answer within';
+
+export function timeoutText(ms: number): string {
+  return `${NO_ANSWER} ${Math.round(ms)} ms`;
+}
+
+/** True if the text quotes `timeoutText`, or a deadline error of gRPC or Go. For the reasons of unread facts, which have no error code. */
+export function quotesTimeout(text: string): boolean {
+  return text.includes(NO_ANSWER) || /deadline ?exceeded/i.test(text);
 }

@@ -23,6 +23,8 @@ export const condition = z.looseObject({
   state: z.enum(['succeeded', 'failed', 'waiting', 'running', 'skipped']),
   message: text,
   evidence: z.array(text),
+  nodes: z.array(text).optional(),
+  isNotChecked: z.literal(true).optional(),
   hint: text.optional(),
 });
 
@@ -38,6 +40,7 @@ export function runEvent(plan: z.ZodType): z.ZodType {
       'step-waiting': { what: text, since: count, sinceMs: count, expectedMs: count, deadlineMs: count },
       'step-progress': {
         message: text,
+        isNotice: z.literal(true).optional(),
         manual: z.looseObject({ action: z.enum(['restart', 'stop']), wipe: z.array(text) }).optional(),
       },
       'step-done': { evidence: text, tookMs: count },

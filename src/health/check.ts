@@ -44,7 +44,7 @@ export interface HealthCheck {
   check(input: HealthInput): Promise<Verdict>;
 }
 
-export type Verdict = Pick<Condition, 'state' | 'message' | 'evidence' | 'isLasting' | 'hint' | 'failure'>;
+export type Verdict = Omit<Condition, 'name' | 'title' | 'stage'>;
 
 export function succeeded(message: string, evidence: readonly string[] = []): Verdict {
   return { state: 'succeeded', message, evidence };
@@ -63,16 +63,9 @@ export function skipped(message: string): Verdict {
   return { state: 'skipped', message, evidence: [] };
 }
 
-const NOT_CHECKED_PREFIX = 'comes after: ';
-
 /** The verdict of a check that was not run because the condition `basis` is not met. */
 export function notChecked(basis: string): Verdict {
-  return { state: 'running', message: `${NOT_CHECKED_PREFIX}${basis}`, evidence: [] };
-}
-
-/** True if the check ran on no node at all. */
-export function isNotChecked({ state, message }: Verdict): boolean {
-  return state === 'running' && (message.startsWith(NOT_CHECKED_PREFIX) || message.startsWith('0 of '));
+  return { state: 'running', message: `comes after: ${basis}`, evidence: [], isNotChecked: true };
 }
 
 export function waiting(message: string, evidence: readonly string[] = []): Verdict {

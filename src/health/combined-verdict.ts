@@ -15,12 +15,14 @@ export function combineNodeAnswers(
 ): Verdict {
   const problems = answers.flatMap((answer) => {
     const problem = answer.kind === 'asked' ? answer.value : answer.node.kind === 'closed' ? undefined : answer.why;
-    return problem === undefined ? [] : [`${answer.node.spec.name}: ${problem}`];
+    return problem === undefined ? [] : [{ node: answer.node.spec.name, problem }];
   });
+  const lines = problems.map(({ node, problem }) => `${node}: ${problem}`);
   const silent = answers.flatMap(({ node }) => (node.kind === 'closed' ? [node.spec.name] : []));
-  const all = [...problems, ...evidence];
-  const [first] = problems;
-  if (first !== undefined) return failed(withMore(first, problems.length), all);
+  const all = [...lines, ...evidence];
+  const [first] = lines;
+  if (first !== undefined)
+    return { ...failed(withMore(first, lines.length), all), nodes: problems.map(({ node }) => node) };
   if (silent.length > 0) return undecided(silent, answers.length, all);
   return succeeded(`${answers.length} of ${answers.length} nodes`, all);
 }
@@ -32,6 +34,7 @@ export function undecided(silent: readonly string[], count: number, evidence: re
     state: 'running',
     message: `${known} of ${count} nodes; unknown for ${silent.join(', ')}`,
     evidence,
+    ...(known === 0 && { isNotChecked: true }),
   };
 }
 

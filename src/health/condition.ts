@@ -19,6 +19,14 @@ export interface Condition {
   readonly message: string;
   /** The observations behind the verdict, per node. */
   readonly evidence: readonly string[];
+  /** The nodes on which the condition is not met; empty if it does not judge single nodes. Absent in data from Ichor 0.3 and earlier. */
+  readonly nodes?: readonly string[];
+  /** The nodes that have the very problem that `message` and `hint` describe. */
+  readonly explainedNodes?: readonly string[];
+  /** The lines of `evidence` about objects that are not in the wanted state. */
+  readonly unmet?: readonly string[];
+  /** True if the check ran on no node at all. */
+  readonly isNotChecked?: true;
   /** The suggested fix, if known. */
   readonly hint?: string;
   /** True if the failure is permanent. */

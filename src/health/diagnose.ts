@@ -7,6 +7,7 @@ import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
 import { resolveRemedies, type RemedyCommand } from './remedy.ts';
+import { upgradeEvidence } from './older-reports.ts';
 
 export interface Fault {
   readonly rule: string;
@@ -40,7 +41,8 @@ interface RuleDetection extends Detection {
 const MAX_EVIDENCE_LINES = 6;
 
 /** Returns errors before warnings, each in boot order. */
-export function diagnose(evidence: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
+export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): readonly Cause[] {
+  const evidence = upgradeEvidence(report);
   const { sources = UNLISTED_SOURCES } = evidence;
   const read = new Set<string>(sources);
   const all = rules
@@ -89,9 +91,8 @@ const RULE_BY_ID = new Map(RULES.map((rule) => [rule.id, rule]));
 
 /** The names of the failed checks that only repeat one of these causes. */
 export function restatedChecks(causes: readonly Cause[], conditions: readonly Condition[]): ReadonlySet<string> {
-  const isRestated = ({ name, evidence }: Condition): boolean => {
+  const isRestated = ({ name, nodes: failing = [] }: Condition): boolean => {
     const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));
-    const failing = evidence.flatMap((line) => /^([^\s:]+): (?!OK$|Ready$)/.exec(line)?.[1] ?? []);
     return (
       stating.length > 0 &&
       failing.every((node) => stating.some(({ nodes }) => nodes.length === 0 || nodes.includes(node)))

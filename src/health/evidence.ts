@@ -37,6 +37,8 @@ export interface Evidence {
   readonly bundle?: BundleState;
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
+  /** Why no API server answers. */
+  readonly whyNoKubernetes?: string | undefined;
   /** The objects of Talos' built-in manifests that the cluster lacks. */
   readonly missingObjects?: readonly MissingObject[] | undefined;
   /** The CNI agents that run, in any namespace. */

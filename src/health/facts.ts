@@ -33,7 +33,7 @@ export function lacksLeader({ problems = [] }: NodeEvidence): boolean {
 
 export function hasAlarm(evidence: Evidence, alarm: EtcdAlarmName): boolean {
   return controlPlaneEvidence(evidence).some(({ problems = [] }) =>
-    problems.some(({ kind, message }) => kind === 'etcd-alarm' && message.includes(alarm)),
+    problems.some(({ kind, id }) => kind === 'etcd-alarm' && id === alarm),
   );
 }
 
@@ -128,10 +128,6 @@ export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
 /** True if the active Ichor run is known to disrupt this node. Only then does the run explain why the node is unreachable. */
 export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boolean {
   return run !== undefined && run.nodes !== 'any' && run.nodes.includes(name);
-}
-
-export function isTimeout(text: string): boolean {
-  return /no answer within|did not answer within|deadline ?exceeded/i.test(text);
 }
 
 /** Compares the running Kubernetes components with the cluster file. `behind` lists those that are not at the desired version. */

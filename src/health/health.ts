@@ -78,7 +78,9 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
     const blocker = conditions.find((condition) => isBlocking(condition, stage, input));
     const isAsked = blocker === undefined || (stage === 'parts' && input.isThorough === true);
     if (!isAsked)
-      conditions.push(...checks.map(({ name, title }) => ({ name, title, stage, ...notChecked(blocker.title) })));
+      conditions.push(
+        ...checks.map(({ name, title }) => ({ name, title, stage, nodes: [], ...notChecked(blocker.title) })),
+      );
     else conditions.push(...(await Promise.all(checks.map((check) => runCheck(check, input)))));
   }
   return conditions;
@@ -89,13 +91,13 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
  * (`parts`) are skipped. In a thorough check, one node's failure does not block checks of the other nodes.
  */
 function isBlocking(
-  { name, state, isLasting, evidence }: Condition,
+  { name, state, isLasting, nodes = [] }: Condition,
   stage: ConditionStage,
   input: HealthInput,
 ): boolean {
   if (state !== 'failed') return false;
   const isOfSome =
-    name === talosApi.name || (name === etcdHealthy.name && evidence.length < controlPlaneNodes(input).length);
+    name === talosApi.name || (name === etcdHealthy.name && nodes.length < controlPlaneNodes(input).length);
   if (input.isThorough === true && isOfSome && input.kubernetes.kind === 'open') return false;
   return PREREQUISITE_CHECKS.has(name) || (stage === 'parts' && isLasting !== true);
 }
@@ -122,5 +124,5 @@ export function isFinal(conditions: readonly Condition[]): boolean {
 }
 
 async function runCheck(check: HealthCheck, input: HealthInput): Promise<Condition> {
-  return { name: check.name, title: check.title, stage: check.stage, ...(await check.check(input)) };
+  return { name: check.name, title: check.title, stage: check.stage, nodes: [], ...(await check.check(input)) };
 }

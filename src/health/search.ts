@@ -184,9 +184,7 @@ export function preferringRestore(find: Finder): Finder {
 
 export function inDiagnostics(id: string): Finder {
   return onNodes(({ problems = [] }) => ({
-    evidence: problems.flatMap(({ kind, message }) =>
-      kind === 'diagnostic' && message.startsWith(`${id}:`) ? message : [],
-    ),
+    evidence: problems.filter((one) => one.kind === 'diagnostic' && one.id === id).map(({ message }) => message),
   }));
 }
 

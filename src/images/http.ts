@@ -1,5 +1,5 @@
 /** HTTP helpers: the injected fetch, redirects, and the translation of responses and failures into Ichor's errors. */
-import { IchorError, messageOf } from '../base/errors.ts';
+import { IchorError, messageOf, ReplyError } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 
 /** A standard fetch function, such as `globalThis.fetch` or a Hono app's `request`. */
@@ -41,7 +41,8 @@ export async function responseError(response: Response, what: string): Promise<I
         hint: 'Check the version and the schematic; a factory lists the versions that it has under /versions.',
       });
     default:
-      return new IchorError('failed', reason, {
+      return new ReplyError('failed', reason, {
+        reply: { status: response.status, text },
         hint:
           response.status >= 500
             ? 'Run the command again; the factory may be busy or starting.'

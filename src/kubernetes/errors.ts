@@ -1,5 +1,5 @@
 /** Translates Kubernetes API failures into Ichor's error codes. */
-import { IchorError, messageOf, type IchorErrorCode } from '../base/errors.ts';
+import { IchorError, messageOf, type IchorErrorCode, ReplyError } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 import type { KubernetesReply } from './transport.ts';
 
@@ -23,11 +23,11 @@ export function kubernetesErrorFrom(reason: unknown, call: KubernetesCall): Icho
 /** Builds the error for an unsuccessful reply, using the `message` of its Status object. */
 export function errorOfReply(reply: KubernetesReply, call: KubernetesCall): IchorError {
   const { code, hint } = classifyStatus(reply.status);
-  return new IchorError(
-    code,
-    `Kubernetes API at ${call.server}: ${call.call} answered ${reply.status}: ${statusMessage(reply.body)}`,
-    hint === undefined ? {} : { hint },
-  );
+  const text = statusMessage(reply.body);
+  return new ReplyError(code, `Kubernetes API at ${call.server}: ${call.call} answered ${reply.status}: ${text}`, {
+    reply: { status: reply.status, text },
+    ...(hint !== undefined && { hint }),
+  });
 }
 
 /** The answer, or `otherwise` when the call fails with one of these codes. */

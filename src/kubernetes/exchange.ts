@@ -1,5 +1,5 @@
 /** API server requests with timeouts and retries, and paginated lists. */
-import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline } from '../base/system.ts';
+import { DeadlineExceeded, monotonic, sleep, type Clock, type Deadline, timeoutText } from '../base/system.ts';
 import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors.ts';
 import { map, objects, parse, text } from './objects.ts';
 import type { KubernetesCallOptions } from './port.ts';
@@ -64,7 +64,7 @@ function withIdleTimeout(
     const leftMs = restartedAt === undefined ? 0 : restartedAt + ms - monotonic(clock);
     restartedAt = undefined;
     if (leftMs > 0) cancel = clock.setTimer(leftMs, expire);
-    else controller.abort(new DeadlineExceeded(`no answer within ${Math.round(ms)} ms`));
+    else controller.abort(new DeadlineExceeded(timeoutText(ms)));
   };
   let cancel = clock.setTimer(ms, expire);
   const onParent = (): void => controller.abort(parent?.reason);

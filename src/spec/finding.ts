@@ -15,6 +15,8 @@ export interface Finding {
   readonly frame?: string;
   /** The affected node, if any. */
   readonly node?: string;
+  /** What the finding is about, where a view or rule must match it: an object, or the reason of a refusal. */
+  readonly subject?: string;
   /** The reason given under `accept`. An accepted finding has the severity `notice`, unless it predicts a failure after a wipe. */
   readonly accepted?: string;
   /** The affected add-on, if any: `cni`, `gitops` or a feature. */

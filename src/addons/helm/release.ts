@@ -15,12 +15,13 @@ import { changedValues, isOtherVersion } from '../release-changes.ts';
 import { rollbackCommand, uninstallCommand, upgradeCommand, type ChartRequest } from './commands.ts';
 import type { Helm } from './port.ts';
 import { changeRecord, isIchorsRevision, moveRecords, releaseOutline, removeRecords, storageOf } from './records.ts';
+import type { Report } from '../../base/report.ts';
 
 export interface HelmRun {
   readonly helm: Helm;
   readonly session: KubernetesSession;
   readonly signal: AbortSignal;
-  report(message: string): void;
+  readonly report: Report;
 }
 
 export interface Upgrade {
@@ -114,7 +115,7 @@ async function recoverFailedRelease(chartRequest: ChartRequest, place: Namespace
   report(`Helm is rolling back the failed revision ${latest.revision} first`);
   await helm(rollbackCommand(place, deployed.revision), session, signal).catch((reason: unknown) => {
     if (!(reason instanceof IchorError) || reason.code !== 'failed') throw reason;
-    report(`warning: settings of revision ${latest.revision} may remain, because ${messageOf(reason)}`);
+    report(`warning: settings of revision ${latest.revision} may remain, because ${messageOf(reason)}`, 'notice');
   });
 }
 

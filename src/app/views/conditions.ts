@@ -1,7 +1,7 @@
 /** Groups health checks for display into failures, the symptoms of those failures, and counts of the remaining checks. */
-import { isNotChecked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause } from '../../health/diagnose.ts';
+import { upgradeCondition } from '../../health/older-reports.ts';
 
 /** Neutral labels for health checks. A check's title describes the healthy state, so it would be misleading next to a failure message. */
 const CONDITION_LABELS: Readonly<Record<string, string>> = {
@@ -57,17 +57,18 @@ export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
 }
 
 /** Groups conditions for display, omitting failures that a cause already reports. */
-export function sortConditions(conditions: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
+export function sortConditions(given: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
+  const conditions = given.map(upgradeCondition);
   const restated = restatedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
-  const partly = conditions.filter((one) => one.state === 'running' && !isNotChecked(one)).length;
+  const partly = conditions.filter((one) => one.state === 'running' && one.isNotChecked !== true).length;
   return {
     wrong: conditions.filter(
       (one) =>
         (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one) && !restated.has(one.name),
     ),
     symptoms,
-    unasked: conditions.filter(isNotChecked).length,
+    unasked: conditions.filter((one) => one.isNotChecked).length,
     passed: conditions.filter(({ state }) => state === 'succeeded').length + partly,
     isPartly: partly > 0,
   };
@@ -83,24 +84,15 @@ export function isPassedOrSkipped({ state }: Condition): boolean {
   return state === 'succeeded' || state === 'skipped';
 }
 
-/** The node names that prefix the condition's evidence lines. */
-function nodesOf({ evidence }: Condition): readonly string[] {
-  return evidence.flatMap((line) => /^([^\s:]+): /.exec(line)?.[1] ?? []);
-}
-
 export function conditionLabel({ name, title }: Condition): string {
   return CONDITION_LABELS[name] ?? title;
 }
 
 function symptomsIn(conditions: readonly Condition[]): readonly Condition[] {
   const diagnosis = conditions.find(({ name, state }) => name === 'no-diagnostics' && state === 'failed');
-  // The message starts with the affected nodes: `cp-1, cp-2: …`.
-  const explained = new Set(diagnosis?.hint === undefined ? [] : diagnosis.message.split(': ')[0]?.split(', '));
+  const explained = new Set(diagnosis?.explainedNodes);
   return conditions.filter(
-    (one) =>
-      one.state === 'failed' &&
-      SYMPTOMS.has(one.name) &&
-      nodesOf(one).length > 0 &&
-      nodesOf(one).every((node) => explained.has(node)),
+    ({ name, state, nodes = [] }) =>
+      state === 'failed' && SYMPTOMS.has(name) && nodes.length > 0 && nodes.every((node) => explained.has(node)),
   );
 }

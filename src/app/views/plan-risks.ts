@@ -14,6 +14,7 @@ import {
   consentTokens,
   type PlannedConsent,
   type Step,
+  erasedBy,
 } from '../../lifecycle/core/index.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
@@ -82,7 +83,7 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
   });
   const further = erasuresWithoutStep(input).map((consent) => {
     const { node = 'cluster', loss } = consent;
-    return { node, text: loss.replace(`${node} would lose `, ''), consents: [consent] };
+    return { node, text: erasedBy(consent) ?? loss, consents: [consent] };
   });
   const losses = [...ofSteps, ...further];
   const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isConsentGiven)} ${text}`;
@@ -105,7 +106,7 @@ function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): rea
   const { destroys: losses = [], confirm = [] } = traitsOf(step).destroys ?? {};
   const subjects = [confirm].flat();
   return consents.filter(
-    ({ action, subject, loss }) => action === 'erase' && subjects.includes(subject) && loss.endsWith(losses.join(', ')),
+    (one) => one.action === 'erase' && subjects.includes(one.subject) && erasedBy(one) === losses.join(', '),
   );
 }
 
@@ -114,11 +115,7 @@ function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
   const { steps, consents = [] } = input.plan;
   const listed = new Set(steps.flatMap((step) => erasuresOf(input, step)));
   return consents.filter(
-    (one) =>
-      one.action === 'erase' &&
-      one.need === 'required' &&
-      one.loss.startsWith(`${one.node} would lose `) &&
-      !listed.has(one),
+    (one) => one.action === 'erase' && one.need === 'required' && erasedBy(one) !== undefined && !listed.has(one),
   );
 }
 

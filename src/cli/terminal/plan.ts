@@ -37,8 +37,8 @@ export function renderWarningCount(count = 0): readonly string[] {
 
 /** The findings that `renderPlan` does not already show. */
 export function findingsNotShownInPlan({ steps, findings, consents = [] }: Plan): readonly Finding[] {
-  const isLoss = ({ rule, message }: Finding): boolean =>
-    rule === 'would-be-refused' && consents.some(({ loss }) => message.endsWith(`refused: ${loss}`));
+  const isLoss = ({ rule, subject }: Finding): boolean =>
+    rule === 'would-be-refused' && consents.some(({ loss }) => loss === subject);
   return steps.length === 0 ? findings : findings.filter((finding) => !isRisk(finding) && !isLoss(finding));
 }
 

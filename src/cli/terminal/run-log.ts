@@ -38,7 +38,7 @@ export function staysAboveBoard(event: RunEvent): boolean {
   if (event.kind !== 'step-progress') return event.kind === 'step-failed';
   // A message without a step, such as waiting for the Lease, has no row on the board.
   if (event.step === undefined) return true;
-  return event.manual !== undefined || /^(hint:|warning:|left alone:|this takes longer)/.test(event.message);
+  return event.manual !== undefined || event.isNotice === true;
 }
 
 function elapsedPrefix({ startedAt }: Progress, time: number): string {

@@ -40,6 +40,9 @@ export const gitOps: HealthCheck = {
       const unsyncedObjects = seen.filter(({ isLate }) => isLate === true);
       const [first] = unsyncedObjects;
       if (first === undefined) return succeeded(`${found.length} of ${found.length} in sync`, evidence);
-      return waiting(`${unsyncedObjects.length} of ${found.length} not in sync: ${first.text}`, evidence);
+      return {
+        ...waiting(`${unsyncedObjects.length} of ${found.length} not in sync: ${first.text}`, evidence),
+        unmet: unsyncedObjects.map(({ text }) => text),
+      };
     }),
 };

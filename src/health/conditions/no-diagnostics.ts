@@ -28,10 +28,13 @@ export const noDiagnostics: HealthCheck = {
       answer.kind === 'unasked' && answer.node.kind === 'open' ? `${answer.node.spec.name}: ${answer.why}` : [],
     );
     const evidence = [...found.map(({ node, problem }) => `${node}: ${problem.message}`), ...unasked];
+    const nodes = answers
+      .filter((answer) => (answer.kind === 'asked' ? answer.value.length > 0 : answer.node.kind === 'open'))
+      .map(({ node }) => node.spec.name);
     const worst =
       found.find(({ problem }) => problem.refused !== undefined) ??
       found.find(({ problem }) => problem.kind !== 'label');
-    if (worst === undefined && unasked[0] !== undefined) return failed(unasked[0], evidence);
+    if (worst === undefined && unasked[0] !== undefined) return { ...failed(unasked[0], evidence), nodes };
     const first = worst ?? found[0];
     const silent = unreachableNames(input.nodes);
     if (first === undefined && silent.length > 0) return undecided(silent, answers.length, evidence);
@@ -40,7 +43,7 @@ export const noDiagnostics: HealthCheck = {
           `${answers.length} of ${answers.length} nodes`,
           answers.map(({ node }) => `${node.spec.name}: OK`),
         )
-      : verdictOf(first, found, evidence);
+      : { ...verdictOf(first, found, evidence), nodes };
   },
 };
 
@@ -71,5 +74,9 @@ function verdictOf(
   const nodes = alike.length > 3 ? `${node} and ${alike.length - 1} other nodes` : alike.join(', ');
   const more = all.length === alike.length ? '' : ` (and ${all.length - alike.length} more)`;
   const verdict = problem.kind === 'label' ? waiting : problem.kind === 'etcd-alarm' ? failedPermanently : failed;
-  return { ...verdict(`${nodes}: ${problem.message}${more}`, evidence), hint: hintFor(node, problem) };
+  return {
+    ...verdict(`${nodes}: ${problem.message}${more}`, evidence),
+    hint: hintFor(node, problem),
+    explainedNodes: alike,
+  };
 }

@@ -24,15 +24,13 @@ export const nodesReady: HealthCheck = {
           ? failed('there are no Nodes')
           : succeeded(`${nodes.length} of ${nodes.length} Ready`, evidence);
       const { cni } = input.cluster.network;
-      if (cni.kind === 'none' && cni.install === undefined && unready.every(waitsForCni)) {
-        return waiting(
-          `${unready.length} of ${nodes.length} nodes wait for a CNI: the file says \`cni: none\`, install one now`,
-          evidence,
-        );
-      }
-      return cni.kind === 'none' && unready.every(waitsForCni)
-        ? failed(`${unready.length} of ${nodes.length} nodes wait for their CNI: \`ichor apply\` installs it`, evidence)
-        : failed(`${first.name}: ${notReadyReason(first)}`, evidence);
+      const details = { evidence, nodes: all.map(({ name }) => name) };
+      if (cni.kind !== 'none' || !unready.every(waitsForCni))
+        return { ...failed(`${first.name}: ${notReadyReason(first)}`), ...details };
+      const count = `${unready.length} of ${nodes.length} nodes`;
+      return cni.install === undefined
+        ? { ...waiting(`${count} wait for a CNI: the file says \`cni: none\`, install one now`), ...details }
+        : { ...failed(`${count} wait for their CNI: \`ichor apply\` installs it`), ...details };
     }),
 };
 

@@ -17,9 +17,8 @@ export const podNetwork: HealthCheck = {
       const trouble = agents.find(({ isReady }) => !isReady);
       if (trouble === undefined)
         return succeeded(`${agents.map(({ product }) => product).join(', ')} is ready`, evidence);
-      const [, ready, wanted] = /^ready on (\d+) of (\d+) nodes/.exec(trouble.why ?? '') ?? [];
       return (
-        undecidedIfUnreachable(input, Number(wanted) - Number(ready)) ??
+        undecidedIfUnreachable(input, trouble.unreadyPods ?? 0) ??
         waiting(
           `${trouble.object}: ${trouble.why ?? 'not ready'} (\`kubectl get pods -A -o wide\` shows the affected nodes)`,
           evidence,

@@ -18,7 +18,8 @@ export const talosApi: HealthCheck = {
     const problems = answers.flatMap((answer) =>
       answer.kind === 'unasked' ? `${answer.node.spec.name}: ${answer.why}` : [],
     );
-    if (problems[0] !== undefined) return failed(withMore(problems[0], problems.length), problems);
+    const nodes = answers.filter(({ kind }) => kind === 'unasked').map(({ node }) => node.spec.name);
+    if (problems[0] !== undefined) return { ...failed(withMore(problems[0], problems.length), problems), nodes };
     return succeeded(
       `${answers.length} of ${answers.length} nodes`,
       answers.map(({ node }) => `${node.spec.name}: OK`),

@@ -1,5 +1,5 @@
 /** Asks the API server what it would refuse. Dry runs and access reviews store nothing. */
-import { messageOf } from '../../base/errors.ts';
+import { messageOf, ReplyError } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { AccessQuery, LiveObject, Manifest } from '../../kubernetes/port.ts';
 import { mapAt, textAt } from '../../talos/effective/accessors.ts';
@@ -85,7 +85,7 @@ async function dryRun(
       { signal, timeoutMs: DRY_RUN_MS },
     );
   } catch (reason) {
-    const message = messageOf(reason).replace(/^.*? answered \d+: /, '');
+    const message = reason instanceof ReplyError ? reason.reply.text : messageOf(reason);
     if (BY_ADMISSION.test(message)) return [{ ...about, message }];
     onUnread(`a dry run for ${about.object}`, reason);
   }

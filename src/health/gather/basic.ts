@@ -78,6 +78,7 @@ export async function gatherBasics(
     ...optional('bundle', observation.bundle),
     nodes: all.flat(),
     ...optional('kubernetes', kubernetes),
+    whyNoKubernetes: input.kubernetes.kind === 'closed' ? input.kubernetes.why : undefined,
     ...observed,
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
     networkAgents: observation.platform && valueOf(observation.platform)?.networkAgents,

@@ -27,6 +27,7 @@ import { diagnose } from '../diagnose.ts';
 import { matcherOf, COMPONENTS } from '../rule.ts';
 import { RULES } from './all.ts';
 import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cases.ts';
+import { upgradeEvidence } from '../older-reports.ts';
 
 const HOUR = 3_600_000;
 type Pair = readonly [fires: Change, quiet: Change];
@@ -342,7 +343,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
 describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
   const [fires = all(), ...quiet] = CASES[rule.id] ?? [];
 
-  const find = (evidence: Draft) => rule.find?.(evidence, matcherOf(rule));
+  const find = (evidence: Draft) => rule.find?.(upgradeEvidence(evidence), matcherOf(rule));
 
   test('detects its fault using only the sources that it declares', () => {
     expect(rule.reads).not.toHaveLength(0);

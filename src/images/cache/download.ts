@@ -4,7 +4,7 @@
  */
 import { open, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
-import { IchorError, messageOf } from '../../base/errors.ts';
+import { IchorError, messageOf, ReplyError } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
 import { responseError, request, transportError } from '../http.ts';
@@ -58,7 +58,7 @@ function shouldRetry(error: IchorError): boolean {
   return (
     error.code === 'unreachable' ||
     error.code === 'deadline' ||
-    (error.code === 'failed' && / 50[0234]/.test(error.message))
+    (error instanceof ReplyError && [500, 502, 503, 504].includes(error.reply.status))
   );
 }
 

@@ -40,10 +40,14 @@ export interface AddonObservation extends RunningAddon {
   readonly extraChanges?: readonly string[];
   /** Objects with fields that somebody else has changed. */
   readonly edits?: readonly string[];
+  /** The objects of `edits`. */
+  readonly editedObjects?: readonly string[];
   /** Keys of Secrets whose values are unavailable or ephemeral, each with the reason. */
   readonly notCompared?: readonly string[];
   /** Secrets that differ from the cluster file and have another owner. */
   readonly foreignSecrets?: readonly string[];
+  /** The objects of `foreignSecrets`. */
+  readonly foreignSecretObjects?: readonly string[];
   /** Workloads that read a ConfigMap or Secret of the add-on. */
   readonly readers?: readonly string[];
   /** Workloads whose pods run an outdated config. */
@@ -87,6 +91,8 @@ export interface RunningProduct {
   readonly isReady: boolean;
   /** Why it is not ready. */
   readonly why?: string;
+  /** How many nodes lack a ready pod of its DaemonSet, if any do. */
+  readonly unreadyPods?: number;
 }
 
 /** Maps upstream DaemonSet names to network plugins. */
@@ -172,5 +178,6 @@ function runningProduct(product: string, live: LiveObject, owner: Owner): Runnin
     isIchors: owner.kind === 'ichor',
     isReady: state.kind === 'current',
     ...(state.kind === 'current' ? {} : { why: state.why }),
+    ...('unreadyPods' in state && { unreadyPods: state.unreadyPods }),
   };
 }

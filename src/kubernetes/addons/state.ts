@@ -4,7 +4,7 @@ import type { LiveObject } from '../port.ts';
 
 export type ObjectState =
   | { readonly kind: 'current' }
-  | { readonly kind: 'progressing'; readonly why: string }
+  | { readonly kind: 'progressing'; readonly why: string; readonly unreadyPods?: number }
   | { readonly kind: 'failed'; readonly why: string };
 
 type Json = Readonly<Record<string, unknown>>;
@@ -66,7 +66,8 @@ function daemonSet(_: LiveObject, status: Json): ObjectState {
     (name) => number(status, name) ?? 0,
   );
   const least = Math.min(updated ?? 0, ready ?? 0, available ?? 0);
-  return least >= desired ? CURRENT : progressing(`ready on ${least} of ${desired} nodes`);
+  if (least >= desired) return CURRENT;
+  return { kind: 'progressing', why: `ready on ${least} of ${desired} nodes`, unreadyPods: desired - least };
 }
 
 /** The state of an Argo CD Application, which has no Ready condition. */

@@ -58,11 +58,13 @@ export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonSt
 /** Lists the writes that the add-on needs besides an update: setting credentials, restoring deleted objects, and undoing edits if allowed. */
 export function neededRepairs(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
   const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
+  // Observations from Ichor 0.3 have only the sentences, which begin with the object.
+  const { editedObjects = edits, foreignSecretObjects = foreignSecrets } = installed ?? {};
   return [
     ...extraChanges,
     ...(installed?.digest === undefined ? [] : missing.map((object) => `restore ${object}`)),
-    ...(wanted.overwrites === true ? edits.map((edit) => `undo the edit of ${edit.split(': ')[0]}`) : []),
-    ...(wanted.adopts === true ? foreignSecrets.map((secret) => `adopt ${secret.split(' belongs ')[0]}`) : []),
+    ...(wanted.overwrites === true ? editedObjects.map((object) => `undo the edit of ${object}`) : []),
+    ...(wanted.adopts === true ? foreignSecretObjects.map((object) => `adopt ${object}`) : []),
   ];
 }
 

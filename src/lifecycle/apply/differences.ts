@@ -20,10 +20,11 @@ import {
 } from '../config/index.ts';
 import { confirmText, consentToken } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
-import { configOf, type Draft, type NodeDifference } from '../core/step/draft.ts';
+import { configOf, type Draft, type NodeDifference, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
 import { kindOf, sends } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
+import { groupBy } from '../../base/node-names.ts';
 
 /** `isKubernetesNext` means that the same run upgrades Kubernetes after this plan's steps. */
 export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): readonly NodeDifference[] {
@@ -40,20 +41,15 @@ export function differencesOf(draft: Draft, { isKubernetesNext = false } = {}): 
   return mergeConfirmFlags([...draft.differences, ...all]);
 }
 
-const CONFIRM = /(?<=`--confirm )[^`]+(?=`)/;
-
 /** Merges the `--confirm` values of nodes that wait for the same reason, so that one command covers them all. */
 function mergeConfirmFlags(differences: readonly NodeDifference[]): readonly NodeDifference[] {
-  const names = new Map<string, Set<string>>();
-  const reasonOf = ({ why }: NodeDifference): string => why.replace(CONFIRM, '');
-  for (const difference of differences) {
-    const [name] = CONFIRM.exec(difference.why) ?? [];
-    const reason = reasonOf(difference);
-    if (name !== undefined) names.set(reason, new Set([...(names.get(reason) ?? []), ...name.split(',')]));
-  }
+  const withFlag = ({ why, confirm = [] }: NodeDifference, flag: string): string =>
+    why.replace(confirmText(confirm), () => flag);
+  const alike = groupBy(differences, (difference) => withFlag(difference, ''));
   return differences.map((difference) => {
-    const all = names.get(reasonOf(difference));
-    return all === undefined ? difference : { ...difference, why: difference.why.replace(CONFIRM, [...all].join(',')) };
+    if (difference.confirm === undefined) return difference;
+    const confirm = [...new Set(alike.get(withFlag(difference, ''))?.flatMap((one) => one.confirm ?? []))];
+    return { ...difference, why: withFlag(difference, confirmText(confirm)), confirm };
   });
 }
 
@@ -103,15 +99,17 @@ function configDifferences(
     node !== undefined &&
     isOnlyControlPlane(draft.input.cluster, node) &&
     draft.input.confirmed?.has(`interrupt:${node.name}`) !== true;
-  const reasons = new Map<string, ConfigDifference[]>();
+  const reasons = new Map<string, NodeDifference>();
   for (const difference of others) {
-    const why = isOfTaints(difference)
+    const given = isOfTaints(difference)
       ? WHY_TAINTS_UNCHANGED
       : whyNotApplied(observed.node, difference, { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint });
-    reasons.set(why, [...(reasons.get(why) ?? []), difference]);
+    const reason = typeof given === 'string' ? { why: given } : given;
+    const differences = [...(reasons.get(reason.why)?.differences ?? []), difference];
+    reasons.set(reason.why, { node: observed.node, differences, ...reason });
   }
   return [
-    ...[...reasons].map(([why, differences]) => ({ node: observed.node, differences, why })),
+    ...reasons.values(),
     ...(inert.length === 0
       ? []
       : [{ node: observed.node, differences: inert, why: whyInert(inert, isOfTaints), isInert: true as const }]),
@@ -154,7 +152,7 @@ interface ChangeBlockers {
   readonly endpoint: MissingEndpoint | undefined;
 }
 
-function whyNotApplied(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string {
+function whyNotApplied(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string | PendingReason {
   const { whyBlocked, whyWithheld, whyNotReady, needsConsent, endpoint } = blockers;
   const { change, effect, mayGo } = difference;
   if (isKubernetesImage(difference))
@@ -173,14 +171,12 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'restart':
       return whyBlocked ?? whyNotReady;
     case 'reboot':
-      return whyBlocked ?? `it requires a reboot, which needs your consent: ${confirmText([`reboot:${node}`])}`;
-    case 'network':
       return (
         whyBlocked ??
-        (needsConsent
-          ? `if the change is wrong, the only control plane is unreachable for 3 minutes: it needs your consent, ${confirmText([`interrupt:${node}`])}`
-          : whyNotReady)
+        untilConfirmed([`reboot:${node}`], (flag) => `it requires a reboot, which needs your consent: ${flag}`)
       );
+    case 'network':
+      return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':
       if (replacesCni(difference))
         return 'the CNI of a running cluster cannot be replaced: set the running CNI in the file';
@@ -195,12 +191,15 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
       return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
       if (isHostname(difference) && difference.from !== undefined)
-        return whyBlocked ?? renameText(node, difference.from);
+        return whyBlocked ?? renameReason(node, difference.from);
       return effect.why ?? 'it cannot change on a running node';
     case 'unknown':
       return (
         whyBlocked ??
-        `Ichor does not know what it does on a running node, so it needs your consent: ${confirmText([consentToken(unknownChangeConsent(difference)), ...(needsConsent ? [`interrupt:${node}` as const] : [])])}`
+        untilConfirmed(
+          [consentToken(unknownChangeConsent(difference)), ...(needsConsent ? [`interrupt:${node}` as const] : [])],
+          (flag) => `Ichor does not know what it does on a running node, so it needs your consent: ${flag}`,
+        )
       );
     case 'volumes':
       return whyWithheld ?? 'the change is not sent: see the message about this volume or node';
@@ -209,8 +208,19 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
   }
 }
 
-function renameText(node: string, before: string): string {
-  return `its Node is named ${before}. ${confirmText([`rename:${node}`])} renames it, with a reboot and a new Node`;
+function interruptReason(node: string): PendingReason {
+  return untilConfirmed(
+    [`interrupt:${node}`],
+    (flag) =>
+      `if the change is wrong, the only control plane is unreachable for 3 minutes: it needs your consent, ${flag}`,
+  );
+}
+
+function renameReason(node: string, before: string): PendingReason {
+  return untilConfirmed(
+    [`rename:${node}`],
+    (flag) => `its Node is named ${before}. ${flag} renames it, with a reboot and a new Node`,
+  );
 }
 
 function whyInert(

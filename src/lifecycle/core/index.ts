@@ -14,6 +14,7 @@ export {
   skippedGates,
   consentToken,
   consentTokens,
+  erasedBy,
   withoutCover,
   type Consent,
   type PlannedConsent,

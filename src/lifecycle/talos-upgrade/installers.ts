@@ -54,6 +54,7 @@ export function planInstaller(
   draft.differences.push({
     node,
     differences: driftDifferences(drift),
+    confirm: [`install:${node}`],
     why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
   });
   return { kind: 'same' };

@@ -5,7 +5,7 @@ import { isContainer } from '../../catalog/platforms.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { confirmText } from '../core/consent/consent.ts';
+import { confirmText, dataLoss } from '../core/consent/consent.ts';
 import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { rebootMs } from '../core/step/estimates.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -122,10 +122,10 @@ export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teard
     waitingFor: `${name} to answer`,
     estimateMs: rebootMs(node),
   });
-  const loss = `${name} would lose its config and data, unless it is already wiped`;
+  const loss = dataLoss(name, 'its config and data, unless it is already wiped');
   // Do not ask yet for a whole-disk wipe on bare metal: that consent names the disk, which is still unknown.
   if (machine !== undefined || !wholeDisk)
-    requestConsent(draft, { action: 'erase', subject: name, node: name, loss, need: 'required' });
+    requestConsent(draft, { action: 'erase', subject: name, ...loss, need: 'required' });
   if (reached.kind === 'unreachable')
     draft.findings.push(findingAboutNode(node, { ...byRule('node-unreachable'), message: because, hint }));
 }

@@ -12,7 +12,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { networkChanges } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
-import { offerConsent, type Draft } from '../core/step/draft.ts';
+import { offerConsent, type Draft, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { recoveryArguments } from '../core/step/node-back.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -69,7 +69,7 @@ function planAdoption(draft: Draft, subject: NodeWithVm): readonly Finding[] {
     draft,
     node,
     machine.differences,
-    `Ichor changes only VMs that it has created or adopted: ${confirm}`,
+    untilConfirmed([`adopt:${node.name}`], (flag) => `Ichor changes only VMs that it has created or adopted: ${flag}`),
   );
   const hint = `To let Ichor manage the VM, remove it from Terraform's state and apply with ${confirm}.`;
   return [
@@ -130,7 +130,7 @@ function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly Ha
       draft,
       node,
       differences,
-      `it may cut off the only control plane: ${confirmText([`interrupt:${node.name}`])}`,
+      untilConfirmed([`interrupt:${node.name}`], (flag) => `it may cut off the only control plane: ${flag}`),
     );
   const sketch = vmChangeSketch(draft, subject, differences);
   const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
@@ -168,7 +168,7 @@ function planResize(draft: Draft, subject: NodeWithVm, differences: readonly Har
       draft,
       node,
       differences,
-      `the VM must be stopped and started: ${confirmText([`reboot:${node.name}`])}`,
+      untilConfirmed([`reboot:${node.name}`], (flag) => `the VM must be stopped and started: ${flag}`),
     );
   const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
   resizeVm.add(draft, {
@@ -205,7 +205,12 @@ function vmSteps(steps: readonly Step[]): readonly Step[] {
   return [adoptVm, changeVm, changeVmNetwork, resizeVm].flatMap((kind): readonly Step[] => kind.among(steps));
 }
 
-function reportUnchanged(draft: Draft, node: NodeSpec, kept: readonly HardwareDifference[], why: string): void {
+function reportUnchanged(
+  draft: Draft,
+  node: NodeSpec,
+  kept: readonly HardwareDifference[],
+  why: string | PendingReason,
+): void {
   const differences = kept.map(({ key, from, to }) => ({
     document: 'proxmox',
     path: key,
@@ -213,7 +218,8 @@ function reportUnchanged(draft: Draft, node: NodeSpec, kept: readonly HardwareDi
     from,
     to,
   }));
-  if (differences.length > 0) draft.differences.push({ node: node.name, differences, why });
+  const reason = typeof why === 'string' ? { why } : why;
+  if (differences.length > 0) draft.differences.push({ node: node.name, differences, ...reason });
 }
 
 /**

@@ -13,6 +13,7 @@ import { managedVm } from '../../observe/inventory/virtual-machine.ts';
 import { requestConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { deleteVm, prepareVm, replaceSystemDisk, stopVm, type VmArguments } from './steps/vm-teardown.ts';
+import { dataLoss } from '../core/consent/consent.ts';
 
 export interface VmWork {
   readonly because?: string;
@@ -61,9 +62,9 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
   const machine = vmOf(draft, node, 'vm');
   if (machine === undefined) return undefined;
   for (const disk of machine.disks.filter(({ role }) => role === 'data')) {
-    const loss = `${node} would lose the data disk ${disk.key} (${diskText(disk)})`;
+    const loss = dataLoss(node, `the data disk ${disk.key} (${diskText(disk)})`);
     const hint = 'To keep a disk, reassign it to another VM in Proxmox first.';
-    requestConsent(draft, { action: 'erase', subject: `${node}/${disk.key}`, node, loss, hint, need: 'required' });
+    requestConsent(draft, { action: 'erase', subject: `${node}/${disk.key}`, ...loss, hint, need: 'required' });
   }
   deleteVm.add(draft, {
     ...vmStepSketch(node, work, `VM ${machine.vmid} to be deleted`),

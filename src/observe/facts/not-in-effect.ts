@@ -19,6 +19,10 @@ export interface LaggingComponent {
   readonly why: string;
   /** The value itself was rejected, so a restart does not help. */
   readonly isRefused?: true;
+  /** The name of the kernel parameter, if the kernel lacks its value. */
+  readonly parameter?: string;
+  /** The path of the config field, if a document overrides it. */
+  readonly overriddenPath?: string;
 }
 
 export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'> = {
@@ -66,10 +70,11 @@ async function laggingKernelParameters(
   const present = new Map((await readAll(session, kernelParamKind, options)).map((param) => [param.id, param]));
   const unappliedParameters = [...wanted].flatMap(([id, value]) => {
     const param = present.get(id);
-    const part = `sysctl ${id.replace(/^proc\.sys\./, '')}`;
-    if (param?.isUnsupported === true) return [{ part, why: 'this kernel does not support it' }];
-    if (param === undefined) return [{ part, why: 'the kernel has not applied it' }];
-    return param.current === value ? [] : [{ part, why: `it is ${param.current}, not ${value}` }];
+    const parameter = id.replace(/^proc\.sys\./, '');
+    const part = `sysctl ${parameter}`;
+    if (param?.isUnsupported === true) return [{ part, parameter, why: 'this kernel does not support it' }];
+    if (param === undefined) return [{ part, parameter, why: 'the kernel has not applied it' }];
+    return param.current === value ? [] : [{ part, parameter, why: `it is ${param.current}, not ${value}` }];
   });
   return [...unappliedParameters, ...overriddenParameters(config, wanted)].map((part) => ({
     ...part,
@@ -85,9 +90,10 @@ function overriddenParameters(config: string, parameters: ReadonlyMap<string, st
   return FORMS.flatMap(({ field, prefix, kind }) =>
     Object.entries(fieldsOf(machine[field])).flatMap(([key, value]) => {
       const winning = parameters.get(`${prefix}.${key}`);
+      const path = `machine.${field}.${key}`;
       return winning === String(value)
         ? []
-        : { part: `machine.${field}.${key}`, why: `its ${kind} overrides it with ${winning}` };
+        : { part: path, overriddenPath: path, why: `its ${kind} overrides it with ${winning}` };
     }),
   );
 }

@@ -53,6 +53,7 @@ export async function readTimeProblems(source: ProblemSource): Promise<readonly 
 export async function readDiagnostics({ session, options }: ProblemSource): Promise<readonly NodeProblem[]> {
   return (await readAll(session, diagnosticKind, options)).map(({ id, message }) => ({
     kind: 'diagnostic',
+    id,
     message: `${id}: ${message || 'no message'}`,
     hint: `Talos explains it at https://talos.dev/diagnostic/${id}.`,
   }));

@@ -16,6 +16,8 @@ export interface NodeProblem {
     | 'label';
   /** The affected service or static pod. */
   readonly service?: string;
+  /** The name of the etcd alarm, or the id of Talos' diagnostic. */
+  readonly id?: string;
   /** Omits the node's name, and stays the same between polls while the cause lasts. */
   readonly message: string;
   readonly hint: string;

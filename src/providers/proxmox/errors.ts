@@ -1,5 +1,5 @@
 /** Translates Proxmox API failures into Ichor's error codes. */
-import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
+import { IchorError, messageOf, type IchorErrorCode, ReplyError } from '../../base/errors.ts';
 import { DeadlineExceeded } from '../../base/system.ts';
 import type { ProxmoxReply } from './transport.ts';
 
@@ -29,11 +29,11 @@ export function proxmoxErrorFrom(reason: unknown, { server, call, signal }: Prox
 /** Translates an unsuccessful response. */
 export function errorOfReply(reply: ProxmoxReply, { server, call }: ProxmoxCall): IchorError {
   const { code, hint } = classifyReply(reply);
-  return new IchorError(
-    code,
-    `Proxmox API at ${server}: ${call} answered ${reply.status}: ${replyErrorText(reply)}`,
-    hint === undefined ? {} : { hint },
-  );
+  const text = replyErrorText(reply);
+  return new ReplyError(code, `Proxmox API at ${server}: ${call} answered ${reply.status}: ${text}`, {
+    reply: { status: reply.status, text },
+    ...(hint !== undefined && { hint }),
+  });
 }
 
 /** Proxmox reports a missing VM as a 500 whose text names its config file (pve-guest-common AbstractConfig.pm). */
@@ -43,10 +43,8 @@ export function isVmMissing({ status, reason }: ProxmoxReply): boolean {
 
 /** The API forwards a call to its target host. The call fails or hangs if that host is off, and the name lookup fails if it was removed. */
 export function mayBeHostDown(reason: unknown): boolean {
-  return (
-    reason instanceof IchorError &&
-    (reason.code === 'deadline' || /answered 59[56]|hostname lookup/.test(reason.message))
-  );
+  if (reason instanceof ReplyError && [595, 596].includes(reason.reply.status)) return true;
+  return reason instanceof IchorError && (reason.code === 'deadline' || reason.message.includes('hostname lookup'));
 }
 
 /** Matches `unable to create VM 301 - VM 301 already exists on node 'atlas'`, and nextid's `vmid: VM 301 already exists`. */

@@ -6,7 +6,6 @@ import { shortCommit, troubleText, type ClusterState, type PollResult, type Trou
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
-import { isNotChecked } from '../../health/check.ts';
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
@@ -213,7 +212,7 @@ export function clusterView(state: ClusterState, result: PollResult): ClusterVie
     checks: conditions
       .filter((one) => one.state !== 'skipped')
       .map((one) => ({
-        ...(isNotChecked(one) ? NOT_CHECKED : CHECKS[one.state]),
+        ...(one.isNotChecked ? NOT_CHECKED : CHECKS[one.state]),
         title: one.title,
         message: one.message,
       })),

@@ -1,7 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, namesOf, onCluster, onNodes, controlPlaneEvidence } from '../../search.ts';
-import { isTimeout } from '../../facts.ts';
 import { inspect } from '../../remedy.ts';
+import { quotesTimeout } from '../../../base/system.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
@@ -33,16 +33,17 @@ export const apiServerDown: Rule = {
   find: combineFinders(
     onCluster(
       (evidence) =>
-        evidence.kubernetes === undefined && {
+        evidence.kubernetes === undefined &&
+        evidence.whyNoKubernetes !== undefined && {
           message: 'The Kubernetes API does not answer',
-          mayPass: evidence.unread.some(isTimeout),
+          mayPass: evidence.unread.some(quotesTimeout),
           involves: namesOf(controlPlaneEvidence(evidence)),
           remedy: [
             'Wait two minutes after a start. ',
             inspect('ichor logs CONTROL_PLANE kube-apiserver'),
             ' shows the log of an API server.',
           ],
-          evidence: evidence.unread.filter((line) => line.startsWith('Kubernetes: ')),
+          evidence: [`Kubernetes: ${evidence.whyNoKubernetes}`],
         },
     ),
     onNodes(

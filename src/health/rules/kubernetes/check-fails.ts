@@ -1,8 +1,8 @@
 import { optional } from '../../../base/record.ts';
 import { COMPONENTS, type Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
-import { isTimeout } from '../../facts.ts';
 import { inspect } from '../../remedy.ts';
+import { quotesTimeout } from '../../../base/system.ts';
 
 /** A fallback, so that the doctor always reports something when `ichor status` fails. */
 export const checkFails: Rule = {
@@ -21,7 +21,7 @@ export const checkFails: Rule = {
       .map(({ name, title, message, evidence, hint, isLasting }) => ({
         subject: name,
         normalDuring: isLasting === true ? [] : ['boot', 'run'],
-        mayPass: isTimeout(message),
+        mayPass: quotesTimeout(message),
         message: `A health check fails: ${title}`,
         involves: namesOf(nodes),
         evidence: [message, ...evidence],

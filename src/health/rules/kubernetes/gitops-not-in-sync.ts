@@ -12,8 +12,8 @@ export const gitopsNotInSync: Rule = {
   severity: 'warning',
   restates: ['gitops'],
   find: onCluster(({ conditions }) => ({
-    evidence: conditions.flatMap(({ name, state, evidence }) =>
-      name === 'gitops' && state === 'waiting' ? evidence.filter((line) => !line.endsWith(': in sync')) : [],
+    evidence: conditions.flatMap(({ name, state, unmet = [] }) =>
+      name === 'gitops' && state === 'waiting' ? unmet : [],
     ),
   })),
 };

@@ -32,8 +32,7 @@ export const endpointDown: Rule = {
   normalDuring: ['boot', 'run'],
   restates: ['endpoint'],
   find: onCluster((evidence) => {
-    const { message = '', failure = failureIn(message) } =
-      evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
+    const { message = '', failure } = evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
     if (failure === undefined) return false;
     const isVip = evidence.endpoint.host === evidence.vip;
     const holder = isVip ? nodeAt(evidence, evidence.endpoint.host) : undefined;
@@ -57,9 +56,3 @@ export const endpointDown: Rule = {
     };
   }),
 };
-
-/** Derives the failure from the message, for reports from earlier releases that have no `failure` field. */
-function failureIn(message: string): ClientFailure | undefined {
-  if (!message.includes('does not answer on')) return undefined;
-  return message.includes('ECONNREFUSED') ? 'refused' : 'silent';
-}

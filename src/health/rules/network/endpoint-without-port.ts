@@ -15,8 +15,8 @@ export const endpointWithoutPort: Rule = {
     (evidence) =>
       evidence.endpoint.port === 443 &&
       nodeAt(evidence, evidence.endpoint.host) !== undefined && {
-        evidence: evidence.conditions.flatMap(({ name, message }) =>
-          name === 'endpoint' && message.includes('does not answer') ? message : [],
+        evidence: evidence.conditions.flatMap(({ name, message, failure }) =>
+          name === 'endpoint' && failure !== undefined ? message : [],
         ),
       },
   ),

@@ -21,7 +21,7 @@ export const manifestObjectMissing: Rule = {
   find: onCluster((evidence) => {
     const missing = (evidence.missingObjects ?? []).filter(({ manifest }) => !isReplaced(manifest, evidence));
     const notRestored = evidence.findings.find(
-      ({ rule, message }) => rule === 'manifest-deleted' && missing.some(({ object }) => message.startsWith(object)),
+      ({ rule, subject }) => rule === 'manifest-deleted' && missing.some(({ object }) => object === subject),
     );
     return {
       evidence: missing.map(({ object }) => `${object} does not exist`),

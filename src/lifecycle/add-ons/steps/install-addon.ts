@@ -196,7 +196,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
     throw new IchorError('failed', reason.message, { hint, cause: reason });
   });
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
-  for (const foreign of outcome.leftAlone) report(`left alone: ${foreignText(foreign)}`);
+  for (const foreign of outcome.leftAlone) report(`left alone: ${foreignText(foreign)}`, 'notice');
   return { kind: 'accepted' };
 }
 

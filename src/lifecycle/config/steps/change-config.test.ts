@@ -37,7 +37,7 @@ function late(...parts: readonly LaggingComponent[]) {
   return { notInEffect: read(parts, 'test') };
 }
 
-const OLD_VALUE = late({ part: 'sysctl vm.max_map_count', why: 'it is 1, not 2' });
+const OLD_VALUE = late({ part: 'sysctl vm.max_map_count', parameter: 'vm.max_map_count', why: 'it is 1, not 2' });
 const OLD_KUBELET = late({ part: 'kubelet', why: 'it still runs as before the change' });
 const args = { changes: ['machine.sysctls.vm.max_map_count = 2'], places: ['p1'], restarts: [] };
 
@@ -54,6 +54,20 @@ testJudge(changeConfig, args, [
     seen(secure('cp-1', config(), OLD_VALUE)),
     'pending',
     'it is 1, not 2',
+  ],
+  [
+    'its own sysctl lags after the call',
+    seen(secure('cp-1', config(), OLD_VALUE)),
+    'pending',
+    'it is 1, not 2',
+    { before: seen(secure('cp-1', config(SYSCTL))) },
+  ],
+  [
+    'an unrelated sysctl lags',
+    seen(secure('cp-1', config(), OLD_VALUE)),
+    'done',
+    'in effect',
+    { before: seen(secure('cp-1', config({ ...SYSCTL, path: 'machine.sysctls.vm.swappiness' }))) },
   ],
   ['an unrelated component lags', seen(secure('cp-1', config(), OLD_KUBELET)), 'done', 'in effect'],
   [

@@ -62,6 +62,7 @@ import {
 } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { requestManifestSyncConsent } from './sync-manifests.ts';
+import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 
 type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -269,9 +270,8 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
   if (isFresh && (restarts.length > 0 || step.args.writesNode === true))
     return pending(`${name} to act on its new config`);
-  const overridden = notInEffect.value.find(({ part }) =>
-    step.args.changes.some((text) => text.startsWith(`${part} = `)),
-  );
+  const own = laggingSettingsOf(step, notInEffect.value, before);
+  const overridden = own.find(({ overriddenPath }) => overriddenPath !== undefined);
   if (overridden !== undefined)
     return {
       kind: 'failed',
@@ -279,7 +279,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
       message: `${overridden.part} is stored on ${name} and not in effect: ${overridden.why}`,
       hint: 'Remove the value from that document. If the file does not have the document, `ichor apply --prune` removes it.',
     };
-  const sysctl = notInEffect.value.find(({ part }) => isSysctlOf(step, part));
+  const sysctl = own.find(({ parameter }) => parameter !== undefined);
   if (sysctl !== undefined)
     return faulty(
       `${sysctl.part} on ${name} (${sysctl.why})`,
@@ -322,9 +322,20 @@ function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
 /** How long Talos' controllers may take to begin restarting the affected services. */
 const CONTROLLER_DELAY_MS = 2_000;
 
-function isSysctlOf(step: ChangeStep, part: string): boolean {
-  const [word, name = ''] = part.split(' ', 2);
-  return word === 'sysctl' && step.args.changes.some((text) => text.includes(name));
+/** The lagging settings that the step has sent. A step that found its changes already stored cannot rule any out. */
+function laggingSettingsOf(
+  step: ChangeStep,
+  lagging: readonly LaggingComponent[],
+  before: Observation | undefined,
+): readonly LaggingComponent[] {
+  const config = before && nodeIn(before, step.node)?.facts.config;
+  if (config?.kind !== 'read') return lagging;
+  const sent = config.value.differences.filter((difference) => sends(step, difference));
+  return lagging.filter(({ parameter, overriddenPath }) =>
+    sent.some(({ path, to = '' }) =>
+      parameter === undefined ? path === overriddenPath : path.includes(parameter) || to.includes(parameter),
+    ),
+  );
 }
 
 function admit(step: ChangeStep, observation: Observation): Admission {

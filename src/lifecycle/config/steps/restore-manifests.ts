@@ -65,6 +65,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
       : [
           {
             ...byRule('manifest-deleted'),
+            subject: object,
             message: `${object} of Talos' manifests is missing, and is not restored: ${why}`,
             hint: 'If the object was deleted on purpose, disable its component in the cluster file. Otherwise `ichor talosctl CONTROL_PLANE -- get manifests -o yaml` has its definition.',
           },

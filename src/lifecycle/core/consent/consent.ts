@@ -38,6 +38,8 @@ export interface Consent {
   readonly subject: string;
   /** What is lost or put at risk, as a sentence without a full stop. */
   readonly loss: string;
+  /** The data that the node loses, if the consent is about that. */
+  readonly erases?: string;
   /** A missing `required` consent refuses the plan, and a missing `optional` one skips part of the work. An `override` is never prompted for. */
   readonly need: 'required' | 'optional' | 'override';
   /** The affected node. */
@@ -91,4 +93,15 @@ export function destroyConsent(cluster: string): Consent {
 /** The `--confirm` value that allows destroying the cluster and erasing the plan's system disks, but no data disks. */
 export function systemDisksToken(cluster: string): ConsentToken {
   return `destroy:${cluster}/system-disks`;
+}
+
+/** The fields of a consent to a node's loss of this data. */
+export function dataLoss(node: string, erases: string): Pick<Consent, 'node' | 'loss' | 'erases'> {
+  return { node, loss: `${node} would lose ${erases}`, erases };
+}
+
+/** The data that the consent gives up. Plans from Ichor 0.3 and earlier have it only in their sentence. */
+export function erasedBy({ erases, node, loss }: Consent): string | undefined {
+  const olderPrefix = `${node} would lose `;
+  return erases ?? (loss.startsWith(olderPrefix) ? loss.slice(olderPrefix.length) : undefined);
 }

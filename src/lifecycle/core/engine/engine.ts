@@ -136,7 +136,7 @@ async function runInTurn(
     }).run(signal);
     for (const message of (await kind.afterwards?.(step, engine.tools, outcome.kind === 'done')) ?? [])
       engine.emit(
-        { kind: 'step-progress', message },
+        { kind: 'step-progress', message, isNotice: true },
         { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
       );
   }

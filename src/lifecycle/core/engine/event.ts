@@ -37,8 +37,8 @@ export type EventBody =
       readonly expectedMs: number;
       readonly deadlineMs: number;
     }
-  /** `manual` is sent once and names a task that the user must do on the node while the step waits. */
-  | { readonly kind: 'step-progress'; readonly message: string; readonly manual?: ManualTask }
+  /** `manual` is sent once and names a task that the user must do on the node while the step waits. `isNotice` marks a warning or hint. */
+  | { readonly kind: 'step-progress'; readonly message: string; readonly manual?: ManualTask; readonly isNotice?: true }
   | { readonly kind: 'step-done'; readonly evidence: string; readonly tookMs: number }
   | { readonly kind: 'step-skipped'; readonly evidence: string }
   /** The step cannot succeed under this plan. The run replans when the other steps have ended. */

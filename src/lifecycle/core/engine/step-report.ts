@@ -18,8 +18,6 @@ const LONG_WAIT = { afterMs: 120_000, announceMs: 60_000 } as const;
 
 /** A wait reason that recurs within this time does not count as new, since a crash loop alternates between two states. */
 const FLAP_MS = 60_000;
-/** The prefix of every wait reason that means queueing behind other steps. */
-const QUEUE = 'its turn';
 
 export class StepReport {
   readonly #engine: Engine;
@@ -68,11 +66,10 @@ export class StepReport {
   }
 
   /** `cause` is the problem that the node reports. It is also emitted once as a warning with its hint, since logs omit most waits. */
-  wait(condition: string, cause?: WaitCause): void {
+  wait(condition: string, cause?: WaitCause, isQueued = false): void {
     const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
     const what = singleLine(this.#waitText(condition, cause));
-    const isQueued = what.startsWith(QUEUE);
     const shown =
       this.#displayedTimer?.isQueued === isQueued ? this.#displayedTimer : { isQueued, since: now, at: -Infinity };
     const { since } = shown;
@@ -88,9 +85,17 @@ export class StepReport {
       deadlineMs: this.#kind.deadlineMs,
     };
     if (cause !== undefined && cause.hint !== this.#hint)
-      this.progress(`warning: ${cause.message.replace(`${this.#step.node}: `, '')}; hint: ${cause.hint}`);
+      this.progress(
+        `warning: ${this.#step.node === undefined ? cause.message : cause.problem}; hint: ${cause.hint}`,
+        'notice',
+      );
     this.#hint = cause?.hint ?? this.#hint;
     this.emit({ kind: 'step-waiting', what, ...times });
+  }
+
+  /** Reports that the step queues behind other steps. */
+  waitForTurn(condition: string): void {
+    this.wait(condition, undefined, true);
   }
 
   #waitText(condition: string, cause: WaitCause | undefined): string {
@@ -104,11 +109,11 @@ export class StepReport {
   advise(hint: string | undefined): void {
     if (hint === undefined || hint === this.#advice) return;
     this.#advice = hint;
-    this.progress(`this takes longer than expected. ${hint}`);
+    this.progress(`this takes longer than expected. ${hint}`, 'notice');
   }
 
-  progress(message: string): void {
-    this.emit({ kind: 'step-progress', message });
+  progress(message: string, kind?: 'notice'): void {
+    this.emit({ kind: 'step-progress', message, ...(kind === 'notice' && { isNotice: true }) });
   }
 
   finish(evidence: string, tookMs: number): StepOutcome {

@@ -49,7 +49,7 @@ interface Wait {
   readonly hint?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
-  /** True while the step waits for other steps, which does not count towards its deadline. */
+  /** Present while the step waits for its turn. True if it waits for steps of this run, which does not count towards its deadline. */
   readonly isQueued?: boolean;
 }
 
@@ -136,7 +136,7 @@ export class StepRun {
       if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));
-      this.#report.wait(wait.what, cause);
+      this.#report.wait(wait.what, cause, wait.isQueued !== undefined);
       const awayMs = Math.min(
         spent,
         monotonic(engine.clock) - (this.#observationBeforeCall ? monotonicTime(this.#observationBeforeCall) : 0),
@@ -156,7 +156,7 @@ export class StepRun {
   async #letControlPlanesBegin(signal: AbortSignal): Promise<void> {
     const { engine, headStart, kind, role } = this.#deps;
     while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
-      this.#report.wait('its turn: the control planes go first');
+      this.#report.waitForTurn('its turn: the control planes go first');
       await sleep(engine.clock, HEAD_START_PAUSE_MS, signal);
     }
   }
@@ -173,7 +173,7 @@ export class StepRun {
   /** Waits for an action slot, which is held for one observation and the resulting action. */
   async #queue(signal: AbortSignal): Promise<void> {
     const { actions, engine } = this.#deps;
-    this.#report.wait('its turn');
+    this.#report.waitForTurn('its turn');
     const since = monotonic(engine.clock);
     this.#releaseSlot = await actions.enter(signal);
     this.#startedAt += monotonic(engine.clock) - since;
@@ -342,7 +342,7 @@ export class StepRun {
       ...engine.tools,
       signal,
       observation,
-      report: (message: string) => this.#report.progress(message),
+      report: (message: string, kind?: 'notice') => this.#report.progress(message, kind),
       clearNode: (whenEmpty?: () => Promise<void>) => this.#clearNode(observation, signal, whenEmpty),
     };
     await engine.lease?.prepareFor(step);

@@ -15,6 +15,8 @@ import type { Step } from '../step/step.ts';
 import { explainMissingLeader, readMemberView, type MemberView } from '../../../observe/symptoms/quorum.ts';
 
 export interface WaitCause extends Pick<NodeProblem, 'kind' | 'message' | 'hint'> {
+  /** The message without the node's name. */
+  readonly problem: string;
   /** True if the failure is permanent: a component that the step needs rejects its settings. */
   readonly isFinal: boolean;
 }
@@ -91,6 +93,7 @@ export class WaitCauses {
         first && {
           kind: first.kind,
           message: `${name}: ${first.message}`,
+          problem: first.message,
           hint: hintFor(name, first),
           isFinal: final !== undefined,
         }

@@ -15,6 +15,7 @@ import {
   type Confirmed,
   type Consent,
   withoutCover,
+  dataLoss,
 } from '../consent/consent.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -155,12 +156,11 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
   const { node = '' } = step;
   const { destroys, followsBoot, givesUpQuorum, outage = 'reboot' } = traitsOf(step);
   const subjects = [destroys?.confirm ?? []].flat();
-  const lost = `${node} would lose ${destroys?.destroys.join(', ')}`;
+  const lost = dataLoss(node, destroys?.destroys.join(', ') ?? '');
   const erasures = subjects.map((subject): Consent => ({
     action: 'erase',
     subject,
-    node,
-    loss: lost,
+    ...lost,
     need: 'required',
   }));
   // With `followsBoot` the node is not a voter yet, so check whether it will be the only one.

@@ -87,7 +87,7 @@ async function saveBeforeErasure(
       throw new IchorError('failed', message, {
         hint: 'Nothing was changed. Run this again, or specify an existing snapshot with `--snapshot`.',
       });
-    if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`);
+    if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`, 'notice');
     throw new IchorError(args.occasion === 'recovery' ? 'refused' : 'failed', message, {
       hint: `Nothing was wiped. Fix the cause and run this again. To go on without a backup, add ${confirmText([`skip:backup/${node}`])}.`,
     });
@@ -108,7 +108,7 @@ async function saveBeforeErasure(
       throw new IchorError('failed', reason.message, {
         hint: `Nothing was wiped: the control planes may have the last copy of that key. ${reason.hint} To give up the Secrets, add ${confirmText([`skip:backup/${voter ?? saving.nodes[0]}`])}.`,
       });
-    report(`warning: ${reason.message}`);
+    report(`warning: ${reason.message}`, 'notice');
     return undefined;
   }
 }

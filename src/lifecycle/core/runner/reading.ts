@@ -186,5 +186,5 @@ export function withRefusals(reading: Reading): Plan {
 
 function wouldBeRefused({ message, hint }: { readonly message: string; readonly hint?: string | undefined }): Finding {
   const text = `this would be refused: ${message}`;
-  return { ...byRule('would-be-refused'), message: text, ...optional('hint', hint) };
+  return { ...byRule('would-be-refused'), message: text, subject: message, ...optional('hint', hint) };
 }

@@ -10,7 +10,14 @@ import type { Digest } from '../../../observe/machine-config/digest.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { identify, type Inventory } from '../../../observe/inventory/inventory.ts';
-import { consentToken, type Confirmed, type Consent, type ConsentAction } from '../consent/consent.ts';
+import {
+  consentToken,
+  type Confirmed,
+  type Consent,
+  type ConsentAction,
+  type ConsentToken,
+  confirmText,
+} from '../consent/consent.ts';
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
 
 export interface Draft {
@@ -138,10 +145,19 @@ export interface NodeDifference {
   readonly differences: readonly ConfigDifference[];
   /** Why no step resolves these differences. */
   readonly why: string;
+  /** The consents that `why` asks for, if they name nodes. */
+  readonly confirm?: readonly ConsentToken[];
   /** Both configs have the same effect: the difference is shown but does not count. */
   readonly isInert?: true;
   /** The setting predates the first apply and is not in the file. It is reported but does not count as drift. */
   readonly wasFound?: true;
   /** The node's config is right but not in effect; `from` is the running value. */
   readonly isNotInEffect?: true;
+}
+
+export type PendingReason = Pick<NodeDifference, 'why' | 'confirm'>;
+
+/** The reason of a change that waits for consents. `word` gets their `--confirm` flag. */
+export function untilConfirmed(confirm: readonly ConsentToken[], word: (flag: string) => string): PendingReason {
+  return { why: word(confirmText(confirm)), confirm };
 }

@@ -14,6 +14,7 @@ import type { Confirmed } from '../consent/consent.ts';
 import type { PowerLookup } from '../../../providers/power/machines.ts';
 import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
+import type { Report } from '../../../base/report.ts';
 
 /** Runs the gate checks before or after a node's disruption. Resolves with the reasons why they fail; undefined if they pass. */
 export type AskGates = (
@@ -82,7 +83,7 @@ export interface StepContext extends StepTools {
   readonly signal: AbortSignal;
   /** The observation right before the action. */
   readonly observation: Observation;
-  report(message: string): void;
+  readonly report: Report;
   /**
    * Call just before disrupting the node. Rechecks its peers, cordons it and evicts its pods; the engine uncordons it when the step ends.
    * `whenEmpty` runs after the drain, and the peers are then checked again.

@@ -1,0 +1,52 @@
+/**
+ * Reports and journals of Ichor 0.3 and earlier have some facts only in sentences. This module recovers the fields from those releases' wording,
+ * which can no longer change. Data that has the fields passes unchanged.
+ */
+import { optional } from '../base/record.ts';
+import type { NodeProblem } from '../observe/symptoms/problem.ts';
+import type { Finding } from '../spec/finding.ts';
+import type { ClientFailure, Condition } from './condition.ts';
+import type { Evidence } from './evidence.ts';
+
+export function upgradeEvidence(evidence: Evidence): Evidence {
+  const { nodes, conditions, findings, unread, kubernetes } = evidence;
+  const why = kubernetes ? undefined : unread.find((line) => line.startsWith('Kubernetes: '));
+  return {
+    whyNoKubernetes: why?.replace('Kubernetes: ', ''),
+    ...evidence,
+    nodes: nodes.map((node) => ({ ...node, ...optional('problems', node.problems?.map(upgradeProblem)) })),
+    conditions: conditions.map(upgradeCondition),
+    findings: findings.map(upgradeFinding),
+  };
+}
+
+export function upgradeCondition(condition: Condition): Condition {
+  if (condition.nodes !== undefined) return condition;
+  const { name, state, message, evidence, hint } = condition;
+  return {
+    nodes: evidence.flatMap((line) => /^([^\s:]+): (?!OK$|Ready$)/.exec(line)?.[1] ?? []),
+    ...(state === 'running' && /^(comes after: |0 of )/.test(message) && { isNotChecked: true }),
+    ...(name === 'no-diagnostics' &&
+      hint !== undefined && { explainedNodes: message.replace(/: .*/s, '').split(', ') }),
+    ...(name === 'gitops' && { unmet: evidence.filter((line) => !line.endsWith(': in sync')) }),
+    ...(name === 'endpoint' && optional('failure', failureIn(message))),
+    ...condition,
+  };
+}
+
+function failureIn(message: string): ClientFailure | undefined {
+  if (!message.includes('does not answer on')) return undefined;
+  return message.includes('ECONNREFUSED') ? 'refused' : 'silent';
+}
+
+function upgradeProblem(problem: NodeProblem): NodeProblem {
+  const { kind, id, message } = problem;
+  if (id !== undefined || (kind !== 'etcd-alarm' && kind !== 'diagnostic')) return problem;
+  const pattern = kind === 'etcd-alarm' ? /NOSPACE|CORRUPT/ : /^[^:]+/;
+  return { ...problem, ...optional('id', pattern.exec(message)?.[0]) };
+}
+
+function upgradeFinding(finding: Finding): Finding {
+  if (finding.rule !== 'manifest-deleted' || finding.subject !== undefined) return finding;
+  return { ...finding, subject: finding.message.split(' ', 2).join(' ') };
+}
