@@ -324,3 +324,16 @@ test('a node that was removed, alive or dead, raises no alarm while its pods are
   expect(await rules()).toEqual([]);
   await lab.ichor('status');
 });
+
+test('a failed install is finished by the same command, as its hint says', async () => {
+  const world = await cureLab(1);
+  const { lab } = world;
+  fault({ kind: 'install-fails', message: 'no space' }, { kind: 'boot-entry', entry: 'reset' })(world);
+  await lab.wait(120_000);
+  expect((await lab.ichor('apply --yes', 3)).text).toContain('Running the same command again');
+
+  fault(HEAL)(world);
+  await lab.ichor('apply --yes');
+
+  expect(await askDoctor(lab)).toEqual([]);
+});
