@@ -16,7 +16,7 @@ export const inMaintenance: Rule = {
       ({ reached, facts }, { findings }) =>
         reached.kind === 'maintenance' &&
         facts.install?.failure === undefined &&
-        !findings.some(({ rule }) => rule.startsWith('install-disk-')) && {
+        !findings.some(({ rule }) => rule === 'install-disk-missing' || rule === 'install-disk-ambiguous') && {
           summary: (nodes, isPlural) =>
             `${nodes} ${isPlural ? 'are' : 'is'} in maintenance mode, without a machine config`,
           evidence: [
