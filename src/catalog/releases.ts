@@ -25,6 +25,17 @@ export interface TalosRelease {
 
 export const RELEASES_READ_ON = '2026-11-26';
 
+/** Releases that Ichor only names, as the stages of an upgrade by hand. */
+export const EARLY_RELEASES = [
+  { minor: '1.2', patch: '1.2.9', oldest: '1.23', newest: '1.25' },
+  { minor: '1.3', patch: '1.3.7', oldest: '1.24', newest: '1.26' },
+  { minor: '1.4', patch: '1.4.8', oldest: '1.25', newest: '1.27' },
+  { minor: '1.5', patch: '1.5.6', oldest: '1.26', newest: '1.28' },
+  { minor: '1.6', patch: '1.6.8', oldest: '1.24', newest: '1.29' },
+  { minor: '1.7', patch: '1.7.7', oldest: '1.25', newest: '1.30' },
+  { minor: '1.8', patch: '1.8.4', oldest: '1.26', newest: '1.31' },
+] as const;
+
 /** Oldest first. */
 export const RELEASE_ROWS = [
   {

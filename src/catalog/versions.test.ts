@@ -82,11 +82,11 @@ test('a Talos version that is newer than the catalogue gets a notice, not an err
 });
 
 test('an upgrade goes through every minor at its newest patch', () => {
-  expect(upgradePath('v1.10.2', 'v1.13.9')).toEqual(['v1.11.6', 'v1.12.11', 'v1.13.9']);
+  expect(upgradePath('v1.10.2', 'v1.13.9')).toEqual(['v1.10.9', 'v1.11.6', 'v1.12.11', 'v1.13.9']);
   expect(upgradePath('v1.12.1', 'v1.15.0')).toEqual(['v1.13.12', 'v1.14.7', 'v1.15.0']);
   expect(upgradePath('v1.13.9', 'v1.13.9')).toEqual([]);
   expect(lintUpgrade('v1.10.2', 'v1.13.9')).toMatchObject([
-    { rule: 'talos-upgrade-skips-minor', hint: 'Upgrade to v1.11.6, then v1.12.11, then v1.13.9.' },
+    { rule: 'talos-upgrade-skips-minor', hint: 'Upgrade to v1.10.9, then v1.11.6, then v1.12.11, then v1.13.9.' },
   ]);
   expect(lintUpgrade('v1.13.9', 'v1.12.11').map(({ rule }) => rule)).toContain('talos-downgrade');
 });

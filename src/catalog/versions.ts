@@ -5,7 +5,7 @@
 import { IchorError } from '../base/errors.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { CatalogFinding } from './finding.ts';
-import { KUBERNETES_RELEASES, RELEASE_ROWS, type TalosRelease } from './releases.ts';
+import { EARLY_RELEASES, KUBERNETES_RELEASES, RELEASE_ROWS, type TalosRelease } from './releases.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
 
 export const RELEASES: readonly TalosRelease[] = RELEASE_ROWS;
@@ -27,6 +27,10 @@ export const NEWEST = WITH_TABLES.reduce((_, last) => last);
 export function releaseOf(talos: string): TalosRelease | undefined {
   const wanted = minorOf(talos);
   return RELEASES.find(({ minor }) => minor === wanted);
+}
+
+function earlyRelease(talos: string): (typeof EARLY_RELEASES)[number] | undefined {
+  return EARLY_RELEASES.find(({ minor }) => minor === minorOf(talos));
 }
 
 /** The Talos release whose config schemas (document tables) apply to this version. */
@@ -60,7 +64,7 @@ export function earlierReleases(talos: string): readonly string[] {
 
 /** The version for a new cluster: the newest known patch release of this minor. */
 export function recommendedRelease(minor: string = NEWEST.minor): string {
-  const { patch = `${minorOf(minor)}.0`, latest = patch } = releaseOf(minor) ?? {};
+  const { patch = earlyRelease(minor)?.patch ?? `${minorOf(minor)}.0`, latest = patch } = releaseOf(minor) ?? {};
   return tagOf(compareVersions(latest, patch) > 0 ? latest : patch);
 }
 
@@ -91,6 +95,8 @@ export function kubernetesRange(talos: string): KubernetesRange {
       isKnown: true,
     };
   }
+  const early = earlyRelease(talos);
+  if (early !== undefined) return { oldest: early.oldest, newest: early.newest, isKnown: true };
   // Talos 1.N runs Kubernetes 1.(N+18) to 1.(N+23): true of every minor from 1.9 to 1.15.
   const { major, minor } = parseVersion(talos);
   return { oldest: `${major}.${minor + 18}`, newest: `${major}.${minor + 23}`, isKnown: false };
@@ -204,6 +210,17 @@ export function versionAdvice(
   return findings;
 }
 
+/** False if a node with this version erases EPHEMERAL in an upgrade, unless the call asks it not to. */
+export function upgradeKeepsData(running: string): boolean {
+  return isAtLeastMinor(running, '1.8');
+}
+
+/**
+ * What all control planes must run before Talos 1.11 brings etcd 3.6. From an older etcd, voters can turn into learners, and removed members
+ * can return.
+ */
+export const BEFORE_ETCD_36 = { talos: 'v1.10.9', etcd: 'v3.5.26' } as const;
+
 /**
  * The versions to upgrade through, ending with the target. Talos tests only upgrades between adjacent minors, so each minor in between is
  * visited at its newest known patch release. A downgrade is a single hop, which `lintUpgrade` checks.
@@ -212,6 +229,8 @@ export function upgradePath(from: string, to: string): readonly string[] {
   const start = parseVersion(from);
   const end = parseVersion(to);
   const hops: string[] = [];
+  if (minorOf(from) === '1.10' && compareVersions(from, BEFORE_ETCD_36.talos) < 0 && isAtLeastMinor(to, '1.11'))
+    hops.push(BEFORE_ETCD_36.talos);
   for (let minor = start.minor + 1; minor < end.minor; minor += 1) {
     hops.push(recommendedRelease(`${start.major}.${minor}`));
   }

@@ -42,7 +42,10 @@ export async function loadFile(
     ...(await imageFindings(cluster)),
     ...gates,
   ]);
-  return more.length === 0 ? loaded : { ...loaded, findings: [...loaded.findings, ...more] };
+  const findings = [...loaded.findings, ...more];
+  if (!findings.some(({ rule }) => rule === 'talos-too-old')) return { ...loaded, findings };
+  const { withManualUpgrade } = await import('../../images/manual-upgrade.ts');
+  return { ...loaded, findings: findings.map((finding) => withManualUpgrade(cluster, finding)) };
 }
 
 /** Loads a file from Git without opening forbidden paths. Returns no cluster if the file breaks a confinement rule. */

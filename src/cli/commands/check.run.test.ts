@@ -258,3 +258,31 @@ patches:
     expect(findings).toContainEqual(expect.stringMatching(expected));
   });
 });
+
+it('a Talos that is too old gets each hop with its Kubernetes range and the installer of each node', async () => {
+  const findings = await check(`
+ichor: 1
+name: home
+endpoint: https://10.0.4.111:6443
+talos: v1.9.5
+kubernetes: v1.32.3
+secrets: secrets.yaml
+network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
+nodes:
+${node('cp-1', 111, disk)}
+${node('w-1', 121, `${disk}, image: { extensions: [iscsi-tools] }`)}
+`);
+
+  const lines = findings.find((text) => text.includes('talos-too-old'))?.split(/\n +/);
+
+  const upgrade = 'talosctl upgrade --nodes ADDRESS --image factory.talos.dev/metal-installer';
+  const withIscsi = 'c9078f9419961640c712a8bf2bb9174933dfcf1da383fd8ea2b7dc21493f8bac';
+  expect(lines?.slice(1, -2)).toEqual([
+    'v1.10.9, which runs Kubernetes 1.28 to 1.33',
+    `cp-1: ${upgrade}/${PLAIN}:v1.10.9`,
+    `w-1: ${upgrade}/${withIscsi}:v1.10.9`,
+    'v1.11.6, which runs Kubernetes 1.29 to 1.34',
+    `cp-1: ${upgrade}/${PLAIN}:v1.11.6`,
+    `w-1: ${upgrade}/${withIscsi}:v1.11.6`,
+  ]);
+});

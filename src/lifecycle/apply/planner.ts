@@ -60,6 +60,7 @@ import {
   etcdRollbackFindings,
   newerReleaseFindings,
   olderMemberFindings,
+  oldTalosFindings,
   planKeepUpgrade,
   planUpgrades,
 } from '../talos-upgrade/index.ts';
@@ -132,6 +133,7 @@ export function planCluster(given: PlanInput): Plan {
     ...takeoverFindings(draft),
     ...hostFindings(cluster, observation),
     ...olderMemberFindings(draft),
+    ...oldTalosFindings(input),
     ...bootMediaFindings(cluster, observation, rendered),
   );
   // With two separate etcd clusters, plan nothing: it is unknown which one a joining or upgraded node should belong to.

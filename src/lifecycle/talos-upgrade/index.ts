@@ -6,6 +6,7 @@ import { upgrade } from './steps/upgrade.ts';
 
 export { olderMemberFindings } from './etcd-obstacles.ts';
 export { etcdRollbackFindings } from './etcd-way-back.ts';
+export { oldTalosFindings } from './old-talos.ts';
 export { planUpgrades } from './plan-upgrades.ts';
 export { withInstallerRecorded } from './record-installer.ts';
 export { recordInstallers } from './record-installers.ts';

@@ -33,6 +33,7 @@ import type { Texts } from '../core/step/step.ts';
 import { installDiskMoved } from '../volumes/index.ts';
 import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
 import { planInstaller } from './installers.ts';
+import { etcd36Obstacles } from './old-talos.ts';
 import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
 import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
@@ -58,6 +59,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const refusals = [
       ...versionIncompatibilities(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
+      ...etcd36Obstacles(draft.input, node, wanted.talos),
       ...installDiskMoved({ node, observed, config: configOf(draft, node.name) }).map((remark) => ({
         ...remark,
         severity: 'error' as const,

@@ -282,8 +282,8 @@ export const IMAGE_RULES = {
   ],
   'talos-too-old': [
     'error',
-    'The Talos version is older than Ichor supports.',
-    'Upgrade with talosctl first, one minor at a time.',
+    'The file has a Talos before 1.11, or a node runs one before 1.8.',
+    'Upgrade with talosctl first. The hint lists each release with its installer and Kubernetes range.',
   ],
   'two-boards': ['error or warning', 'A node lists two boards.', 'Keep one.', 'advice'],
   'unknown-hardware': ['error', 'The catalogue has no such hardware profile.', '`ichor explain hardware` lists them.'],

@@ -188,8 +188,8 @@ export const RUN_RULES = {
   ],
   'etcd-too-old': [
     'error',
-    'A new control plane would run an etcd version that is too old to join the cluster.',
-    'Give the new control plane the same Talos version as the others.',
+    'A new control plane would run an etcd version that is too old to join the cluster, or a member is too old for the etcd 3.6 of Talos 1.11.',
+    'Give the new control plane the same Talos version as the others. Before Talos 1.11, bring all control planes to 1.10.9.',
   ],
   'etcd-without-majority': [
     'warning',

@@ -68,7 +68,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
           at({
             ...byRule('talos-too-old'),
             message: `Talos ${node.talos} is older than Ichor supports (${OLDEST.minor} and later)`,
-            hint: 'Upgrade Talos one minor at a time with talosctl first, or write the new version.',
+            hint: 'Upgrade Talos one minor at a time with talosctl first. `ichor check` prints each release with its installer.',
           }),
         ];
     return [
