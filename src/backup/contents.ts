@@ -23,6 +23,15 @@ export interface SnapshotContents {
   readonly alarms: readonly string[];
   /** The number of current keys per resource (`pods`, `cert-manager.io/certificates`), if counting was requested. */
   readonly objects: Readonly<Record<string, number>> | undefined;
+  /** The current entries of the `selection`, by key, if one was given. */
+  readonly selected?: ReadonlyMap<string, string | undefined>;
+}
+
+export interface ContentsRequest {
+  /** Counting takes memory for each key in the database. */
+  readonly countsObjects?: boolean;
+  /** Further entries to read. `read` returns the part of a value that is kept. */
+  readonly selection?: { readonly prefixes: readonly string[]; read(key: string, value: Buffer): string | undefined };
 }
 
 export interface UsedKey {
@@ -40,6 +49,7 @@ export interface EntrySummary {
   readonly revision: number;
   readonly isDeletion: boolean;
   readonly detail: string | undefined;
+  readonly selected?: string | undefined;
 }
 
 export interface BucketEntrySummary {
@@ -58,11 +68,12 @@ const ALARMS = [undefined, 'NOSPACE', 'CORRUPT'];
 
 export class ContentsReader {
   readonly #countsObjects: boolean;
+  readonly #selection: ContentsRequest['selection'];
   /** One encrypted value per `provider:name`. A value from a freed page is fine, since it was encrypted with the same key. */
   readonly #samples = new Map<string, UsedKey['sample'] & { readonly revision: number }>();
 
-  /** Counting takes memory for each key in the database. */
-  constructor(countsObjects: boolean) {
+  constructor({ countsObjects = false, selection }: ContentsRequest) {
+    this.#selection = selection;
     this.#countsObjects = countsObjects;
   }
 
@@ -71,11 +82,14 @@ export class ContentsReader {
     if (stored === undefined) return summarizePlainEntry(entry);
     const { revision, isDeletion, value } = stored;
     const key = stored.key.toString('latin1');
-    if (!this.#countsObjects && !SUMMARIZED_PREFIXES.some((prefix) => key.startsWith(prefix))) return undefined;
+    const isSelected = this.#selection?.prefixes.some((prefix) => key.startsWith(prefix)) === true;
+    if (!this.#countsObjects && !isSelected && !SUMMARIZED_PREFIXES.some((prefix) => key.startsWith(prefix)))
+      return undefined;
     const detail = isDeletion ? undefined : detailOf(key, value);
     if (key.startsWith(SECRETS) && detail !== undefined && revision > (this.#samples.get(detail)?.revision ?? -1))
       this.#samples.set(detail, { key, value: Buffer.from(value), revision });
-    return { key, revision, isDeletion, detail };
+    const selected = isSelected && !isDeletion ? this.#selection?.read(key, value) : undefined;
+    return { key, revision, isDeletion, detail, selected };
   }
 
   /** `summaries` must come only from pages in use. */
@@ -105,6 +119,9 @@ export class ContentsReader {
       bootstrapTokens: namesUnder(TOKENS).toSorted(),
       alarms: [...new Set(inBucket('/alarm').flatMap(({ detail }) => detail ?? []))],
       objects: this.#countsObjects ? Object.fromEntries(tally(current.map(({ key }) => resourceOf(key)))) : undefined,
+      ...(this.#selection && {
+        selected: new Map(this.#selection.prefixes.flatMap(under).map(({ key, selected }) => [key, selected])),
+      }),
     };
   }
 }

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
 import { hasMagic, META_BYTES, PAGE_SIZES, parseMeta, type Meta } from './bbolt-pages.ts';
 import { coalesceChunks } from './chunks.ts';
-import { ContentsReader, type SnapshotContents } from './contents.ts';
+import { ContentsReader, type ContentsRequest, type SnapshotContents } from './contents.ts';
 import { PageIndex } from './page-index.ts';
 import { checkTree } from './page-tree.ts';
 
@@ -33,9 +33,9 @@ export const HEAD_BYTES: number = Math.max(...PAGE_SIZES) + META_BYTES;
 export async function verifySnapshot(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   origin: SnapshotOrigin,
-  { countsObjects = false }: { readonly countsObjects?: boolean } = {},
+  request: ContentsRequest = {},
 ): Promise<SnapshotVerdict> {
-  const verifier = new Verifier(countsObjects);
+  const verifier = new Verifier(request);
   for await (const chunk of chunks) verifier.add(chunk);
   return verifier.finish(origin);
 }
@@ -59,7 +59,7 @@ export class VerifiedSnapshot implements AsyncIterable<Uint8Array> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
-    const verifier = new Verifier(false);
+    const verifier = new Verifier({});
     for await (const chunk of coalesceChunks(this.#chunks)) {
       verifier.add(chunk);
       yield chunk;
@@ -85,8 +85,8 @@ class Verifier {
   #head: { readonly index: PageIndex | undefined; readonly hasMagic: boolean } | undefined;
   readonly #contents: ContentsReader;
 
-  constructor(countsObjects: boolean) {
-    this.#contents = new ContentsReader(countsObjects);
+  constructor(request: ContentsRequest) {
+    this.#contents = new ContentsReader(request);
   }
 
   add(chunk: Uint8Array): void {

@@ -86,7 +86,7 @@ test.each([
   [
     'db',
     [
-      'w-1: the data of these claims is wiped: default/block; default/db',
+      'w-1: the data of these claims is wiped: default/block at /dev/disk/by-partlabel/u-db; default/db at /var/mnt/db',
       MAYBE,
       'w-1: these Longhorn volumes lose their last complete replica: data',
     ],

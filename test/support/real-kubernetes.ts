@@ -24,6 +24,8 @@ export interface RealKubernetes {
   session(): KubernetesSession;
   /** Path of a kubeconfig for real clients. */
   readonly kubeconfig: string;
+  /** The path of etcd's database file. */
+  readonly database: string;
   readonly port: number;
   readonly credentials: KubernetesCredentials;
   close(): Promise<void>;
@@ -57,7 +59,8 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
     });
     const session = (): KubernetesSession => connector.connect({ host: '127.0.0.1', port }, credentials);
     await untilReady(session(), children);
-    if (isBare) return { session, kubeconfig, port, credentials, close };
+    const database = join(folder, 'etcd/member/snap/db');
+    if (isBare) return { session, kubeconfig, database, port, credentials, close };
     const component = async (path: string, ...args: readonly string[]): Promise<void> => {
       const secure = ['--bind-address=127.0.0.1', `--secure-port=${await freePort()}`, `--cert-dir=${folder}`];
       children.push(start(path, ['--kubeconfig', kubeconfig, '--leader-elect=false', ...secure, ...args]));
@@ -65,7 +68,7 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
     await component(controllers, `--service-account-private-key-file=${join(folder, 'sa.key')}`);
     await component(scheduler);
     children.push(startKwok(kwok, folder, kubeconfig));
-    return { session, kubeconfig, port, credentials, close };
+    return { session, kubeconfig, database, port, credentials, close };
   } catch (reason) {
     await close();
     throw reason;

@@ -102,7 +102,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [string], IchorContext>
   },
   docs: docsOf(
     BRIEFS.restore,
-    'Before anything is wiped, the backup is verified and checked against the versions and keys of the control planes, and the current data is saved.',
+    'Before anything is wiped, the backup is verified and checked against the versions and keys of the control planes, and the current etcd data is saved.',
     'Afterwards every node that stayed up is rebooted. Restoring over a running cluster needs `--confirm overwrite:etcd`.',
     'If the cluster file or its secrets bundle is missing, the files of the backup are unpacked first, even with --dry-run.',
   ),

@@ -1,6 +1,12 @@
 /** Reads the input for a drain preview: all pods, budgets, Nodes and node-local volumes. */
 import { map, objects, text } from '../objects.ts';
-import { isTrue, type KubernetesCallOptions, type KubernetesSession, type LiveObject } from '../port.ts';
+import {
+  isTrue,
+  type KubernetesCallOptions,
+  type KubernetesNode,
+  type KubernetesSession,
+  type LiveObject,
+} from '../port.ts';
 import { budgetOf } from './budgets.ts';
 import { replicatedVolumes } from './longhorn.ts';
 import { placedPod } from './pods.ts';
@@ -24,6 +30,15 @@ export async function readLoad(
     list('longhorn.io/v1beta2', 'volumes'),
     list('longhorn.io/v1beta2', 'replicas'),
   ]);
+  return loadOf(nodes, { pods, budgets, volumes, longhorn, replicas });
+}
+
+type LoadObjects = Readonly<Record<'pods' | 'budgets' | 'volumes' | 'longhorn' | 'replicas', readonly LiveObject[]>>;
+
+export function loadOf(
+  nodes: readonly KubernetesNode[],
+  { pods, budgets, volumes, longhorn, replicas }: LoadObjects,
+): ClusterLoad {
   const nodeOf = ({ label, host }: LocalClaim): string =>
     nodes.find(({ labels }) => labels[label] === host)?.name ?? host;
   const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
@@ -40,7 +55,7 @@ export async function readLoad(
     })),
     localClaims: new Map(local.map((one) => [one.claim, nodeOf(one)])),
     replicated: replicatedVolumes(longhorn, replicas),
-    claimPaths: new Map(local.flatMap(({ claim, path }) => (path === undefined ? [] : [[claim, path]]))),
+    claimPaths: claimPaths(volumes),
   };
 }
 
@@ -48,7 +63,6 @@ interface LocalClaim {
   readonly claim: string;
   readonly label: string;
   readonly host: string;
-  readonly path: string | undefined;
 }
 
 /** Matches `kubernetes.io/hostname` and its equivalents in local-disk CSI drivers: `topology.topolvm.io/node`, `openebs.io/nodeid`. */
@@ -71,8 +85,19 @@ function localClaim(volume: LiveObject): LocalClaim | undefined {
     name === undefined
   )
     return undefined;
-  const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
-  return { claim: `${namespace}/${name}`, ...pin, path };
+  return { claim: `${namespace}/${name}`, ...pin };
+}
+
+/** Includes hostPath volumes that are bound to no node: their data is wherever their pod runs. */
+function claimPaths(volumes: readonly LiveObject[]): ReadonlyMap<string, string> {
+  const paths = new Map<string, string>();
+  for (const spec of volumes.map((volume) => map(volume, 'spec'))) {
+    const claim = map(spec, 'claimRef');
+    const name = text(claim, 'name');
+    const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
+    if (name !== undefined && path !== undefined) paths.set(`${text(claim, 'namespace')}/${name}`, path);
+  }
+  return paths;
 }
 
 /** Whether the volume is claimed, and bound to one node. */

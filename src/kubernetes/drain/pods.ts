@@ -65,7 +65,7 @@ export function placedPod(pod: LiveObject): PlacedPod {
     hasScratchData: volumes.some(
       (volume) => 'emptyDir' in volume && text(map(volume, 'emptyDir'), 'medium') !== 'Memory',
     ),
-    hostPaths: volumes.flatMap((volume) => dataPathOf(map(volume, 'hostPath')) ?? []),
+    hostPaths: volumes.map((volume) => text(map(volume, 'hostPath'), 'path') ?? '').filter(isDataPath),
     claims: volumes.flatMap((volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? []),
     requests: requestsOf(spec),
     nodeSelector: Object.fromEntries(
@@ -77,10 +77,16 @@ export function placedPod(pod: LiveObject): PlacedPod {
   };
 }
 
-/** On Talos only /var is writable and persistent. Logs and kubelet files are excluded, since agents only read them. */
-function dataPathOf(hostPath: Readonly<Record<string, unknown>>): string | undefined {
-  const path = text(hostPath, 'path') ?? '';
-  return /^\/var\/(?!(run|log|lib\/kubelet)(\/|$))/.test(path) ? path : undefined;
+/** Folders that Talos, the kubelet or the CNI fill again by themselves. */
+const SYSTEM_FOLDERS = [
+  ...['run', 'lock', 'log', 'system'].map((name) => `/var/${name}/`),
+  ...['kubelet', 'containerd', 'etcd', 'cni', 'calico'].map((name) => `/var/lib/${name}/`),
+  ...['cni', 'containerd', 'nri'].map((name) => `/opt/${name}/`),
+];
+
+/** True if a workload may keep data at this path of a node. On Talos only /var and /opt are writable and persistent. */
+export function isDataPath(path: string): boolean {
+  return /^\/(var|opt)\/./.test(path) && !SYSTEM_FOLDERS.some((folder) => `${path}/`.startsWith(folder));
 }
 
 /** The pod's controller. A Deployment's ReplicaSet is reported as the Deployment, by stripping the template hash from its name. */

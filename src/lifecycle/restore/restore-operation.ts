@@ -159,7 +159,7 @@ function lossText({ now }: PlanInput, database: WholeDatabase): string {
   return [
     `The data is ${sourceText(database)} (${age}, revision ${database.revision}).`,
     'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
-    'Data in volumes is not rolled back, and GitOps will apply its repository again.',
+    'The backup holds no files of pods, so it brings back none that are erased. GitOps will apply its repository again.',
   ].join(' ');
 }
 

@@ -10,6 +10,9 @@ import type { KubernetesCluster } from './kubernetes.ts';
 
 export type StoredObject = readonly [key: string, value: Buffer];
 
+/** The kinds that say where data is. They are stored as an API server with the JSON media type stores them. */
+const STORED_WHOLE = /^(pods|persistentvolumes|longhorn\.io)\//;
+
 /** Lists the Kubernetes objects as etcd stores them. `facts` is the config of the control plane that serves the database. */
 export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts | undefined): readonly StoredObject[] {
   if (facts === undefined || kubernetes.manifestsAppliedAt === undefined) return [];
@@ -21,15 +24,21 @@ export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts 
     ...Object.fromEntries(
       nodes
         .filter(({ isControlPlane }) => isControlPlane)
-        .map(({ name }) => [`pods/kube-system/kube-apiserver-${name}`, { image: facts.images.apiServer }]),
+        .map(({ name }) => [
+          `pods/kube-system/kube-apiserver-${name}`,
+          { metadata: { name: `kube-apiserver-${name}` }, image: facts.images.apiServer },
+        ]),
     ),
     ...Object.fromEntries(
-      Object.entries(kubernetes.written).map(([key, object]) => [toEtcdPath(key), object['metadata']]),
+      Object.entries(kubernetes.written).map(([key, object]) => [
+        toEtcdPath(key),
+        STORED_WHOLE.test(toEtcdPath(key)) ? object : object['metadata'],
+      ]),
     ),
   };
   const keys = new Map(Object.entries(kubernetes.secretKeys ?? {}).map(([place, key]) => [toEtcdPath(place), key]));
   const stored = Object.entries(objects).map(([path, object]): StoredObject => {
-    const plain = Buffer.from(`k8s\0${JSON.stringify(object)}`);
+    const plain = Buffer.from(`${STORED_WHOLE.test(path) ? '' : 'k8s\0'}${JSON.stringify(object)}`);
     return [
       `/registry/${path}`,
       path.startsWith('secrets/') ? encrypt(plain, findEncryptionKey(facts, keys.get(path))) : plain,

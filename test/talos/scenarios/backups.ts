@@ -1,6 +1,7 @@
 /** A backup, and the ways back from it. */
 import { expect } from 'vitest';
 import { generateIdentity } from '../../../src/secrets/age.ts';
+import { objectsWithData } from '../../support/pods-with-data.ts';
 import { at, configMap, configMapPath, expectHealthy, listAt } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
@@ -43,10 +44,13 @@ export const restoreMajority: Scenario = {
     const base = lab.file;
     const location = await takeBackup(lab);
     await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
+    for (const [path, object] of Object.entries(objectsWithData('cp-2'))) await lab.witness.put(path, object);
     for (const node of ['cp-1', 'cp-3']) await lab.machines.erase(node, ['STATE', 'EPHEMERAL']);
     await lab.wait(15_000);
 
-    await lab.ichor(`restore ${location} --yes --confirm erase:cp-2,forget:cp-1,forget:cp-3`);
+    const { text } = await lab.ichor(`restore ${location} --yes --confirm erase:cp-2,forget:cp-1,forget:cp-3`);
+    expect(text).toContain('/var/lib/db (of kube-system/db)');
+    expect(text).toContain('ichor talosctl cp-2 -- copy /opt/pinned -');
     await Promise.all(['cp-1', 'cp-3'].map((node) => lab.machines.start(node)));
     await lab.ichor('apply --yes');
 

@@ -39,7 +39,7 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
       ? { does: ['take an etcd backup'] }
       : {
           does: [],
-          before: args.occasion === 'recovery' ? 'a backup of the current data' : 'an etcd backup',
+          before: args.occasion === 'recovery' ? 'a backup of the current etcd data' : 'an etcd backup',
         },
   admit: ({ args }, { nodes }) =>
     args.holders !== undefined || nodes.some(isVoter) ? GO : wait('a healthy member of etcd'),

@@ -24,38 +24,43 @@ import { uncordon } from '../precautions/uncordon.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { deletedNodeClaimFindings, wipedClaimFindings } from './lost-claims.ts';
+import { wipedDataWithoutApi } from './data-without-api.ts';
+import { lostDataFindings } from './lost-claims.ts';
 
 const WITHOUT_API: Finding = {
   severity: 'warning',
   rule: 'drain-unknown',
-  message:
-    'the Kubernetes API does not answer: no pod is evicted, and Ichor cannot tell which PersistentVolumeClaims lose their data',
+  message: 'the Kubernetes API does not answer: no pod is evicted',
 };
 
 /** Returns the plan unchanged if it disrupts no node and wipes nothing. */
 export async function withDrainFindings(
-  tools: Pick<StepTools, 'kubernetes' | 'confirmed'>,
+  tools: Pick<StepTools, 'kubernetes' | 'confirmed' | 'reach'>,
   { observation, plan }: { readonly observation: Observation; readonly plan: Plan },
   signal: AbortSignal,
 ): Promise<Plan> {
   const nodes = [
     ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
   ];
-  const wiping = plan.steps.filter((step) => traitsOf(step).wipes !== undefined);
+  const wiping = plan.steps.filter((step) => traitsOf(step).wipes !== undefined || traitsOf(step).erasesEphemeral);
   const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
   const session = tools.kubernetes?.();
-  if (session === undefined && wiping.some((step) => traitsOf(step).resetsNode))
-    return { ...plan, findings: [...plan.findings, WITHOUT_API] };
-  if (nodes.length + wiping.length + deleting.length === 0 || session === undefined) return plan;
+  if (nodes.length + wiping.length + deleting.length === 0) return plan;
+  const withoutApi = async (why: readonly Finding[]): Promise<Plan> => {
+    const wiped = await wipedDataWithoutApi(wiping, observation, { reach: tools.reach, signal });
+    return { ...plan, findings: [...plan.findings, ...why, ...wiped] };
+  };
+  if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
   let load: ClusterLoad;
   try {
     load = await readLoad(session, { signal });
   } catch (reason) {
     signal.throwIfAborted();
+    if (nodes.length + deleting.length === 0) return withoutApi([]);
     const what = nodes.length > 0 ? 'what may block a drain' : 'which PersistentVolumeClaims lose their data';
-    const message = `Ichor cannot tell ${what}: ${messageOf(reason)}`;
-    return { ...plan, findings: [...plan.findings, { severity: 'warning', rule: 'drain-unknown', message }] };
+    return withoutApi([
+      { severity: 'warning', rule: 'drain-unknown', message: `Ichor cannot tell ${what}: ${messageOf(reason)}` },
+    ]);
   }
   const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
   const isDeleted = (name: string | undefined): boolean => deleting.some(({ node }) => node === name);
@@ -70,10 +75,7 @@ export async function withDrainFindings(
   const isGated = takesDown && hasOtherNodes(observation);
   const storage = isGated ? await storageFindings(session.objects, tools.confirmed, signal) : [];
   const bound = plan.steps.flatMap((step) => kindOf(step).workloadFindings?.(step, load, tools.confirmed) ?? []);
-  const lost = [
-    ...wiping.flatMap((step) => (isDeleted(step.node) ? [] : wipedClaimFindings(step, load, observation))),
-    ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load)),
-  ];
+  const lost = lostDataFindings({ wiping, deleting }, load, observation);
   return {
     ...plan,
     findings: [

@@ -1,5 +1,6 @@
-/** Finds the PersistentVolumeClaims whose data a step destroys, by matching Talos' volumes and disks to Kubernetes' claims. */
+/** Finds the claims and host folders whose data a step destroys, by matching Talos' volumes and disks to their paths. */
 import { optional } from '../../../base/record.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -15,15 +16,31 @@ import type { Finding } from '../../../spec/finding.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
+/** The claims of a node that is both wiped and deleted are reported once. */
+export function lostDataFindings(
+  { wiping, deleting }: Readonly<Record<'wiping' | 'deleting', readonly Step[]>>,
+  load: ClusterLoad,
+  observation: Observation,
+): readonly Finding[] {
+  const wiped = wiping.flatMap((step) => {
+    const isDeleted = deleting.some(({ node }) => node === step.node);
+    return isDeleted ? wipedHostPathFindings(step, load, observation) : wipedClaimFindings(step, load, observation);
+  });
+  return [...wiped, ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load, observation))];
+}
+
 /** Reports the claims on a node that is being deleted. They remain, and keep their pods from starting elsewhere. */
-export function deletedNodeClaimFindings(step: Step, load: ClusterLoad): readonly Finding[] {
+function deletedNodeClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const { deletesNode: node = '' } = traitsOf(step);
-  const warn = volumeWarningFactory(step.node ?? node, step.node ?? node);
+  const name = step.node ?? node;
+  const warn = volumeWarningFactory(name, name);
+  const paths = claimsOn(node, load).flatMap((claim) => load.claimPaths?.get(claim) ?? []);
+  const copy = nodeIn(observation, name)?.reached.kind === 'secure' ? ` ${copyHint(name, paths, observation)}` : '';
   return [
     ...warn(
       'these volumes are on the machine that is removed',
-      withPodNames(claimsOn(node, load), load),
-      'Pods that use these volumes will wait for the removed machine. Restore the data, or delete the claims.',
+      describeClaims(claimsOn(node, load), load),
+      `Pods that use these volumes will wait for the removed machine. Restore the data, or delete the claims.${copy}`,
     ),
     ...warn(
       LAST_REPLICA,
@@ -35,20 +52,88 @@ export function deletedNodeClaimFindings(step: Step, load: ClusterLoad): readonl
 
 export function wipedClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
-  const node = registeredNode(name, observation)?.name;
+  const node = nodeObjectName(name, observation);
   const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
-  const pathOf = (claim: string): string | undefined => load.claimPaths?.get(claim);
+  const pathOf = (claim: string): string => load.claimPaths?.get(claim) ?? '';
   const claims = claimsOn(node, load);
-  const wiped = claims.filter((claim) => pathOf(claim) !== undefined && isWiped(pathOf(claim) ?? ''));
+  const wiped = claims.filter((claim) => pathOf(claim) !== '' && isWiped(pathOf(claim)));
   // A CSI driver does not report a volume's path.
-  const unknown = claims.filter((claim) => pathOf(claim) === undefined);
-  const hint = 'Copy the data first if you need it. The claims stay bound.';
+  const unknown = claims.filter((claim) => pathOf(claim) === '');
   const warn = volumeWarningFactory(name, name);
   return [
-    ...warn('the data of these claims is wiped', withPodNames(wiped, load), hint),
-    ...warn('the data of these claims is on one of its disks, and may be wiped', withPodNames(unknown, load), hint),
+    ...wipedHostPathFindings(step, load, observation),
+    ...warn(
+      'the data of these claims is wiped',
+      describeClaims(wiped, load),
+      `The claims stay bound. ${copyHint(name, wiped.map(pathOf), observation)}`,
+    ),
+    ...warn(
+      'the data of these claims is on one of its disks, and may be wiped',
+      describeClaims(unknown, load),
+      'Copy the data first if you need it. The claims stay bound.',
+    ),
     ...warn(LAST_REPLICA, lastReplicas(load, node, isWiped), MORE_REPLICAS),
   ];
+}
+
+/** Reports the host folders that the step wipes, with the pods that use them directly or through a volume that is bound to no node. */
+function wipedHostPathFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
+  const name = step.node ?? '';
+  const node = nodeObjectName(name, observation);
+  const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
+  const users = new Map<string, Set<string>>();
+  // Longhorn's folders hold replicas, which are reported only if they are the last ones.
+  for (const pod of load.pods.filter((one) => one.node === node && one.namespace !== 'longhorn-system')) {
+    const unpinned = pod.claims
+      .map((claim) => `${pod.namespace}/${claim}`)
+      .filter((claim) => !load.localClaims.has(claim));
+    const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => load.claimPaths?.get(claim) ?? [])];
+    for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));
+  }
+  const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
+  return volumeWarningFactory(name, name)(
+    'the data in these folders is wiped',
+    named.toSorted(),
+    copyHint(name, [...users.keys()], observation),
+  );
+}
+
+/** For when the pods are unknown. `folders` is undefined if the node could not list its folders either. */
+export function wipedFolderFindings(
+  step: Step,
+  folders: readonly string[] | undefined,
+  observation: Observation,
+): readonly Finding[] {
+  const node = step.node ?? '';
+  if (folders === undefined) {
+    const message = `${node}: Ichor cannot tell which pods have data there, since neither Kubernetes nor the node answers`;
+    return [{ severity: 'warning', rule: 'drain-unknown', message, node }];
+  }
+  const wiped = folders.filter(wipedPathMatcher(step, nodeIn(observation, node)?.facts));
+  return volumeWarningFactory(node, node)(
+    'these folders are wiped, and may hold the data of pods',
+    wiped,
+    copyHint(node, wiped, observation),
+  );
+}
+
+function nodeObjectName(name: string, observation: Observation): string {
+  const facts = nodeIn(observation, name)?.facts;
+  // Talos registers the Node without the domain.
+  return registeredNode(name, observation)?.name ?? (facts && valueOf(facts.identity))?.hostname?.split('.')[0] ?? name;
+}
+
+/** The copy goes through the Talos API, so it works without Kubernetes. Only the archive form keeps the files' owners. */
+function copyHint(node: string, paths: readonly string[], observation: Observation): string {
+  const folders = paths.filter((path) => !path.startsWith('/dev/')).toSorted();
+  if (folders.length === 0) return 'Copy the data first if you need it.';
+  const commands = folders.map((path) => {
+    const archive = `${node}${path.replaceAll('/', '-')}.tar.gz`;
+    return `ichor talosctl ${shellWord(node)} -- copy ${shellWord(path)} - > ${shellWord(archive)}`;
+  });
+  const first =
+    nodeIn(observation, node)?.reached.kind === 'secure' ? 'copy it first' : 'start the node and copy it first';
+  return [`An etcd backup does not hold this data. To keep it, ${first}:`, ...commands].join('\n    ');
 }
 
 const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
@@ -84,7 +169,9 @@ function volumeWarningFactory(
 /** Returns a predicate that is true if the step wipes a given directory or device on the node. */
 function wipedPathMatcher(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
   const volumes = (facts && valueOf(facts.volumes)) ?? [];
-  const { volumes: ids = [], disks = [] } = traitsOf(step).wipes ?? {};
+  const { wipes, erasesEphemeral } = traitsOf(step);
+  const ids = erasesEphemeral ? ['EPHEMERAL'] : (wipes?.volumes ?? []);
+  const disks = wipes?.disks ?? [];
   const devices = ((facts && valueOf(facts.disks)) ?? [])
     .filter(({ devPath }) => disks.includes(devPath))
     .flatMap(({ devPath, symlinks = [] }) => [devPath, ...symlinks]);
@@ -94,6 +181,8 @@ function wipedPathMatcher(step: Step, facts: NodeFacts | undefined): (path: stri
       path.startsWith(device) &&
       (/\d$/.test(device) ? /^((p|-part)\d+)?$/ : /^((-part)?\d+)?$/).test(path.slice(device.length));
     const volume = volumeAt(path, volumes);
+    // Where the node has not reported its volumes, any folder may be on EPHEMERAL.
+    if (volume === undefined && !path.startsWith('/dev/')) return ids.includes('EPHEMERAL');
     return (
       devices.some(isOn) || (volume !== undefined && (ids.includes(volume.id) || disks.includes(volume.disk ?? '')))
     );
@@ -112,9 +201,11 @@ function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVol
   return nearest ?? volumes.find(({ id }) => id === 'EPHEMERAL');
 }
 
-function withPodNames(claims: readonly string[], { pods }: ClusterLoad): readonly string[] {
+function describeClaims(claims: readonly string[], { pods, claimPaths }: ClusterLoad): readonly string[] {
   return claims.map((claim) => {
     const users = pods.filter((pod) => pod.claims.some((name) => `${pod.namespace}/${name}` === claim)).map(podName);
-    return users.length === 0 ? claim : `${claim} (of ${users.join(', ')})`;
+    const path = claimPaths?.get(claim);
+    const place = path === undefined ? claim : `${claim} at ${path}`;
+    return users.length === 0 ? place : `${place} (of ${users.join(', ')})`;
   });
 }

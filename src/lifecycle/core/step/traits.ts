@@ -53,6 +53,8 @@ export interface Traits {
   readonly goesBack?: VersionDowngrade | undefined;
   /** The volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
+  /** The step erases EPHEMERAL, although it does not list what it `wipes`. */
+  readonly erasesEphemeral?: boolean;
   /** The digests of the settings that the step sends to the node. */
   readonly sends?: Texts | undefined;
   /** The services and static pods without which the step cannot end. It fails at once if one of them refuses its settings. */

@@ -17,7 +17,7 @@ export const wipeByNetwork = defineStep<WipeStep>({
   ...POWER_CUT_READS,
   kind: 'wipe-by-network',
   deadlineMs: POWER_DEADLINE_MS,
-  traits: ({ args }) => ({ destroys: args, drains: false, repairs: true }),
+  traits: ({ args }) => ({ destroys: args, erasesEphemeral: true, drains: false, repairs: true }),
   describe: ({ node, args }) => `boot ${node} from the network by ${args.by}, and wipe its system disk`,
   outcome: ({ args }) => ({ does: [`power-cycle by ${args.by}`, 'wipe from the network'], unavailable: false }),
   judge: judgeWipe,

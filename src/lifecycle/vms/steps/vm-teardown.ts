@@ -30,8 +30,8 @@ function downTraits({ args }: VmStep): { takesNodeDown: boolean; drains: false; 
 
 type LostDisks = { lostDisks?: Texts };
 
-function wipesOf({ lostDisks }: LostDisks): Pick<Traits, 'wipes'> {
-  return lostDisks === undefined ? {} : { wipes: { volumes: [], disks: lostDisks } };
+function wipesOf({ lostDisks }: LostDisks): Traits {
+  return lostDisks === undefined ? { erasesEphemeral: true } : { wipes: { volumes: [], disks: lostDisks } };
 }
 
 /** Calls `judge` if the VM is still the planned one. Returns `ifAbsent` if no VM has its id. */
