@@ -314,7 +314,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     listBackups: deps.listBackups,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal) => recordApplied({ ...deps, observer, stage }, observation, signal),
-    verify: async (patienceMs, signal) => (await status.verify(patienceMs, signal)).conditions,
+    verify: async (patienceMs, signal, absent) => (await status.verify(patienceMs, signal, absent)).conditions,
     assess: (known, patience, signal) => status.afterRun(known, patience, signal),
   };
 }

@@ -91,6 +91,20 @@ test('a cluster without its majority is restored on the survivor, once the lost 
   });
 });
 
+test('a restore checks the remaining nodes, and does not wait for the forgotten ones', async () => {
+  const { world, run } = await backedUp({ confirmed: ['erase:cp-1', 'forget:cp-2', 'forget:cp-3'] });
+  for (const name of ['cp-2', 'cp-3']) world.simulation.fault(name, { kind: 'dead' });
+  await world.clock.advance(30_000);
+
+  const { conditions, message } = await run();
+
+  expect(message).toContain('without cp-2, cp-3');
+  expect(conditions.filter(({ state }) => state !== 'succeeded' && state !== 'skipped')).toEqual([]);
+  expect(conditions.find(({ name }) => name === 'coredns')?.state).toBe('succeeded');
+  const checks = world.events.filter(({ kind }) => kind === 'condition').map(({ time }) => time);
+  expect((world.events.at(-1)?.time ?? Infinity) - Math.min(...checks)).toBeLessThan(60_000);
+});
+
 test.each(['cp-3 EtcdLeaveCluster', 'cp-1 Reset', 'cp-1 Bootstrap'])(
   'a restore that is killed after %s is finished by the same command',
   async (call) => {

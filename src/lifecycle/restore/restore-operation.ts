@@ -112,7 +112,7 @@ function planWith(
 const PODS_TIMEOUT_MS = 2 * 60_000;
 
 /** Builds the restore's result. Steps that need a new plan are left to `ichor apply`, since another round would restart the restore. */
-async function end({ parts: deps, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
+async function end({ parts: deps, plan, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
   const message = `${deps.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
   if (open.length > 0)
@@ -121,11 +121,20 @@ async function end({ parts: deps, facts, progress, signal }: Run<RestoreFacts>):
       message: `${message}, but without ${[...new Set(open)].join(', ')}`,
       hint: '`ichor apply` brings the rest back.',
     };
+  const absent = deps.cluster.nodes
+    .map(({ name }) => name)
+    .filter((name) => !plan.steps.some(({ node }) => node === name));
   // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
-  progress.conditions = await deps.verify(PODS_TIMEOUT_MS, signal);
+  progress.conditions = await deps.verify(PODS_TIMEOUT_MS, signal, absent);
   const hint =
     'Keep the backup until your workloads run. `ichor apply` brings back what was added to the file since the backup.';
-  return { exit: 0, message, hint, next: 'ichor apply' };
+  if (absent.length === 0) return { exit: 0, message, hint, next: 'ichor apply' };
+  return {
+    exit: 0,
+    message: `${message}, without ${absent.join(', ')}`,
+    hint: `${hint} Pods of the missing nodes move after five minutes, or at once after \`ichor remove NODE\`.`,
+    next: 'ichor apply',
+  };
 }
 
 /** Reads the config and Talos version that each control plane keeps through the restore. A blank machine uses the file's. */

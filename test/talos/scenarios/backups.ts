@@ -50,7 +50,8 @@ export const restoreMajority: Scenario = {
 
     const { text } = await lab.ichor(`restore ${location} --yes --confirm erase:cp-2,forget:cp-1,forget:cp-3`);
     expect(text).toContain('/var/lib/db (of kube-system/db)');
-    expect(text).toContain('ichor talosctl cp-2 -- copy /opt/pinned -');
+    expect(text).toContain('kube-system/pinned at /opt/pinned');
+    expect(text).toMatch(/condition: kube-proxy .* succeeded/);
     await Promise.all(['cp-1', 'cp-3'].map((node) => lab.machines.start(node)));
     await lab.ichor('apply --yes');
 

@@ -64,7 +64,7 @@ export class StatusReader {
     return assess(deps, patience, signal, known);
   }
 
-  verify(patienceMs: number, signal: AbortSignal): Promise<VerifyResult> {
+  verify(patienceMs: number, signal: AbortSignal, absent: readonly string[] = []): Promise<VerifyResult> {
     const deps = this.#deps;
     return verifyHealth(
       {
@@ -73,7 +73,7 @@ export class StatusReader {
         readBalancer: (addresses) => readBalancer(deps, addresses, signal),
         openEndpoint: () => deps.kubernetes.connect(deps.cluster.endpoint, deps.kubernetesCredentials),
       },
-      { patienceMs, onChange: (condition) => this.#emit({ kind: 'condition', condition }) },
+      { patienceMs, absent, onChange: (condition) => this.#emit({ kind: 'condition', condition }) },
       signal,
     );
   }

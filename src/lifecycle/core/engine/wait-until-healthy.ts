@@ -2,6 +2,7 @@
 import { checkHealth, isFinal } from '../../../health/health.ts';
 import type { HealthInput, HealthNode } from '../../../health/check.ts';
 import type { Condition } from '../../../health/condition.ts';
+import { withoutNodes } from '../../../health/without-nodes.ts';
 import { askEach } from '../../../health/every-node.ts';
 import { readNodeProblems } from '../../../observe/symptoms/node-problems.ts';
 import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
@@ -28,6 +29,8 @@ export interface VerifyDeps {
 /** With a `patienceMs` of zero, the conditions are checked once. */
 export interface VerifyRequest {
   readonly patienceMs: number;
+  /** Nodes that are known to be away. They are neither checked nor waited for. */
+  readonly absent?: readonly string[];
   /** Called for each condition whose state or message is new. */
   readonly onChange: (condition: Condition) => void;
 }
@@ -53,7 +56,7 @@ export async function verifyHealth(
   const seen = new Map<string, string>();
   let upSince: number | undefined;
   for (let hasWaited = false; ; hasWaited = true) {
-    const input = await healthInput(deps, signal);
+    const input = await healthInput(deps, request.absent ?? [], signal);
     const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0 });
     for (const condition of conditions) {
       const text = `${condition.state} ${condition.message}`;
@@ -82,8 +85,10 @@ async function hasRefusedSetting(input: HealthInput, conditions: readonly Condit
   return answers.some((answer) => answer.kind === 'asked' && answer.value);
 }
 
-async function healthInput(deps: VerifyDeps, signal: AbortSignal): Promise<HealthInput> {
-  const { cluster, observer, images, openEndpoint, readBalancer } = deps;
+async function healthInput(deps: VerifyDeps, absent: readonly string[], signal: AbortSignal): Promise<HealthInput> {
+  const { observer, images, openEndpoint, readBalancer } = deps;
+  const present = deps.cluster.nodes.filter(({ name }) => !absent.includes(name));
+  const cluster = absent.length === 0 ? deps.cluster : { ...deps.cluster, nodes: present };
   const nodes = await Promise.all(
     cluster.nodes.map(async (spec): Promise<HealthNode> => {
       const known = observer.justRead(spec.name);
@@ -116,7 +121,7 @@ async function healthInput(deps: VerifyDeps, signal: AbortSignal): Promise<Healt
     kubernetes:
       session === undefined
         ? { kind: 'closed', why: 'no control plane answered' }
-        : { kind: 'open', session: { ...session, nodes: once(() => session.nodes({ signal })) } },
+        : { kind: 'open', session: withoutNodes({ ...session, nodes: once(() => session.nodes({ signal })) }, absent) },
     signal,
   };
 }

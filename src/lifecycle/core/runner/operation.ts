@@ -92,8 +92,12 @@ export interface RunDeps extends Pick<
   readonly admit?: (machines: readonly MachineSpec[]) => void;
   /** Records the file's settings. Called before they are applied, and again afterwards. */
   readonly recordApplied?: (stage: ApplyStage, observation: Observation, signal: AbortSignal) => Promise<void>;
-  /** Checks the health conditions until they are met or time runs out, and emits them as events. */
-  readonly verify: (patienceMs: number, signal: AbortSignal) => Promise<readonly Condition[]>;
+  /** Checks the health conditions until they are met or time runs out, and emits them as events. Leaves out the `absent` nodes. */
+  readonly verify: (
+    patienceMs: number,
+    signal: AbortSignal,
+    absent?: readonly string[],
+  ) => Promise<readonly Condition[]>;
   /** As `verify`, and then runs the cheap health rules. */
   readonly assess: (
     known: Planned,
