@@ -5,6 +5,7 @@ import { changeRecord } from '../../src/addons/helm/records.ts';
 import { AddonInstaller } from '../../src/addons/installer.ts';
 import { recipesOf } from '../../src/addons/recipes.ts';
 import { simulatedAddons } from '../../src/app/runs/addon-sources.ts';
+import { withHelmMarks } from '../../src/kubernetes/addons/claim.ts';
 import { readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
 import { map } from '../../src/kubernetes/objects.ts';
 import { addonOperator, testDigest, type AddonBench } from '../support/addon-operator.ts';
@@ -69,6 +70,33 @@ export function testReleaseLife(bench: ChartBench): void {
         expect.arrayContaining(['update Cilium 1.19.0 → 1.20.5', 'Cilium: unset Helm value mtu']),
       );
       expect([await plan({}, { version: '1.20.5' }), await revision(), await mtu()]).toEqual([[], 2, undefined]);
+    }),
+  );
+
+  test(
+    'an upgrade keeps a claim and a Namespace that the chart has dropped, and deletes a ConfigMap',
+    inOrder(async () => {
+      const release = (await history()).at(-1) ?? expect.unreachable();
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+      const name = 'dropped';
+      const dropped = [
+        { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, namespace }, spec },
+        { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace } },
+      ].map((object) => ({
+        object,
+        address: { apiVersion: 'v1', plural: `${object.kind.toLowerCase()}s`, ...object.metadata },
+      }));
+      for (const { object, address } of dropped)
+        await session.objects.apply(address, withHelmMarks(object, release), { manager: 'helm', force: true });
+      const manifest = [release.manifest, ...dropped.map(({ object }) => JSON.stringify(object))].join('\n---\n');
+      await changeRecord(session.objects, release, { manifest }, signal);
+
+      await apply({ mtu: 1300 }, { version: '1.20.5' });
+
+      const found = await Promise.all(dropped.map(({ address }) => session.objects.get(address)));
+      const kept = found.filter((live) => live !== undefined && live.metadata['deletionTimestamp'] === undefined);
+      expect(kept.map((live) => live?.kind)).toEqual(['PersistentVolumeClaim', 'Namespace']);
     }),
   );
 

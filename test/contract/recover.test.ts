@@ -9,6 +9,8 @@ import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import { operatorWorld } from '../support/example-world.ts';
 import { createMemoryDatabaseFile, createMemorySnapshots } from '../support/memory-store.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
+import { inspectDatabases, saveNewestDatabase } from '../../src/lifecycle/core/precautions/save-database.ts';
+import type { RunDeps } from '../../src/lifecycle/core/runner/operation.ts';
 import { operations } from '../../src/lifecycle/subjects.ts';
 
 const THREE = FILE + line('cp-2', 12) + line('cp-3', 13);
@@ -193,4 +195,39 @@ test('before an upgrade a snapshot that ends early is not kept: another member s
   ).toMatchObject({ kind: 'whole' });
   expect(all.kept).toEqual([]);
   expect(withAll.changes().filter((call) => call.includes('Upgrade'))).toEqual([]);
+});
+
+test.each(PLANES)('of survivors with different revisions, the newest is chosen and saved, here %s', async (newest) => {
+  // Simulated members share one database, so each survivor serves a snapshot from another time.
+  const world = await edited(THREE, {}, three);
+  const databases = new Map<string, Buffer>();
+  for (const name of [...PLANES.filter((other) => other !== newest), newest]) {
+    world.put(`/api/v1/namespaces/default/configmaps/${name}`, {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name, namespace: 'default' },
+    });
+    databases.set(name, await world.ask(name, (session) => bytesOf(session.etcdSnapshot({}))));
+  }
+  const saved: Buffer[] = [];
+  const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${saved.push(await bytesOf(chunks))}`;
+  const { signal } = new AbortController();
+  const chosen: unknown[] = [];
+  const read = async ({ tools }: RunDeps) => {
+    const reach: RunDeps['tools']['reach'] = Object.create(tools.reach);
+    reach.reach = async (name, ...rest) => {
+      const connection = await tools.reach.reach(name, ...rest);
+      if (connection.kind === 'closed') return connection;
+      const etcdSnapshot = () => Readable.from([databases.get(name)]);
+      return { ...connection, session: { ...connection.session, etcdSnapshot } };
+    };
+    const saving = { nodes: PLANES, reach, save, signal };
+    chosen.push((await inspectDatabases(saving, ({ why }) => chosen.push(why)))[0]?.node);
+    chosen.push((await saveNewestDatabase(saving, ({ why }) => chosen.push(why)))?.node);
+  };
+
+  await world.using((opened) => opened.run({ ...operations.apply(), read }, {}, signal));
+
+  expect(chosen).toEqual([newest, newest]);
+  expect(saved.map((bytes) => databases.get(newest)?.equals(bytes))).toEqual([true]);
 });

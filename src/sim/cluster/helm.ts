@@ -106,10 +106,16 @@ function deploy(turn: Turn, record: Tree, { history, from, description }: Deploy
   });
   put(turn, releaseSecret({ ...record, info: { status: failure === undefined ? 'deployed' : 'failed', description } }));
   if (failure !== undefined) return `UPGRADE FAILED: ${failure}`;
-  for (const object of without(releaseObjects(from), objects)) remove(turn, object);
+  for (const object of without(releaseObjects(from), objects)) if (!isKept(turn, object)) remove(turn, object);
   for (const old of history.filter((other) => textAt(other, 'info', 'status') === 'deployed'))
     put(turn, releaseSecret({ ...old, info: { status: 'superseded' } }));
   return undefined;
+}
+
+/** An upgrade reads the policy from the live object, not from the old manifest (helm pkg/kube/client.go). */
+function isKept(turn: Turn, object: Tree): boolean {
+  const live = findObject(turn, textAt(object, 'kind') ?? '', textAt(object, 'metadata', 'name'));
+  return textAt(live, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep';
 }
 
 /** Uninstalls a release. Longhorn's pre-delete hook fails unless the deletion was confirmed (longhorn-manager app/uninstall.go). */
