@@ -1,4 +1,4 @@
-/** The public API of the `ichor` package, covered by semantic versioning. */
+/** The public API of the `ichor` package, covered by semantic versioning. The methods of an `Operation` are deprecated for callers. */
 export { IchorError, ERROR_CODES, type IchorErrorCode, type SourcePosition } from './base/errors.ts';
 export { loadConfigured as loadCluster } from './render/configured.ts';
 export { hasErrors, type LoadResult } from './spec/load.ts';

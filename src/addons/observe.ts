@@ -28,6 +28,7 @@ import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
 import type { Recipe } from './recipe.ts';
 import { changedValues, isOtherVersion, releaseChanges } from './release-changes.ts';
 import { comparableContent, secretManifest } from './secrets.ts';
+import { settingDigests } from './setting-digests.ts';
 import type { AddonSources } from './sources.ts';
 import { recipeText } from './recipes.ts';
 import { FROM_GIT } from '../kubernetes/addons/inventory.ts';
@@ -76,6 +77,7 @@ export async function observeAddon(
       'digest',
       recipe && runsAsDeclared(addon, recipe) ? tools.digest(recipeText(recipe)) : inventory.digest,
     ),
+    settings: settingDigests(version, addon.release?.values ?? {}, tools.digest),
     proved: inventory.proved ?? [],
     size: otherOwner === undefined ? objects.length : handedOver.length,
     missing: objects.filter(isMissing).map(({ reference }) => objectText(reference)),

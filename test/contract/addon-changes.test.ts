@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { IchorError } from '../../src/base/errors.ts';
 import { map } from '../../src/kubernetes/objects.ts';
 import { unattendedSubplan } from '../../src/lifecycle/core/plan/unattended.ts';
+import { valueOf } from '../../src/observe/facts/observation.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 const fileWith = (cni: string, rest = ''): string => `
@@ -61,6 +62,22 @@ test('Cilium goes one minor at a time, back only with a consent, and unattended 
   await applied(cilium('1.18.12'), { inside, confirmed: ['downgrade:addon/cni'] });
   expect(await planned(cilium('1.18.12'), { inside })).toEqual([]);
 }, 600_000);
+
+test("an observation tells an add-on's settings apart, without their values", async () => {
+  const named = (name: string) => fileWith(`{ cilium: { values: { cluster: { name: ${name} } } } }`);
+  const settingsOf = async (world: OperatorWorld) => {
+    const { platform } = (await world.plan()).observation;
+    return (platform && valueOf(platform))?.addons[0]?.settings?.split('\n') ?? [];
+  };
+  const inside = await applied(named('attic'));
+  const before = await settingsOf(inside);
+
+  const after = await settingsOf(await applied(named('cellar'), { inside }));
+
+  expect(after.filter((line) => !before.includes(line))).toEqual([
+    expect.stringMatching(/^Helm value cluster.name=\S{8}$/),
+  ]);
+});
 
 test('Cilium without a version stays as it is when its default changes', async () => {
   const unpinned = fileWith('cilium');

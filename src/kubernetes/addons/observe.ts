@@ -29,6 +29,8 @@ export interface AddonObservation extends RunningAddon {
   readonly digest?: string;
   /** The nodes on which the add-on has passed its test since the last apply. */
   readonly proved: readonly string[];
+  /** A `name=digest` line for the running version and each Helm value, for callers that compare observations. The digests are keyed. */
+  readonly settings?: string;
   /** The number of objects. */
   readonly size: number;
   readonly missing: readonly string[];

@@ -39,11 +39,17 @@ export interface Operation<Facts = unknown> {
   readonly runsWithoutSecrets?: true;
   /** The operation is replanned and rerun until its plan is empty. */
   readonly converges?: true;
-  /** Reads further findings for the plan, once its steps are known. */
+  /**
+   * Reads further findings for the plan, once its steps are known.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
-  /** True if another round must be planned after this plan has run. */
+  /**
+   * True if another round must be planned after this plan has run.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   goesOn?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
@@ -53,17 +59,35 @@ export interface Operation<Facts = unknown> {
   readonly idle?: string;
   /** The hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
   readonly stoppedHint?: string;
-  /** Reads the operation's extra facts, without changing anything. */
+  /**
+   * Reads the operation's extra facts, without changing anything.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   read?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<Facts>;
-  /** Throws if the operation is impossible. An empty plan means that it is done already. */
+  /**
+   * Throws if the operation is impossible. An empty plan means that it is done already.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   plan(input: PlanInput, facts: Facts): Plan;
-  /** A sentence to print below the plan. */
+  /**
+   * A sentence to print below the plan.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   note?(input: PlanInput, facts: Facts): string;
-  /** Starts a read-only measurement that runs alongside the steps. */
+  /**
+   * Starts a read-only measurement that runs alongside the steps.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   measure?(run: Run<Facts>): Promise<Measurement>;
-  /** Overrides how the steps are run. Never put a precaution here, because the plan would not show it. */
+  /**
+   * Overrides how the steps are run. Never put a precaution here, because the plan would not show it.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
-  /** Produces the run's result. Called only if no step has failed. */
+  /**
+   * Produces the run's result. Called only if no step has failed.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
   end(run: Run<Facts>): Ending | Promise<Ending>;
 }
 
