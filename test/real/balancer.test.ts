@@ -32,10 +32,9 @@ const PLANES = ['10.0.4.101', '10.0.4.102', '10.0.4.103'].map((address, index) =
 const WORKER = '10.0.4.111';
 const BALANCER = 'api.home.example';
 
-describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
-  '%s in front of the Kubernetes API',
-  (program) => {
-    const folder = mkdtempSync(join(tmpdir(), 'ichor-balancer-'));
+for (const program of BALANCERS)
+  describe.skipIf(missing.includes(program))(`${program} in front of the Kubernetes API`, () => {
+    let folder: string;
     const servers: Server[] = [];
     const ports = new Map<string, number>();
     let authority: PemPair;
@@ -64,6 +63,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
     };
 
     beforeAll(async () => {
+      folder = mkdtempSync(join(tmpdir(), 'ichor-balancer-'));
       authority = await createAuthority({
         algorithm: 'ecdsa-p256',
         organization: 'kubernetes',
@@ -122,8 +122,7 @@ describe.each(BALANCERS.filter((program) => !missing.includes(program)))(
         expect.stringMatching(/all 24 connections through it reach cp-1, and none reach cp-2 or cp-3: either/),
       ]);
     });
-  },
-);
+  });
 
 interface Places {
   readonly folder: string;
