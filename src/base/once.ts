@@ -25,3 +25,13 @@ export function createMemo<T>(limit: number): (key: string, make: () => T) => T 
     return value;
   };
 }
+
+/** Memoises a function by object identity, in a WeakMap. */
+export function memoizeByObject<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
+  const known = new WeakMap<Key, { readonly value: Value }>();
+  return (key) => {
+    const found = known.get(key) ?? { value: compute(key) };
+    known.set(key, found);
+    return found.value;
+  };
+}

@@ -13,6 +13,7 @@ import { renderHelp } from './front-page.ts';
 import { withNodeAddressLookup, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
+import type { Output } from './output.ts';
 
 /** Runs a command line, given the arguments after `ichor`. */
 export async function runCommandLine(typed: readonly string[], context: IchorContext): Promise<void> {
@@ -24,10 +25,7 @@ export async function runCommandLine(typed: readonly string[], context: IchorCon
  * Builds the application with only the invoked command loaded. The others are stubs, for completion and "did you mean". `context` enables JSON
  * error output.
  */
-export async function applicationFor(
-  words: readonly string[],
-  context?: Pick<IchorContext, 'process'>,
-): Promise<Application<IchorContext>> {
+export async function applicationFor(words: readonly string[], context?: Output): Promise<Application<IchorContext>> {
   const wanted = words.find((word) => !word.startsWith('-'));
   const routes: Record<string, Target> = Object.fromEntries(
     Object.entries(BRIEFS).map(([name, brief]) => [name, stubCommand(brief)]),

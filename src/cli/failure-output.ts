@@ -2,12 +2,10 @@
 import { text_en, type ApplicationText } from '@stricli/core';
 import { ERROR_CODES, IchorError, messageOf } from '../base/errors.ts';
 import { renderArgumentError } from './argument-errors.ts';
-import type { IchorContext } from './context.ts';
 import { Exit, exitCodeOf, renderFailure } from './failure.ts';
 import { equivalentCommandHint } from './other-verbs.ts';
-import { safeJson, safeText } from './terminal/safe-text.ts';
-
-type Output = Pick<IchorContext, 'process'>;
+import { safeText } from './terminal/safe-text.ts';
+import { printJsonLine, type Output } from './output.ts';
 
 export function failureTexts(
   words: readonly string[],
@@ -16,16 +14,18 @@ export function failureTexts(
 ): ApplicationText {
   const emitJsonError = (error: ErrorOutput | undefined): void => {
     if (error === undefined || context === undefined || !wantsJson(words)) return;
-    context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, error }))}\n`);
+    printJsonLine(context, { error });
   };
+  // stricli prints the returned texts itself.
+  const printable = (text: string): string => safeText(context?.redactor.redact(text) ?? text, false);
   const reportFailure = (reason: unknown): string => {
     emitJsonError(errorOutput(reason));
-    return safeText(renderFailure(reason), false);
+    return printable(renderFailure(reason));
   };
   const wrongInput = (text: string): string => {
     const [message = '', hint] = text.replace(/^error: /, '').split('\n  hint: ');
     emitJsonError({ code: 'invalid-input', exit: 1, message, ...(hint !== undefined && { hint }) });
-    return safeText(text, false);
+    return printable(text);
   };
   return {
     ...text_en,

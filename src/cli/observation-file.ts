@@ -9,9 +9,9 @@ import type { SeenConfigs } from '../observe/observer/offline.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';
 import { isRecord } from '../base/record.ts';
 import { readTextFile } from '../base/text-file.ts';
-import { replaceFile } from '../base/written-file.ts';
-import { jsonValue } from './output.ts';
+import { writeJsonFile } from './output.ts';
 import { fromPublished, toPublished } from '../observe/inventory/published.ts';
+import type { IchorContext } from './context.ts';
 
 export interface ObservationFile extends SeenConfigs {
   readonly v: 1;
@@ -23,11 +23,8 @@ export interface ObservationFile extends SeenConfigs {
   readonly addons?: SeenAddons;
 }
 
-export async function writeObservationFile(cwd: string, file: string, content: ObservationFile): Promise<void> {
-  await replaceFile(
-    resolve(cwd, file),
-    `${JSON.stringify({ ...content, observation: toPublished(content.observation) }, jsonValue, 2)}\n`,
-  );
+export function writeObservationFile(context: IchorContext, file: string, content: ObservationFile): Promise<void> {
+  return writeJsonFile(context, file, { ...content, observation: toPublished(content.observation) });
 }
 
 /** The size limit for an observation file. Each node adds 10 to 13 KB. */

@@ -1,8 +1,12 @@
-/** Output helpers. Data goes to stdout, and messages go to stderr. */
+/** The exits of the command line. Each redacts what it writes, and lint forbids other ways out. Data goes to stdout, and messages go to stderr. */
 import pc from 'picocolors';
 import { hasColour, type IchorContext, type OutputStream } from './context.ts';
 import { safeJson, safeText } from './terminal/safe-text.ts';
 import { wrapText } from './terminal/wrap.ts';
+import { resolve } from 'node:path';
+import { replaceFile } from '../base/written-file.ts';
+
+export type Output = Pick<IchorContext, 'process' | 'redactor'>;
 
 export type Colours = ReturnType<typeof pc.createColors>;
 
@@ -18,13 +22,13 @@ export function stdoutColours(context: IchorContext): Colours {
 
 export function say(context: IchorContext, text: string): void {
   const { stderr } = context.process;
-  stderr.write(wrapFor(stderr, safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stderr))));
+  stderr.write(wrapFor(stderr, lineFor(context, stderr, text)));
 }
 
 /** Prints text, word-wrapped on a terminal. Use `print` for output that may be copied into a file. */
 export function printProse(context: IchorContext, text: string): void {
   const { stdout } = context.process;
-  stdout.write(wrapFor(stdout, safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stdout))));
+  stdout.write(wrapFor(stdout, lineFor(context, stdout, text)));
 }
 
 /** The terminal's width, or undefined if the stream is not a terminal. */
@@ -38,7 +42,7 @@ function wrapFor({ isTTY, columns }: OutputStream, text: string): string {
 
 export function print(context: IchorContext, text: string): void {
   const { stdout } = context.process;
-  stdout.write(safeText(text.endsWith('\n') ? text : `${text}\n`, hasColour(context, stdout)));
+  stdout.write(lineFor(context, stdout, text));
 }
 
 /** Returns the file that a flag names. Returns undefined, meaning stdout, if the flag is absent or `-`. */
@@ -48,17 +52,48 @@ export function namedFileOf(path: string | undefined): string | undefined {
 
 /** Prints a line from a machine, escaping all control sequences including colours. */
 export function printMachineText(context: IchorContext, line: string): void {
-  context.process.stdout.write(safeText(`${line}\n`, false));
+  context.process.stdout.write(safeText(`${context.redactor.redact(line)}\n`, false));
 }
 
 /** One JSON document, with BigInt (etcd ids, byte sizes) as decimal strings. Every document carries its version `v`. */
 export function printJson(context: IchorContext, value: object): void {
-  context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, ...value }, jsonValue, 2))}\n`);
+  context.process.stdout.write(`${safeJson(jsonText(context, { v: 1, ...value }, 2))}\n`);
 }
 
 /** Prints a JSON document on a single line. */
-export function printJsonLine(context: IchorContext, value: object): void {
-  context.process.stdout.write(`${safeJson(JSON.stringify({ v: 1, ...value }, jsonValue))}\n`);
+export function printJsonLine(context: Output, value: object): void {
+  printJsonLines(context, [{ v: 1, ...value }]);
+}
+
+/** Prints a line for each value, in one write. It adds no version. */
+export function printJsonLines(context: Output, values: readonly object[]): void {
+  if (values.length > 0)
+    context.process.stdout.write(values.map((value) => `${safeJson(jsonText(context, value))}\n`).join(''));
+}
+
+/** Saves a plan, an observation or a report. */
+export function writeJsonFile(context: IchorContext, file: string, value: object): Promise<void> {
+  return replaceFile(resolve(context.cwd, file), `${jsonText(context, value, 2)}\n`);
+}
+
+/** Replaces the last `count` lines on stderr. It writes once, so that the screen does not flicker. */
+export function redrawLines(context: IchorContext, count: number, lines: readonly string[]): void {
+  const { stderr } = context.process;
+  const erase = count === 0 ? '' : `\u001b[${count}F\u001b[J`;
+  const text = lines.map((line) => lineFor(context, stderr, line)).join('');
+  if (count + lines.length > 0) stderr.write(erase + text);
+}
+
+export function clearScreen({ process: { stdout } }: IchorContext): void {
+  if (stdout.isTTY === true) stdout.write('\u001b[H\u001b[2J');
+}
+
+function lineFor(context: IchorContext, stream: OutputStream, text: string): string {
+  return safeText(context.redactor.redact(text.endsWith('\n') ? text : `${text}\n`), hasColour(context, stream));
+}
+
+function jsonText({ redactor }: Output, value: object, indent?: number): string {
+  return JSON.stringify(redactor.redactJson(value), jsonValue, indent);
 }
 
 export function jsonValue(_key: string, value: unknown): unknown {

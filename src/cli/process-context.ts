@@ -9,6 +9,7 @@ import { renderFailure } from './failure.ts';
 import { readTextStream } from '../base/text-file.ts';
 import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
+import { createRedactor } from '../secrets/redact.ts';
 
 export function createProcessContext(): IchorContext {
   const interrupt = new AbortController();
@@ -56,6 +57,7 @@ export function createProcessContext(): IchorContext {
     cwd: process.cwd(),
     homeDir: process.env['HOME'] ?? homedir(),
     random: systemRandom,
+    redactor: createRedactor(),
     signal: interrupt.signal,
     say(text) {
       say(this, text);

@@ -33,18 +33,18 @@ export async function serveView(
   const access = viewAccess(context, flags, address);
   if (access.refusal !== undefined) throw access.refusal;
   const watch = await Watch.open(context, options);
-  const app = createApp(watch);
+  const app = createApp(watch, context);
   app.use('/api/*', async (request, next) => {
     await next();
     if (request.res.ok) options.onVisit?.();
   });
-  mount(app, access, watch, options.environment);
+  mount(context, { app, access, watch, environment: options.environment });
   const server = await listen(app, address, access.tls);
   return { link: access.link(server.port), watch, ended: watch.run().finally(server.close) };
 }
 
-function mount(app: Hono, access: ViewAccess, watch: Watch, environment: Environment): void {
-  mountView(app, access, { watch, environment, wall: wallClock, version: VERSION });
+function mount({ redactor }: IchorContext, { app, access, watch, environment }: Omit<ServiceDeps, 'log'>): void {
+  mountView(app, access, { watch, environment, redactor, wall: wallClock, version: VERSION });
 }
 
 export interface ServiceDeps {
@@ -65,7 +65,7 @@ export function addViewToService(
     app.get('/', (request) => request.text(`${off.message}\n${off.hint}\n`, 403));
     return () => log.info({ event: 'view-off', hint: off.hint }, off.message);
   }
-  mount(app, access, watch, environment);
+  mount(context, { app, access, watch, environment });
   return (port) => {
     const link = access.link(port);
     const url = link.replace(/#.*/, '');

@@ -2,6 +2,7 @@
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Placement, ServiceEvidence } from './object-evidence.ts';
 import { nodeNamed } from './search.ts';
+import { clipText } from '../base/clip-text.ts';
 
 /** How long a new pod may take to become ready. */
 export const STARTING_MS = 120_000;
@@ -62,8 +63,5 @@ export function whyTroubled({ reason, messages }: TroubledPod): string {
 
 /** The API server's message without the name of the refused object. */
 export function refusalText(message: string): string {
-  return message
-    .replace(/^.*?(is forbidden|Internal error occurred): /, '')
-    .replaceAll(/\s+/g, ' ')
-    .slice(0, 400);
+  return clipText(message.replace(/^.*?(is forbidden|Internal error occurred): /, '').replaceAll(/\s+/g, ' '), 400);
 }

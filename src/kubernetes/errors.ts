@@ -2,6 +2,7 @@
 import { IchorError, messageOf, type IchorErrorCode, ReplyError } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 import type { KubernetesReply } from './transport.ts';
+import { clipText } from '../base/clip-text.ts';
 
 export interface KubernetesCall {
   /** The server's host and port, such as `10.0.4.101:6443`. */
@@ -104,5 +105,5 @@ function statusMessage(body: string): string {
     // The body is plain text, as from `/readyz` or a proxy.
   }
   const failing = body.split('\n').filter((line) => line.startsWith('[-]'));
-  return (failing.length > 0 ? failing.join('; ') : body).slice(0, 300).trim() || '(no text)';
+  return clipText(failing.length > 0 ? failing.join('; ') : body, 300).trim() || '(no text)';
 }

@@ -50,6 +50,8 @@ import { readOperation, withRefusals } from './core/runner/reading.ts';
 import { runOperation } from './core/runner/runner.ts';
 import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
 import { bindPlan } from './subjects.ts';
+import type { Redactor } from '../secrets/redact.ts';
+import { formerSecretsPass } from '../observe/observer/former-secrets.ts';
 
 export interface LifecycleDeps extends StatusDeps {
   readonly runId: string;
@@ -60,7 +62,8 @@ export interface LifecycleDeps extends StatusDeps {
   readonly powerOf?: PowerLookup;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean;
-  /** Gets every event, in order. */
+  readonly redactor: Redactor;
+  /** Gets every event, in order and redacted. */
   readonly sink: EventSink;
   readonly journal: Journal;
   /** If false, the journal is read but not written. */
@@ -129,7 +132,7 @@ export function createLifecycle(deps: LifecycleDeps): Lifecycle {
   const addons = deps.addonSources && new AddonInstaller(deps.addonSources, deps.clock, deps.digest);
   const observer = openObserver(deps, consents.words, cniInGit, addons);
   const journal = journalSink(deps);
-  const emit: Emit = createEmitter(deps.runId, deps.clock, [deps.sink, journal.sink]);
+  const emit: Emit = createEmitter(deps.runId, deps.clock, [redactingSink(deps.redactor, [deps.sink, journal.sink])]);
   const lease = new RunLease({
     cluster: deps.cluster.name,
     clock: deps.clock,
@@ -213,6 +216,7 @@ function openObserver(
   addons?: AddonInstaller,
 ): LiveObserver {
   return withPasses(createObserver(deps), [
+    formerSecretsPass(deps.redactor),
     bundlePass(deps),
     powerObservationPass(deps),
     endpointObservationPass(deps),
@@ -305,6 +309,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     },
     clock: deps.clock,
     emit,
+    redactPlan: deps.redactor.redactJson,
     parallel: deps.parallel,
     consents,
     at: deps.at,
@@ -327,6 +332,13 @@ function pollPauseFor({ cluster }: LifecycleDeps, observer: LiveObserver, pauseM
 /** Disables Node.js' listener leak warning, since every pending call listens to the run's one abort signal. */
 function allowManyListeners(signal: AbortSignal): void {
   setMaxListeners(0, signal);
+}
+
+function redactingSink(redactor: Redactor, sinks: readonly EventSink[]): EventSink {
+  return (event) => {
+    const redacted = redactor.redactJson(event);
+    for (const sink of sinks) sink(redacted);
+  };
 }
 
 function journalSink(deps: LifecycleDeps): { readonly sink: EventSink; readonly settled: () => Promise<void> } {

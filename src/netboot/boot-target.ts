@@ -7,6 +7,7 @@ import type { NodeSpec } from '../spec/model.ts';
 import { decodeMeta, META_KEYS, metaKernelArgs } from '../talos/meta/transport.ts';
 import { isTrustedRoot } from './http/kernel-arguments.ts';
 import { commandEndIn } from './ipxe/words.ts';
+import { hasSecretUrl } from '../base/secret-guesses.ts';
 
 export interface NetbootImage {
   /** An id derived from the Talos version, schematic and platform. Each id has its own folder and matchbox profile. */
@@ -129,15 +130,11 @@ function computedArgs(
   return commandLine({ talos, platform, arch, medium: 'pxe', secureboot, extra: kernelArgs });
 }
 
-/** Matches a URL with a user name (which may be a token) or a secret in its query string. */
-const SECRET_IN_URL = /:\/\/[^/@\s]+@|[?&][^=&\s]*(?:token|secret|passw)[^=&\s]*=/i;
-
 /** Anybody on the network can read scripts and profiles: they must not contain a config, a join token or a password. */
 function refuseSecret(node: string, argument: string): void {
   const key = keyOf(argument);
   const isConfig = key === 'talos.config.inline' || (key === 'talos.config.early' && !isTrustedRoot(argument));
-  const isSecret =
-    key === 'talos.config.oauth.client_secret' || SECRET_IN_URL.test(argument) || hasSecretMeta(argument);
+  const isSecret = key === 'talos.config.oauth.client_secret' || hasSecretUrl(argument) || hasSecretMeta(argument);
   if (!isConfig && !isSecret) return;
   throw new IchorError(
     'refused',

@@ -1,39 +1,55 @@
-/**
- * Removes secrets from text before it is shown or stored. It matches the values and their encodings (embedded base64, PEM and its lines, JSON
- * escapes), not field names.
- */
-import { parsePem } from '../pki/pem.ts';
+/** The redactor through which all output passes. It learns each secret when that is read (docs/design/07-secrets-are-known-by-value.md). */
+import { replaceQuotedSecrets } from '../base/secret-guesses.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decodePem } from './bundle.ts';
+import { SecretMatcher, type Match } from './secret-matcher.ts';
 
 export const REDACTED = '<redacted>';
 
-/** Redacting shorter values would blank out unrelated text. */
-const MIN_LENGTH = 4;
-/** The shortest piece of a longer secret that is worth hiding by itself. */
-const MIN_PIECE_LENGTH = 12;
-const PREFIX_LENGTH = MIN_LENGTH;
-
 export interface Redactor {
+  add(secrets: Iterable<string>): void;
+  /** Declares names that are public and that users must be able to copy. They stay whole even if a secret is a part of them. */
+  keepReadable(names: Iterable<string>): void;
+  /** Redacts a message. An ordinary word is replaced only where it stands alone, and not in a command to copy. */
   redact(text: string): string;
-  /** Redacts all nested strings and keys. Other values are unchanged. */
-  redactJson(value: unknown): unknown;
+  /** Redacts plain data and keeps its shape. An ordinary word is never replaced in keys, ids and states. Unchanged parts are not copied. */
+  redactJson<T>(value: T): T;
+  /** Replaces every occurrence of a known value. For a config, where even an ordinary word may be a password. */
+  redactStrictly(text: string): string;
+  /** True if a known value occurs anywhere in the text. */
   holdsSecret(text: string): boolean;
 }
 
-export function createRedactor(values: Iterable<string>): Redactor {
-  const byPrefix = new Map<string, string[]>();
-  for (const form of new Set([...values].flatMap(encodedForms))) {
-    if (form.length < MIN_LENGTH) continue;
-    const prefix = form.slice(0, PREFIX_LENGTH);
-    byPrefix.set(prefix, [...(byPrefix.get(prefix) ?? []), form]);
-  }
-  for (const forms of byPrefix.values()) forms.sort((a, b) => b.length - a.length);
-  const redact = (text: string): string => replaceForms(text, byPrefix);
+/** The fields of Ichor's data that quote a setting's value. Elsewhere, a single word is one of Ichor's own ids or states. */
+const VALUE_FIELDS = new Set(['from', 'to', 'was', 'is', 'wanted', 'running', 'labels', 'annotations']);
+const IDENTIFIER = /^[\w./:-]*$/;
+const COMMAND_START = /(?:(?:^ *|`|: +)(?:ichor|kubectl|talosctl) [^`]*|--confirm \S*)$/;
+/** A letter or digit at the end, unless it ends a colour code or an escape such as `\n`. */
+const WORD_END = /[A-Za-z\d](?<!\[\d+m|\\[nrt])$/;
+
+export function createRedactor(values: Iterable<string> = []): Redactor {
+  const matcher = new SecretMatcher();
+  const publicNames = new Set(['true', 'false', 'null', REDACTED, '(secret)']);
+  const redact = (text: string, isIdentifier: boolean): string => {
+    const matches = matcher.find(text).filter((match) => {
+      if (match.isOrdinary && (isIdentifier || !standsAlone(text, match))) return false;
+      return !isPartOfNumber(text, match) && !isWithinName(text, match, publicNames);
+    });
+    return replaceQuotedSecrets(replaceMatches(text, matches), REDACTED);
+  };
+  const add = (secrets: Iterable<string>): void => {
+    for (const secret of secrets) matcher.add(secret.trim());
+  };
+  add(values);
   return {
-    redact,
-    redactJson: (value) => mapStrings(value, redact),
-    holdsSecret: (text) => findForm(text, 0, byPrefix) !== undefined,
+    add,
+    keepReadable(names) {
+      for (const name of names) publicNames.add(name);
+    },
+    redact: (text) => redact(text, false),
+    redactJson: (value) => mapStrings(value, false, (text, isValue) => redact(text, !isValue && IDENTIFIER.test(text))),
+    redactStrictly: (text) => replaceMatches(text, matcher.find(text)),
+    holdsSecret: (text) => matcher.find(text).length > 0,
   };
 }
 
@@ -61,78 +77,66 @@ export function secretValuesOf(bundle: SecretsBundle): readonly string[] {
   ];
 }
 
-function encodedForms(value: string): readonly string[] {
-  const pem = parsePem(value)[0] === undefined && /^[A-Za-z0-9+/]{40,}=*$/.test(value) ? decodePem(value) : value;
-  const pieces = parsePem(pem)[0] === undefined ? tokenPieces(value) : pemLines(pem);
-  const whole = [...new Set([value, pem])];
-  return [...whole, ...pieces].flatMap((text) => [
-    text,
-    JSON.stringify(text).slice(1, -1),
-    encodeURIComponent(text),
-    ...insideBase64(text),
-  ]);
+/** A pattern for the texts that give this redacted text. Its groups are the hidden parts. */
+export function patternOfRedacted(redacted: string): RegExp {
+  const parts = redacted.split(REDACTED).map((part) => part.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+  return new RegExp(`^${parts.join('(.+?)')}$`);
 }
 
-/** Returns the parts of a value that must also be redacted on their own: the secret half of an `id.secret` token, or each long line. */
-function tokenPieces(value: string): readonly string[] {
-  return /^[a-z0-9]{6}\.[a-z0-9]{16}$/.test(value)
-    ? [value.slice(7)]
-    : value.split('\n').filter((line) => line.length >= MIN_PIECE_LENGTH);
+function standsAlone(text: string, { start, end }: Match): boolean {
+  const before = text.slice(text.lastIndexOf('\n', start) + 1, start);
+  return !WORD_END.test(before) && !/[A-Za-z\d]/.test(text.charAt(end)) && !COMMAND_START.test(before);
 }
 
-function pemLines(pem: string): readonly string[] {
-  const blocks = parsePem(pem).filter((block) => block.label.endsWith('PRIVATE KEY'));
-  return blocks.flatMap((block) => {
-    const body = Buffer.from(block.der).toString('base64');
-    return [body, ...(body.match(/.{1,64}/g) ?? []).filter((line) => line.length >= MIN_PIECE_LENGTH)];
-  });
+/** True for `10.0.4.1` in `10.0.4.101`. */
+function isPartOfNumber(text: string, { start, end }: Match): boolean {
+  return /^[\d.]+$/.test(text.slice(start, end)) && /\d/.test(text.charAt(start - 1) + text.charAt(end));
 }
 
-/**
- * The forms that `text` can take inside a longer base64 string: one for each of the three alignments, minus the edge characters that depend on
- * neighbouring bytes.
- */
-function insideBase64(text: string): readonly string[] {
-  if (text.length < MIN_PIECE_LENGTH) return [];
-  const bytes = Buffer.from(text, 'utf8');
-  const standard = [0, 1, 2].map((shift) => {
-    const encoded = Buffer.concat([Buffer.alloc(shift), bytes])
-      .toString('base64')
-      .replace(/=+$/, '');
-    const isWhole = (shift + bytes.length) % 3 === 0;
-    return encoded.slice(shift === 0 ? 0 : shift + 1, isWhole ? undefined : -1);
-  });
-  return standard.flatMap((form) => [form, form.replaceAll('+', '-').replaceAll('/', '_')]);
+function isWithinName(text: string, { start, end }: Match, names: ReadonlySet<string>): boolean {
+  const found = text.slice(start, end);
+  for (const name of names)
+    for (let at = name.indexOf(found); at >= 0 && at <= start; at = name.indexOf(found, at + 1))
+      if (text.startsWith(name, start - at)) return true;
+  return false;
 }
 
-function replaceForms(text: string, byPrefix: ReadonlyMap<string, readonly string[]>): string {
+/** Matches that overlap or touch get one replacement. */
+function replaceMatches(text: string, matches: readonly Match[]): string {
   let result = '';
   let at = 0;
-  for (let found = findForm(text, 0, byPrefix); found !== undefined; found = findForm(text, at, byPrefix)) {
-    result += text.slice(at, found.start) + (found.start === at && result.endsWith(REDACTED) ? '' : REDACTED);
-    at = found.start + found.length;
+  for (const { start, end } of matches) {
+    if (start > at || result === '') result += text.slice(at, start) + REDACTED;
+    at = Math.max(at, end);
   }
   return result + text.slice(at);
 }
 
-function findForm(
-  text: string,
-  from: number,
-  byPrefix: ReadonlyMap<string, readonly string[]>,
-): { readonly start: number; readonly length: number } | undefined {
-  if (byPrefix.size === 0) return undefined;
-  for (let start = from; start <= text.length - PREFIX_LENGTH; start += 1) {
-    const form = byPrefix
-      .get(text.slice(start, start + PREFIX_LENGTH))
-      ?.find((candidate) => text.startsWith(candidate, start));
-    if (form !== undefined) return { start, length: form.length };
+type ChangeText = (text: string, isValue: boolean) => string;
+
+function mapStrings<T>(value: T, isValue: boolean, change: ChangeText): T;
+function mapStrings(value: unknown, isValue: boolean, change: ChangeText): unknown {
+  if (typeof value === 'string') return change(value, isValue);
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) {
+    const items = value.map((item) => mapStrings(item, isValue, change));
+    return items.every((item, index) => item === value[index]) ? value : items;
   }
-  return undefined;
+  if (value instanceof Map) return new Map(mapStrings([...value], isValue, change));
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null ? mapFields(value, isValue, change) : value;
 }
 
-function mapStrings(value: unknown, change: (text: string) => string): unknown {
-  if (typeof value === 'string') return change(value);
-  if (Array.isArray(value)) return value.map((item) => mapStrings(item, change));
-  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, child]) => [change(key), mapStrings(child, change)]));
+function mapFields(fields: object, isValue: boolean, change: ChangeText): object {
+  let copy: Record<string, unknown> | undefined;
+  for (const [key, field] of Object.entries(fields)) {
+    const newKey = change(key, false);
+    const newField: unknown = mapStrings(field, isValue || VALUE_FIELDS.has(key), change);
+    if (newKey === key && newField === field) continue;
+    // A spread keeps symbols, such as the kind of a step.
+    copy ??= { ...fields };
+    if (newKey !== key) delete copy[key];
+    copy[newKey] = newField;
+  }
+  return copy ?? fields;
 }

@@ -5,6 +5,7 @@ import { generateIdentity } from './age.ts';
 import { findIdentities, splitWords } from './identities.ts';
 import { createSecretResolver, describeReference, findUnresolved, type SecretResolverOptions } from './reference.ts';
 import { encryptSops } from './sops/file.ts';
+import { createRedactor } from './redact.ts';
 
 let files: Record<string, string>;
 let made: { readonly identity: string; readonly recipient: string };
@@ -20,6 +21,9 @@ beforeAll(async () => {
   files = { '/c/keys.sops.yaml': keys, '/c/token': 'from a file\n', '/abs/token': 'absolute', '/c/blank': '\n' };
 });
 
+const resolverWith = (options: Parameters<typeof createSecretResolver>[0]) =>
+  createSecretResolver(options, createRedactor());
+
 describe('references', () => {
   // @proves S1-12
   test.each([
@@ -32,16 +36,17 @@ describe('references', () => {
   ] satisfies readonly (readonly [SecretReference, string])[])(
     '%j is resolved in memory',
     async (reference, expected) => {
-      const resolver = createSecretResolver(sources());
+      const redactor = createRedactor();
+      const resolver = createSecretResolver(sources(), redactor);
 
       await expect(resolver.resolve(reference)).resolves.toBe(expected);
-      expect(resolver.values()).toEqual([expected]);
+      expect(redactor.holdsSecret(expected)).toBe(true);
     },
   );
 
   test('each reference is resolved once per run, even with concurrent callers', async () => {
     const calls: string[] = [];
-    const resolver = createSecretResolver({
+    const resolver = resolverWith({
       ...sources(),
       exec: async (command) => {
         calls.push(command.join(' '));
@@ -69,7 +74,7 @@ describe('references', () => {
   ] satisfies readonly (readonly [SecretReference, string])[])(
     '%j has no value, and the error names the reference',
     async (reference, why) => {
-      const failure = createSecretResolver(sources()).resolve(reference);
+      const failure = resolverWith(sources()).resolve(reference);
 
       await expect(failure).rejects.toMatchObject({
         code: 'secret-unavailable',
@@ -81,7 +86,7 @@ describe('references', () => {
 
   test('errors never contain a secret value', async () => {
     const secret = 'SECRET-OUTPUT';
-    const resolver = createSecretResolver({
+    const resolver = resolverWith({
       ...sources(),
       exec: () => Promise.reject(new Error(`Command failed: ${secret}`)),
     });

@@ -9,6 +9,7 @@ import type { SecretReference } from '../spec/model.ts';
 import type { Identities } from './identities.ts';
 import { readSopsValue } from './sops/edit.ts';
 import { openSops, type OpenedSops } from './sops/file.ts';
+import type { Redactor } from './redact.ts';
 
 export interface SecretResolverOptions {
   /** The cluster file's folder. Paths in references are relative to it. */
@@ -23,13 +24,11 @@ export interface SecretResolverOptions {
 
 export interface SecretResolver {
   resolve(reference: SecretReference): Promise<string>;
-  /** The values resolved so far, for the redactor. */
-  values(): readonly string[];
 }
 
-export function createSecretResolver(options: SecretResolverOptions): SecretResolver {
+/** The redactor learns each value before the caller gets it. */
+export function createSecretResolver(options: SecretResolverOptions, redactor: Pick<Redactor, 'add'>): SecretResolver {
   const resolved = new Map<string, Promise<string>>();
-  const values: string[] = [];
   const opened = new Map<string, Promise<OpenedSops>>();
   const open = (path: string): Promise<OpenedSops> => onceFor(opened, path, () => openReferenced(path, options));
   const read = async (reference: SecretReference): Promise<string> => {
@@ -39,12 +38,11 @@ export function createSecretResolver(options: SecretResolverOptions): SecretReso
         hint: 'Ichor does not accept empty secrets. Set a value, or remove the reference.',
       });
     }
-    values.push(value);
+    redactor.add([value]);
     return value;
   };
   return {
     resolve: (reference) => onceFor(resolved, JSON.stringify(reference), () => read(reference)),
-    values: () => values,
   };
 }
 

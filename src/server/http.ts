@@ -5,12 +5,13 @@ import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
 import type { Watch } from '../app/watch/watch.ts';
 import { startListening, type ListenAddress } from '../base/listen.ts';
+import type { Host } from '../app/environment/host.ts';
 
 /** `/healthz` reports on the service only, since restarting it would not fix an unhealthy cluster. */
-export function createApp(watch: Pick<Watch, 'whyUnhealthy'>): Hono {
+export function createApp(watch: Pick<Watch, 'whyUnhealthy'>, { redactor }: Pick<Host, 'redactor'>): Hono {
   return new Hono().get('/healthz', (request) => {
     const why = watch.whyUnhealthy();
-    return why === undefined ? request.text('ok\n') : request.text(`${why}\n`, 503);
+    return why === undefined ? request.text('ok\n') : request.text(`${redactor.redact(why)}\n`, 503);
   });
 }
 

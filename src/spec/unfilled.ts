@@ -4,7 +4,7 @@
  */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
-import { isSecretVariable } from './secret-names.ts';
+import { isSecretVariable } from '../base/secret-guesses.ts';
 
 export interface UnfilledValue {
   readonly path: readonly (string | number)[];

@@ -9,6 +9,7 @@ import { createSimulatedProxmox, type SimulatedProxmox } from '../../src/sim/pro
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { loadSound } from '../support/cluster-file.ts';
 import { describeProxmox, PROXMOX, TOKEN, type ProxmoxUnderTest } from './proxmox.ts';
+import { createRedactor } from '../../src/secrets/redact.ts';
 
 const clock = createPacedClock(100);
 afterAll(() => clock.close());
@@ -113,7 +114,7 @@ nodes:
 `);
     const look = (env: Readonly<Record<string, string>>): Promise<unknown> => {
       const { signal } = new AbortController();
-      const machines = openMachines({ cwd: '/', env, signal }, cluster, {
+      const machines = openMachines({ cwd: '/', env, signal, redactor: createRedactor() }, cluster, {
         clock,
         dialer: { dial: () => server.socket },
       });

@@ -6,6 +6,7 @@ import { runCommandLine } from '../../src/cli/application.ts';
 import type { IchorContext } from '../../src/cli/context.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { say } from '../../src/cli/output.ts';
+import { createRedactor } from '../../src/secrets/redact.ts';
 
 export interface CommandResult {
   readonly code: number;
@@ -64,6 +65,7 @@ export function silentContext(
     cwd: folder,
     homeDir: folder,
     random: systemRandom,
+    redactor: createRedactor(),
     signal: new AbortController().signal,
     say: (text) => say(context, text),
     readStdin: async () => '',

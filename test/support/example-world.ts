@@ -64,6 +64,7 @@ import { operations, type Operations } from '../../src/lifecycle/subjects.ts';
 import { RECORDS, removeRecord } from '../../src/kubernetes/records.ts';
 import { simulatedPower } from './simulated-power.ts';
 import { memoryRotation } from './memory-rotation.ts';
+import { createRedactor } from '../../src/secrets/redact.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -257,6 +258,7 @@ export async function operatorWorld(
   const dialogue = { ...(onPlan && { onPlan }), ...(askConsent && { askConsent }), ...(onNote && { onNote }) };
   const using = async <T>(task: (opened: Lifecycle) => Promise<T>): Promise<T> => {
     const opened = createLifecycle({
+      redactor: createRedactor(),
       cluster,
       bundle,
       rendered,

@@ -81,6 +81,7 @@ export async function simulatedFleet(
       const context = {
         ...silent,
         process: { ...silent.process, stdout: stream, stderr: stream },
+        words: args,
         signal: stop.signal,
         say: stream.write,
         environment: around(environment(computer)),

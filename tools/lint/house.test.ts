@@ -114,6 +114,27 @@ describe('the lint rules of the house', () => {
     },
   );
 
+  it('lets output leave only through the listed exits', () => {
+    const ways = [
+      'process.stdout.end(text)',
+      'context.process.stderr.write(text)',
+      'stdout.write(text)',
+      'store.journal.append(name, event)',
+      'records.update(name, key, change)',
+      'replaceFile(path, JSON.stringify(plan))',
+      'fetch(url, { body })',
+      'request.json(state)',
+      "import '../cli/unredacted-output.ts'",
+    ];
+    const text = ways.map((way) => `${way};\n`).join('');
+
+    const report = lint({ 'src/server/other.ts': text, 'src/server/http.ts': text });
+
+    expect(report.match(/^src[^:]+:\d+(?=.*no-unredacted-output)/gm)?.toSorted()).toEqual(
+      ways.map((_, index) => `src/server/other.ts:${index + 1}`),
+    );
+  });
+
   it('refuses a cycle', () => {
     const report = lint({
       'src/spec/a.ts': "import { b } from './b.ts';\nexport const a = () => b;\n",

@@ -35,7 +35,8 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
   });
   overrides.push({ files: ['src/gen/**'], rules: { 'max-lines': 'off' } });
   overrides.push(
-    { files: ['src/**'], rules: { 'ichor/no-bare-clock': 'error' } },
+    { files: ['src/**'], rules: { 'ichor/no-bare-clock': 'error', 'ichor/no-unredacted-output': 'error' } },
+    { files: [...exitFiles(), '**/*.test.ts'], rules: { 'ichor/no-unredacted-output': 'off' } },
     { files: ['src/base/system.ts', '**/*.test.ts'], rules: { 'ichor/no-bare-clock': 'off' } },
   );
   const config = {
@@ -62,6 +63,12 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
     ],
   };
   return `${JSON.stringify(config, null, 2)}\n`;
+}
+
+/** The files that may write output themselves, and the stores behind them. */
+function exitFiles(): readonly string[] {
+  const groups: Record<string, object> = JSON.parse(readFileSync(new URL('tools/lint/exits.json', root), 'utf8'));
+  return [...Object.values(groups).flatMap(Object.keys), 'src/store/**', 'src/app/environment/shared-store.ts'];
 }
 
 function patternsOf(module: string, house: Readonly<Record<string, readonly string[]>>): readonly Pattern[] {

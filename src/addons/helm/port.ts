@@ -3,6 +3,8 @@ import { IchorError } from '../../base/errors.ts';
 import type { Fields } from '../../base/record.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { ChartSource } from '../recipe.ts';
+import { clipText } from '../../base/clip-text.ts';
+import { mayNameSecret } from '../../base/secret-guesses.ts';
 
 export interface HelmCommand {
   /** Arguments are visible to other local users, so they contain neither values nor cluster credentials. */
@@ -30,7 +32,7 @@ const API_OUTAGE = /cluster unreachable|etcdserver: |\/apis?\/[^"]*": (?:dial tc
 export function helmFailure(command: HelmCommand, output: string): IchorError {
   const { args, source } = command;
   const errorText = output.slice(Math.max(output.search(/^Error: /m), 0)).replace(/^Error: /, '');
-  const why = withoutSecrets(errorText, source?.values).replaceAll(/\s+/g, ' ').trim().slice(0, 1_000);
+  const why = clipText(withoutQuotedValues(errorText, source?.values).replaceAll(/\s+/g, ' ').trim(), 1_000);
   const subject = source === undefined ? `the release ${args[1]}` : `the chart ${source.chart}`;
   const message = `helm ${args[0]} of ${subject} failed: ${why}`;
   const code = API_OUTAGE.test(errorText) ? 'unreachable' : 'failed';
@@ -44,12 +46,11 @@ export function helmFailure(command: HelmCommand, output: string): IchorError {
   });
 }
 
-/** Redacts secrets from error output, in which Helm and the API server quote objects and values. */
-function withoutSecrets(output: string, values: Fields = {}): string {
+/** Helm and the API server quote whole objects and chart values. The redactor knows neither, since they come from no reference. */
+function withoutQuotedValues(output: string, values: Fields = {}): string {
   const secrets: string[] = [];
   JSON.stringify(values, (key, value: unknown) => {
-    if (typeof value === 'string' && value.length >= 6 && /(?:pass\w*|secret|token|key)$/i.test(key))
-      secrets.push(value);
+    if (typeof value === 'string' && value.length >= 6 && mayNameSecret(key)) secrets.push(value);
     return value;
   });
   return secrets

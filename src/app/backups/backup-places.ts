@@ -8,13 +8,12 @@ import { describeFileError } from '../../base/file-trouble.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { parseS3Address, resolveS3Store } from '../../catalog/s3-address.ts';
-import { createSecretResolver } from '../../secrets/reference.ts';
-import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { parseSecretReference } from '../../spec/secret-reference.ts';
 import { toPathSegment } from '../../store/paths.ts';
 import type { Host } from '../environment/host.ts';
 import { webFetch, type Environment } from '../environment/environment.ts';
+import { resolverOf } from '../credentials/references.ts';
 
 type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
   Partial<Pick<Environment, 'store'>>;
@@ -145,15 +144,14 @@ async function resolveS3Credential(
   key: keyof typeof S3_CREDENTIAL_VARIABLES,
 ): Promise<string> {
   const reference = cluster && parseSecretReference(cluster.backup?.s3[key], cluster.file);
-  if (cluster !== undefined && reference !== undefined) {
-    const sources = createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
-    return (await createSecretResolver({ ...sources, folder: host.cwd }).resolve(reference)).trim();
-  }
+  if (cluster !== undefined && reference !== undefined)
+    return (await resolverOf(host, cluster).resolve(reference)).trim();
   if (host.env['AWS_SESSION_TOKEN'])
     throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, but Ichor cannot use temporary credentials', {
       hint: 'Use an access key, or copy the backup with `aws s3 cp`.',
     });
   const value = host.env[S3_CREDENTIAL_VARIABLES[key]];
+  host.redactor.add([value ?? '']);
   if (value) return value;
   throw new IchorError(
     'secret-unavailable',

@@ -21,6 +21,7 @@ import type { Cluster } from '../../spec/model.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
+import { secretValuesOf } from '../../secrets/redact.ts';
 
 /** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
 const RUN_CREDENTIALS_MS = 24 * 3_600_000;
@@ -161,6 +162,7 @@ function clusterSecretSources(host: Host, cluster: Cluster) {
 }
 
 function report(host: Host, loaded: LoadedBundle): SecretsBundle {
+  host.redactor.add(secretValuesOf(loaded.bundle));
   for (const warning of loaded.warnings) host.say(`warning: ${warning}`);
   return loaded.bundle;
 }

@@ -4,7 +4,6 @@ import { messageOf } from '../../base/errors.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { gatherEvidence } from '../../health/gather/gather.ts';
 import { decodePem } from '../../secrets/bundle.ts';
-import { secretValuesOf } from '../../secrets/redact.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { withLifecycle, type ClusterTarget } from '../runs/operate.ts';
@@ -29,7 +28,7 @@ export async function examine(
     onLeftover: (reason: unknown) =>
       host.say(`The probe's pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
   };
-  const options = { clock, findings, secrets: secretValuesOf(bundle), ...(isProbing && { probe }) };
+  const options = { clock, findings, onSecrets: host.redactor.add, ...(isProbing && { probe }) };
   const session = {
     cluster,
     environment,

@@ -1,5 +1,6 @@
 /** The environment that the calling program provides: the CLI, the server, or a user of the library. */
 import type { Random } from '../../base/system.ts';
+import type { Redactor } from '../../secrets/redact.ts';
 
 export interface Host {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -11,6 +12,8 @@ export interface Host {
   readonly signal: AbortSignal;
   /** Receives warnings and progress messages for the user. */
   say(text: string): void;
+  /** Learns every secret that is read. All output passes through it. */
+  readonly redactor: Redactor;
   /** Set if `cwd` is a Git checkout whose files are not trusted. See `confinement.ts`. */
   readonly confinement?: Confinement;
 }

@@ -269,7 +269,8 @@ class Decision {
   }
 
   async #save(record: ApplyRecord): Promise<void> {
-    await writeApplyRecord(this.#context.environment.store.records, this.#context.state.name, record);
+    const { environment, state, host } = this.#context;
+    await writeApplyRecord(environment.store.records, state.name, record, host.redactor);
     [this.#record, this.#memory.unsaved] = [record, undefined];
   }
 }

@@ -5,6 +5,7 @@ import { IchorError } from '../../base/errors.ts';
 import { refuseNewerFormat } from '../../base/format-version.ts';
 import { traitsOf, type Step } from '../../lifecycle/core/index.ts';
 import type { Records } from '../../store/records.ts';
+import type { Redactor } from '../../secrets/redact.ts';
 
 const NAME = 'unattended';
 
@@ -41,8 +42,13 @@ export async function readApplyRecord(records: Records, cluster: string): Promis
   return data;
 }
 
-export async function writeApplyRecord(records: Records, cluster: string, record: ApplyRecord): Promise<void> {
-  await records.update(cluster, NAME, () => record);
+export async function writeApplyRecord(
+  records: Records,
+  cluster: string,
+  record: ApplyRecord,
+  redactor: Redactor,
+): Promise<void> {
+  await records.update(cluster, NAME, () => redactor.redactJson(record));
 }
 
 /** Hashes the step ids, ignoring cleanup steps. */

@@ -44,7 +44,7 @@ export interface CheckedFile {
 
 export async function checkedFile(draft: string, check: FileCheck): Promise<CheckedFile> {
   const first = await loadAndVerify(draft, check);
-  const { redact } = createRedactor(check.secrets);
+  const { redactStrictly: redact } = createRedactor(check.secrets);
   const redactedFindings = first.findings.map(({ message, hint, ...finding }) => ({
     ...finding,
     message: redact(message),

@@ -13,6 +13,7 @@ import { issueCredentials, type Credentials } from '../credentials/secrets.ts';
 import { endpointHost, readTalosconfig } from '../credentials/talosconfig-check.ts';
 import { selectNodes } from '../project/cluster-file.ts';
 import type { Host } from '../environment/host.ts';
+import { secretValuesOf } from '../../secrets/redact.ts';
 
 /** A node's current address, as given with `--at`. */
 export interface At {
@@ -36,6 +37,8 @@ export async function openAccess(
   host: Host,
   { cluster, bundle, environment, at }: AccessRequest,
 ): Promise<OpenedAccess> {
+  // The bundle may be a draft, or have the new secrets of a rotation.
+  host.redactor.add(secretValuesOf(bundle));
   const credentials = await issueCredentials(bundle, host);
   return {
     credentials,

@@ -12,6 +12,7 @@ import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { desiredLinks } from '../../spec/network/wanted-links.ts';
 import type { Confinement, Host } from '../environment/host.ts';
 import { IchorError } from '../../base/errors.ts';
+import { publicNamesOf } from '../credentials/references.ts';
 
 type ReadFile = (path: string, named: string) => string | undefined;
 
@@ -35,6 +36,7 @@ export async function loadFile(
     : loadConfined(host.confinement, options));
   if (loaded.cluster === undefined) return loaded;
   const { cluster } = loaded;
+  host.redactor.keepReadable(publicNamesOf(host, cluster));
   const gates =
     cluster.gates === undefined ? [] : (await import('./gate-programs.ts')).gateProgramFindings(host, cluster);
   const more = markAccepted(cluster, [

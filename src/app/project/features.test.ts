@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { SOUND, loadSound } from '../../../test/support/cluster-file.ts';
 import type { IchorContext } from '../../cli/context.ts';
 import { openFeatures } from './features.ts';
+import { createRedactor } from '../../secrets/redact.ts';
 
 const MINTED =
   'features: { tailscale: { authKey: { env: MINTED, ephemeral: true }, loginServer: "https://headscale.example" } }\n';
@@ -9,6 +10,7 @@ const MINTED =
 function contextWith(env: Readonly<Record<string, string>>): IchorContext {
   const stream = { write: () => undefined };
   return {
+    redactor: createRedactor(),
     say: () => undefined,
     process: { stdout: stream, stderr: stream },
     env,

@@ -1,11 +1,9 @@
 /** Resolves and validates the secrets that a cluster's features refer to, once per run. */
-import { dirname, resolve } from 'node:path';
 import { wallClock } from '../../base/system.ts';
 import type { FeatureRemark } from '../../catalog/features/feature.ts';
 import { findFeature } from '../../catalog/features/features.ts';
 import { IchorError } from '../../base/errors.ts';
-import { createSecretResolver, describeReference, findUnresolved } from '../../secrets/reference.ts';
-import { createSystemSources } from '../../secrets/system-sources.ts';
+import { describeReference, findUnresolved, type SecretResolver } from '../../secrets/reference.ts';
 import type { Cluster } from '../../spec/model.ts';
 import {
   sampleOf,
@@ -16,11 +14,10 @@ import {
   type ResolvedFeature,
 } from '../../spec/node-features.ts';
 import type { Host } from '../environment/host.ts';
+import { resolverOf } from '../credentials/references.ts';
 
 export interface OpenedFeatures {
   readonly features: readonly ResolvedFeature[];
-  /** Values that must not be shown. */
-  readonly secrets: readonly string[];
   /** The values of short-lived secrets, or their samples if they were not fetched. */
   readonly ephemeral: readonly string[];
 }
@@ -28,21 +25,14 @@ export interface OpenedFeatures {
 /** Fetching a short-lived secret may create a new one, so only commands that send or write configs set `fetchesEphemeral`. */
 export interface OpenFeaturesOptions {
   readonly fetchesEphemeral: boolean;
+  readonly resolver?: SecretResolver;
 }
 
 export async function openFeatures(
   host: Host,
   cluster: Cluster,
-  { fetchesEphemeral }: OpenFeaturesOptions,
+  { fetchesEphemeral, resolver = resolverOf(host, cluster) }: OpenFeaturesOptions,
 ): Promise<OpenedFeatures> {
-  // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
-  const folder = resolve(host.cwd);
-  const sources = createSystemSources({
-    folder: dirname(resolve(host.cwd, cluster.file)),
-    env: host.env,
-    signal: host.signal,
-  });
-  const resolver = createSecretResolver({ ...sources, folder });
   const values = new Map<string, string>();
   const ephemeral: string[] = [];
   for (const secret of secretsOf(cluster)) {
@@ -55,7 +45,7 @@ export async function openFeatures(
   }
   reportFeatureReminders(host, cluster);
   const features = withSecrets(cluster, (secret) => values.get(keyOf(secret)) ?? '');
-  return { features, secrets: [...resolver.values(), ...values.values()], ephemeral };
+  return { features, ephemeral };
 }
 
 /** Returns the cluster's features with sample values in place of their secrets, for simulated machines. */
@@ -63,7 +53,7 @@ export function sampleFeatures(host: Host, cluster: Cluster): OpenedFeatures {
   const secrets = secretsOf(cluster);
   const names = [...new Set(secrets.map(nameOf))];
   if (names.length > 0) host.say(`Sample values are used for the secrets ${names.join(', ')}.`);
-  return { features: samplesFor(cluster), secrets: [], ephemeral: [] };
+  return { features: samplesFor(cluster), ephemeral: [] };
 }
 
 function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: string): void {

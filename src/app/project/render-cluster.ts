@@ -7,6 +7,7 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster, SecretReference } from '../../spec/model.ts';
 import { secretsOf, withSecrets } from '../../spec/node-features.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { createRedactor } from '../../secrets/redact.ts';
 
 export interface RenderClusterOptions {
   readonly bundle: SecretsBundle;
@@ -34,6 +35,6 @@ export async function renderCluster(
 function systemSecrets(cluster: Cluster): (reference: SecretReference) => Promise<string> {
   const sources = createSystemSources({ folder: dirname(resolve(cluster.file)), env: process.env });
   // Reference paths are relative to the working directory, like the cluster file's path.
-  const resolver = createSecretResolver({ ...sources, folder: process.cwd() });
+  const resolver = createSecretResolver({ ...sources, folder: process.cwd() }, createRedactor());
   return (reference) => resolver.resolve(reference);
 }

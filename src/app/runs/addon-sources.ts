@@ -14,7 +14,6 @@ import type { KubernetesCredentials, KubernetesTarget, Manifest } from '../../ku
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
 import { request } from '../../images/http.ts';
 import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
-import { createSecretResolver } from '../../secrets/reference.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import { standInManifests, withOperators } from '../../sim/cluster/stand-ins.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -24,6 +23,7 @@ import type { Host } from '../environment/host.ts';
 import { webFetch } from '../environment/environment.ts';
 import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
+import { resolverOf } from '../credentials/references.ts';
 
 export function apiAccess(
   { dialer }: SocketConnectorOptions,
@@ -38,10 +38,14 @@ function noAccess(): never {
   throw new Error('these sources have no access to a cluster');
 }
 
-export function addonSources(host: Host, cluster: Cluster, accessTo: HelmOptions['accessTo'] = noAccess): AddonSources {
+export function addonSources(
+  host: Host,
+  cluster: Cluster,
+  accessTo: HelmOptions['accessTo'] = noAccess,
+  secrets = resolverOf(host, cluster),
+): AddonSources {
   const folder = dirname(resolve(host.cwd, cluster.file));
   const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
-  const secrets = createSecretResolver({ ...sources, folder: resolve(host.cwd) });
   const { confinement } = host;
   const helm = createHelm({ env: host.env, folder: host.cwd, accessTo });
   return {

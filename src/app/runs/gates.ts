@@ -8,6 +8,7 @@ import { visibleText } from '../../base/visible-text.ts';
 import type { AskGates, GateCommands } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
+import { clipText } from '../../base/clip-text.ts';
 
 const HTTP_TIMEOUT_MS = 10_000;
 const COMMAND_TIMEOUT_MS = 10 * 60_000;
@@ -113,7 +114,7 @@ function runCommand(
       );
     const fail = (how: string): void => {
       const last = `${output.stdout}\n${output.stderr}`.trimEnd().split('\n').at(-1) ?? '';
-      const text = visibleText(last).slice(0, MAX_QUOTED_OUTPUT_LENGTH);
+      const text = clipText(visibleText(last), MAX_QUOTED_OUTPUT_LENGTH);
       done(`${program} ${how}${text === '' ? '' : `: ${text}`}`);
     };
     child.on('error', (reason) => {

@@ -15,6 +15,8 @@ import { chooseEnvironment } from '../environment/world.ts';
 import { loadFile, refuseErrors } from '../project/cluster-file.ts';
 import { defaultFile } from '../project/default-file.ts';
 import { operate, preview, withLifecycle, type OperateRequest, type ClusterTarget } from './operate.ts';
+import { createRedactor } from '../../secrets/redact.ts';
+import { redactedResult, redactError, redactingCallbacks } from './library-exits.ts';
 
 export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<ClusterTarget, 'at'> {
   /** Default: `cluster.yaml`. */
@@ -57,7 +59,16 @@ export interface OpenCluster {
 export async function openCluster(options: OpenOptions = {}): Promise<OpenCluster> {
   const { cwd = process.cwd(), file = defaultFile(cwd), env = process.env, say = () => {}, at } = options;
   const signal = options.signal ?? new AbortController().signal;
-  const host: Host = { cwd, env, homeDir: env['HOME'] ?? homedir(), random: systemRandom, signal, say };
+  const redactor = createRedactor();
+  const host: Host = {
+    cwd,
+    env,
+    homeDir: env['HOME'] ?? homedir(),
+    random: systemRandom,
+    signal,
+    redactor,
+    say: (text) => say(redactor.redact(text)),
+  };
   const { cluster, findings } = await loadFile(host, file);
   refuseErrors(file, findings);
   if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
@@ -74,15 +85,24 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
     spec: cluster,
     async status() {
       const session = { ...placeOf(), bundle: await openBundle(host, cluster), command: 'ichor status' };
-      return withLifecycle(host, session, (lifecycle) => lifecycle.status(signal));
+      return redactedResult(
+        redactor,
+        withLifecycle(host, session, (lifecycle) => lifecycle.status(signal)),
+      );
     },
     async plan(operation, given) {
-      const { plan, note } = await preview(host, placeOf(given), operation);
+      const { plan, note } = await redactedResult(redactor, preview(host, placeOf(given), operation));
       // Clone the plan to return plain data, without the step kind objects attached to its steps.
       return { plan: structuredClone(plan), note };
     },
-    run: (operation, given = {}) => operate(host, placeOf(given), operation, given),
-    backup: (request) => takeBackup(host, { cluster, environment }, { ...request, at }),
+    async run(operation, given = {}) {
+      const request = redactingCallbacks(redactor, given);
+      const result = await redactedResult(redactor, operate(host, placeOf(given), operation, request));
+      redactError(redactor, result.error);
+      for (const outcome of result.outcomes) if (outcome.kind === 'failed') redactError(redactor, outcome.error);
+      return result;
+    },
+    backup: (request) => redactedResult(redactor, takeBackup(host, { cluster, environment }, { ...request, at })),
     snapshot: (path) => createDatabaseFile(path, resolve(cwd, path), snapshotKeys(host, cluster)),
   };
 }

@@ -13,8 +13,8 @@ import { createSystemTransport } from '../../providers/power/system-transport.ts
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
-import { resolverOf } from './proxmox.ts';
 import type { Environment } from '../environment/environment.ts';
+import { resolverOf } from '../credentials/references.ts';
 
 export interface PowerOptions {
   readonly cluster: Cluster;

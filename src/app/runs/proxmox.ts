@@ -1,25 +1,23 @@
 /** Sets up access to the Proxmox clusters that host a cluster's VMs: tokens, certificates and images. */
-import { dirname, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { describeFileError } from '../../base/file-trouble.ts';
 import { createNodeMachines, type BootImage, type NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { ProxmoxSession, ProxmoxTrust } from '../../providers/proxmox/port.ts';
 import { createSocketProxmoxConnector } from '../../providers/proxmox/sockets.ts';
-import { createSecretResolver, describeReference, type SecretResolver } from '../../secrets/reference.ts';
-import { createSystemSources } from '../../secrets/system-sources.ts';
+import { describeReference, type SecretResolver } from '../../secrets/reference.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { readFingerprint } from '../../base/world.ts';
 import type { Environment } from '../environment/environment.ts';
 import { imageOf, mediaImageOf } from '../../images/node-image.ts';
-import type { Host } from '../environment/host.ts';
+import { resolverOf, type SecretHost } from '../credentials/references.ts';
 
 /** The context for resolving secret references and file paths. */
-type Sources = Pick<Host, 'cwd' | 'env' | 'signal'>;
 
 /** Returns undefined if Ichor manages no VM of the cluster. Connects lazily, on first use. */
-export function openMachines(host: Sources, cluster: Cluster, environment: Network): NodeMachines | undefined {
+export function openMachines(host: SecretHost, cluster: Cluster, environment: Network): NodeMachines | undefined {
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return undefined;
   const resolver = resolverOf(host, cluster);
   return createNodeMachines({
@@ -33,7 +31,7 @@ export function openMachines(host: Sources, cluster: Cluster, environment: Netwo
 type Network = Pick<Environment, 'clock' | 'dialer' | 'simulated' | 'ports'>;
 
 export async function openProxmox(
-  host: Sources,
+  host: SecretHost,
   { clock, dialer, simulated, ports }: Network,
   { api, resolver }: { readonly api: ProxmoxApi; readonly resolver: SecretResolver },
 ): Promise<ProxmoxSession> {
@@ -60,16 +58,6 @@ export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
   };
 }
 
-export function resolverOf(host: Sources, cluster: Pick<Cluster, 'file'>): SecretResolver {
-  const sources = createSystemSources({
-    folder: dirname(resolve(host.cwd, cluster.file)),
-    env: host.env,
-    signal: host.signal,
-  });
-  // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
-  return createSecretResolver({ ...sources, folder: resolve(host.cwd) });
-}
-
 async function tokenOf(resolver: SecretResolver, { token, tokenId }: ProxmoxApi): Promise<string> {
   if (token === undefined) throw new IchorError('invalid-input', '`proxmox.token` is missing');
   const secret = (await resolver.resolve(token)).trim();
@@ -83,7 +71,7 @@ async function tokenOf(resolver: SecretResolver, { token, tokenId }: ProxmoxApi)
   });
 }
 
-async function trustOf(host: Sources, { fingerprint, ca }: ProxmoxApi): Promise<ProxmoxTrust> {
+async function trustOf(host: SecretHost, { fingerprint, ca }: ProxmoxApi): Promise<ProxmoxTrust> {
   if (fingerprint !== undefined) return { kind: 'fingerprint', sha256: fingerprint };
   if (ca === undefined) return { kind: 'system' };
   try {

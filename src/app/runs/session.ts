@@ -35,6 +35,8 @@ import { addonsOfSimulation, addonSources, apiAccess } from './addon-sources.ts'
 import { declaredCommands, declaredGates } from './gates.ts';
 import { openPower } from './power.ts';
 import { openMachines } from './proxmox.ts';
+import { learnClusterSecrets, resolverOf } from '../credentials/references.ts';
+import type { SecretResolver } from '../../secrets/reference.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -72,8 +74,11 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   const environment = withDnsNames(request.environment, cluster);
   const bundle = 'draft' in request.bundle ? request.bundle.draft : request.bundle;
   const { way, credentials } = await openAccess(host, { cluster, bundle, environment, at: request.at });
+  const resolver = resolverOf(host, cluster);
+  if (environment.simulated === undefined && request.isThrowaway !== true)
+    await learnClusterSecrets(host, cluster, resolver);
   const reach = new NodeSessions(way);
-  const configs = await configsOf(host, request, reach).catch((reason: unknown) => {
+  const configs = await configsOf(host, request, reach, resolver).catch((reason: unknown) => {
     reach.close();
     throw reason;
   });
@@ -102,7 +107,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     images: wantedImages(cluster),
     addonSources:
       environment.simulated === undefined
-        ? addonSources(host, cluster, (target) => apiAccess(environment, target, credentials.kubernetes))
+        ? addonSources(host, cluster, (target) => apiAccess(environment, target, credentials.kubernetes), resolver)
         : addonsOfSimulation(host, cluster, environment.simulated),
     kubernetes,
     kubernetesCredentials: credentials.kubernetes,
@@ -110,8 +115,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     digest: createDigest(bundle.ichor?.digestKey ?? bundle.cluster.secret),
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
-    sink: request.sink ?? (() => {}),
-    journal: store.journal,
+    ...eventDeps(host, request),
     notes: store.notes(cluster.name),
     ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
@@ -122,11 +126,23 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     confirmed: request.confirmed ?? [],
     rebootMode: request.rebootMode,
     prunes: request.prunes === true,
+  });
+}
+
+function eventDeps(
+  host: Host,
+  request: SessionRequest,
+): Pick<LifecycleDeps, 'redactor' | 'sink' | 'journal' | 'isJournaled' | 'onJournalFailure'> {
+  const { store } = request.environment;
+  return {
+    redactor: host.redactor,
+    sink: request.sink ?? (() => {}),
+    journal: store.journal,
     // Do not journal read-only commands in a shared store: it keeps only a few runs, and they would evict the real ones.
     isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),
     onJournalFailure: (why) =>
       host.say(`warning: the journal could not be written (${why}); the run continues without it`),
-  });
+  };
 }
 
 /** Loads the backup writer on first use: most runs save nothing. */
@@ -157,6 +173,7 @@ async function configsOf(
   host: Host,
   request: SessionRequest,
   reach: NodeSessions,
+  resolver: SecretResolver,
 ): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade'>> {
   const { cluster, bundle } = request;
   // Simulated machines get no real secret.
@@ -164,7 +181,7 @@ async function configsOf(
     request.environment.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
   const { features, ephemeral } = usesSamples
     ? sampleFeatures(host, cluster)
-    : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent' });
+    : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent', resolver });
   if ('draft' in bundle) await scanDuringKeyGeneration(reach, host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
   const configs = renderAll(cluster, secrets);

@@ -22,7 +22,10 @@ export interface ConfigLine {
 export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec): Promise<readonly ConfigLine[]> {
   const secrets = { bundle: await throwawayBundle(host, node.talos), features: samplesFor(cluster) };
   const madeUp = [...secretValuesOf(secrets.bundle), secrets.bundle.cluster.id, ...secretsOf(cluster).map(sampleOf)];
-  const config = withoutSecrets(createNodeRenderer(cluster, secrets)(node).config, createRedactor(madeUp).holdsSecret);
+  const config = withHiddenValues(
+    createNodeRenderer(cluster, secrets)(node).config,
+    createRedactor(madeUp).holdsSecret,
+  );
   const setters = sourceLayersByLine(config, replay(renderInput(cluster, node, secrets)));
   return config
     .trimEnd()
@@ -33,7 +36,7 @@ export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec):
     });
 }
 
-function withoutSecrets(config: string, isMadeUp: (text: string) => boolean): string {
+function withHiddenValues(config: string, isMadeUp: (text: string) => boolean): string {
   const texts = parseAllDocuments(config).map((document) => {
     dropComments(document);
     visit(document, {

@@ -42,12 +42,7 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );
-  const redact = result?.redact ?? String;
-  return [...own, ...seen, ...reported].map((one) => ({
-    ...one,
-    summary: redact(one.summary),
-    fix: one.fix && redact(one.fix),
-  }));
+  return [...own, ...seen, ...reported];
 }
 
 /** True if the state has enough data to resolve the problem. For example, drift cannot be judged on an unreachable node. */

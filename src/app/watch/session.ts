@@ -14,7 +14,6 @@ import { bundleExpiries, clientExpiries, expiriesOfNode } from '../credentials/c
 import type { Host } from '../environment/host.ts';
 import { openLifecycle } from '../runs/session.ts';
 import type { Environment } from '../environment/environment.ts';
-import { createRedactors } from './redactors.ts';
 import type { RunFinder } from './active-run.ts';
 import { runWithTimeLimit } from './bounded.ts';
 import type { PollResult } from './state.ts';
@@ -38,7 +37,6 @@ const PARALLEL = 32;
 export class WatchSession {
   readonly #opened: OpenedClusterContext;
   readonly #runs: RunFinder;
-  readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #nodeExpiries = new Map<string, { at: number; boot: string | undefined; expiries: readonly Expiry[] }>();
   #localExpiries: { readonly at: number; readonly expiries: readonly Expiry[] } | undefined;
   #places: readonly BackupPlace[] | undefined;
@@ -47,7 +45,6 @@ export class WatchSession {
   constructor(opened: OpenedClusterContext, runs: RunFinder) {
     this.#opened = opened;
     this.#runs = runs;
-    this.#redactors = createRedactors(opened.environment.clock);
   }
 
   get opened(): OpenedClusterContext {
@@ -81,9 +78,8 @@ export class WatchSession {
     });
     const { run, certificates = [] } = status.evidence;
     const seen = { ...status, inventory: identify(cluster, status.observation), backups: await listing };
-    const redact = await this.#redactors(this.#opened);
     const tookMs = monotonic(environment.clock) - timerStart;
-    return { startedAt, tookMs, spec: cluster, ...seen, certificates, run, redact };
+    return { startedAt, tookMs, spec: cluster, ...seen, certificates, run };
   }
 
   /** Closes the connections. The next poll reconnects. */

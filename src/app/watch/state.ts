@@ -69,8 +69,6 @@ export interface PollResult {
   /** The cluster's backups, newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
   readonly run?: ActiveRun | undefined;
-  /** Redacts the cluster's secrets. Machine messages in the other fields may contain them. */
-  readonly redact: (text: string) => string;
 }
 
 /** A problem to alert on. Name, node and subject identify it within its cluster. */

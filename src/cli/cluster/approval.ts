@@ -40,7 +40,7 @@ export async function askForText(
   // Depending on its version, Node reports Ctrl-D as a close or as an error. Both give an empty answer.
   const endOfInput = once(ask, 'close').then(() => '');
   try {
-    const answer = ask.question(`${question} `, {
+    const answer = ask.question(`${context.redactor.redact(question)} `, {
       signal: signal === undefined ? context.signal : AbortSignal.any([context.signal, signal]),
     });
     return (await Promise.race([answer, endOfInput])).trim();

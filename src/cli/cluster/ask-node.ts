@@ -10,6 +10,7 @@ import { openNode } from '../../app/nodes/open-node.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openAccess } from '../../app/nodes/access.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
+import { learnClusterSecrets } from '../../app/credentials/references.ts';
 
 export interface ConnectedNode {
   readonly node: string;
@@ -28,6 +29,7 @@ export async function askNode<T>(
   selectNodes(cluster, [node]);
   const environment = openEnvironment(context, flags);
   const bundle = await openBundle(context, cluster);
+  if (environment.simulated === undefined) await learnClusterSecrets(context, cluster);
   const { way } = await openAccess(context, { cluster, bundle, environment, at: flags.at });
   const reach = new NodeSessions(way);
   try {

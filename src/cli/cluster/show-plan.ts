@@ -19,6 +19,8 @@ export interface PlanViewFlags {
 export function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFlags, shown: ShownPlan): string {
   return renderPlan({
     ...shown,
+    // Redact before the layout, which may wrap a line within a secret.
+    plan: context.redactor.redactJson(shown.plan),
     colours: stream === context.process.stdout ? stdoutColours(context) : stderrColours(context),
     columns: columnsOf(stream),
     confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,

@@ -5,14 +5,13 @@ import { refuseNewerFormat } from '../../base/format-version.ts';
 import { parseJsonFile } from '../../base/json-file.ts';
 import { fieldsOf } from '../../base/record.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { replaceFile } from '../../base/written-file.ts';
 import { findNetbootSymptoms } from '../../catalog/netboot-symptoms.ts';
 import { diagnose, explain } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { stdoutColours, printJson, printProse, say } from '../output.ts';
+import { stdoutColours, printJson, printProse, say, writeJsonFile } from '../output.ts';
 import { renderDiagnosis, renderRule, renderSymptom } from '../terminal/diagnosis.ts';
 import { openEnvironment } from '../world.ts';
 import type { DoctorFlags } from './doctor.ts';
@@ -41,7 +40,7 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
     });
   else printProse(this, text);
   if (flags.report !== undefined) {
-    await replaceFile(resolve(this.cwd, flags.report), `${JSON.stringify({ causes, ...evidence }, undefined, 2)}\n`);
+    await writeJsonFile(this, flags.report, { causes, ...evidence });
     say(this, `Wrote ${flags.report}. It has addresses, names and log lines, and none of the cluster's secrets.`);
   }
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);

@@ -6,7 +6,7 @@ import { releaseWithTables } from '../../catalog/versions.ts';
 import { layerText } from '../../render/annotate.ts';
 import { explainPath, type DocumentName, type PathExplanation } from '../../render/provenance.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
-import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
+import { secretValuesOf } from '../../secrets/redact.ts';
 import { fieldFacts, type FieldFacts } from '../../talos/documents/explain.ts';
 import type { IchorContext } from '../context.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
@@ -78,7 +78,8 @@ async function explainValue(
   const { features } = sampleFeatures(context, cluster);
   const explained = explainPath(renderInput(cluster, node, { bundle, features }), path);
   const facts = fieldFacts(explained.document.kind, explained.path, releaseWithTables(node.talos).minor);
-  const redactor = createRedactor(secretValuesOf(bundle));
+  const { redactor } = context;
+  redactor.add(secretValuesOf(bundle));
   const trace = explained.trace.map(({ layer, value }) => ({
     layer,
     text: layerText(layer),

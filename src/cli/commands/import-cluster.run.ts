@@ -2,7 +2,7 @@ import { relative, resolve } from 'node:path';
 import { readCluster } from '../../app/import/read-cluster.ts';
 import { withVirtualMachines } from '../../app/import/virtual-machines.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
-import { openProxmox, resolverOf } from '../../app/runs/proxmox.ts';
+import { openProxmox } from '../../app/runs/proxmox.ts';
 import { IchorError } from '../../base/errors.ts';
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -21,6 +21,7 @@ import { openEnvironment } from '../world.ts';
 import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs.run.ts';
 import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
+import { resolverOf } from '../../app/credentials/references.ts';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;

@@ -7,7 +7,6 @@ import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { createFactoryClient } from '../../images/factory/client.ts';
 import { replacePrivateFile } from '../../secrets/private-file.ts';
-import { createRedactor } from '../../secrets/redact.ts';
 import type { ConfigDifference } from '../../spec/import/differences.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { verifyCluster } from '../../app/project/verify.ts';
@@ -17,6 +16,7 @@ import { createSchema } from '../onboarding/new-file.ts';
 import { namedFileOf, print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { ImportFlags } from './import.ts';
+import { unredacted } from '../unredacted-output.ts';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
 export function clusterFileFolder(
@@ -69,7 +69,7 @@ export async function reportDraft(
 export async function reportImport(context: IchorContext, flags: ImportFlags, made: ImportReport): Promise<void> {
   refuseSecrets(made.notes, flags);
   refuseExisting(context, flags);
-  const report = redactReport(made);
+  const report = redactReport(context, made);
   const to = namedFileOf(flags.to);
   for (const [path, patch] of made.files ?? []) {
     await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), patch);
@@ -82,7 +82,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   const { text, notes, differences, findings, notCompared } = report;
   if (flags.output === 'json') {
     const file = to === undefined ? { spec: text } : { file: to };
-    printJson(context, {
+    printJson(unredacted(context), {
       ...file,
       notes,
       differences,
@@ -90,7 +90,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
       ...(notCompared !== undefined && { notCompared }),
     });
   } else {
-    if (to === undefined) print(context, text);
+    if (to === undefined) print(unredacted(context), text);
     say(context, summary(report, to));
   }
 }
@@ -101,30 +101,9 @@ export function endImport({ findings }: Pick<ImportReport, 'findings'>): void {
 }
 
 /** Redacts everything except the cluster file's text. Redacting that would corrupt it if a password matched an ordinary word. */
-function redactReport({ text, secrets, ...rest }: ImportReport): ImportReport {
-  const { notes, differences, findings, notCompared } = rest;
-  const { redact } = createRedactor(secrets);
-  return {
-    text,
-    secrets: [],
-    notes: notes.map((note) => ({
-      ...note,
-      place: redact(note.place),
-      what: redact(note.what),
-      reason: redact(note.reason),
-    })),
-    differences: differences.map(({ was, is, ...difference }) => ({
-      ...difference,
-      ...(was !== undefined && { was: redact(was) }),
-      ...(is !== undefined && { is: redact(is) }),
-    })),
-    findings: findings.map((finding) => ({
-      ...finding,
-      message: redact(finding.message),
-      ...(finding.hint !== undefined && { hint: redact(finding.hint) }),
-    })),
-    ...(notCompared !== undefined && { notCompared: redact(notCompared) }),
-  };
+function redactReport({ redactor }: IchorContext, report: ImportReport): ImportReport {
+  redactor.add(report.secrets);
+  return { ...redactor.redactJson({ ...report, text: '', secrets: [] }), text: report.text };
 }
 
 export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags): void {

@@ -21,6 +21,7 @@ import type { ClientConfigFlags, KubeconfigFlags } from './kubeconfig.ts';
 import { replacementCheck, type ClientTarget } from '../../app/credentials/client-replacement.ts';
 import { once } from '../../base/once.ts';
 import { openEnvironment } from '../world.ts';
+import { unredacted } from '../unredacted-output.ts';
 
 export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -103,8 +104,8 @@ function endpointsOf(cluster: Cluster): readonly string[] {
 }
 
 function printConfig(context: IchorContext, { output }: OutputFlags, content: string): void {
-  if (output === 'json') printJson(context, { content });
-  else print(context, content);
+  if (output === 'json') printJson(unredacted(context), { content });
+  else print(unredacted(context), content);
 }
 
 function reportMerged(context: IchorContext, { output }: OutputFlags, { path, name, change, copy }: MergedFile): void {

@@ -1,10 +1,8 @@
-import { resolve } from 'node:path';
 import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { imageDifferences } from '../../app/views/images.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
-import { replaceFile } from '../../base/written-file.ts';
 import { barringFindings, isEmpty, kindOf, type Plan, type Step } from '../../lifecycle/core/index.ts';
 import { powerOnStep } from '../../lifecycle/power/index.ts';
 import { isOff } from '../../lifecycle/vms/index.ts';
@@ -15,7 +13,7 @@ import { warnOfConcurrentRun } from '../cluster/other-run.ts';
 import { planText, printPlanFindings } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { stdoutColours, jsonValue, print, printJson, printProse, say, stderrColours } from '../output.ts';
+import { stdoutColours, print, printJson, printProse, say, stderrColours, writeJsonFile } from '../output.ts';
 import { renderDisks } from '../terminal/disks.ts';
 import { renderShortFindings } from '../terminal/findings.ts';
 import { renderFirstBoot } from '../terminal/first-boot.ts';
@@ -52,8 +50,7 @@ export async function runPlan(this: IchorContext, flags: PlanFlags): Promise<voi
   });
   try {
     const { observation, plan } = await lifecycle.plan(flags.node === undefined ? {} : { nodes }, context.signal);
-    if (flags.out !== undefined)
-      await replaceFile(resolve(context.cwd, flags.out), `${JSON.stringify(plan, jsonValue, 2)}\n`);
+    if (flags.out !== undefined) await writeJsonFile(context, flags.out, plan);
     await warnOfConcurrentRun(context, lifecycle);
     printPlan(context, flags, { cluster, selected, observation, plan, secrets: isThrowaway ? 'throwaway' : 'bundle' });
   } finally {
@@ -82,7 +79,8 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
   const left = notCompared === undefined || notCompared.length === 0 ? [] : [notComparedText(notCompared)];
   if (output === 'json')
     printJson(context, { plan, images, secrets, ...(notCompared === undefined ? {} : { notCompared }) });
-  else if (output === 'markdown') print(context, [renderPlanMarkdown(plan, describe), ...left].join('\n\n'));
+  else if (output === 'markdown')
+    print(context, [renderPlanMarkdown(context.redactor.redactJson(plan), describe), ...left].join('\n\n'));
   else {
     const colours = stdoutColours(context);
     const parts = [

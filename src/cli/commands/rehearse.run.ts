@@ -26,7 +26,7 @@ import { imageContents, registerPinnedSchematics } from '../cluster/image-conten
 import { createPlanPrinter } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
-import { columnsOf, stdoutColours, jsonValue, printProse, say, stderrColours } from '../output.ts';
+import { columnsOf, stdoutColours, printProse, say, stderrColours, printJsonLine } from '../output.ts';
 import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { renderStatus } from '../terminal/status.ts';
 import { simulatedEnvironment } from '../world.ts';
@@ -140,9 +140,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Rehea
     const { observation, conditions, causes } = await lifecycle.status(context.signal);
     // Print a single JSON line, like the preceding events.
     if (flags.output === 'json')
-      context.process.stdout.write(
-        `${JSON.stringify({ v: 1, kind: 'status', observation: toPublished(observation), conditions }, jsonValue)}\n`,
-      );
+      printJsonLine(context, { kind: 'status', observation: toPublished(observation), conditions });
     else
       printProse(
         context,

@@ -4,7 +4,6 @@ import { annotate } from '../../render/annotate.ts';
 import { replay } from '../../render/provenance.ts';
 import { representatives } from '../../render/representatives.ts';
 import type { RenderedNode } from '../../render/renderer.ts';
-import { createRedactor, secretValuesOf } from '../../secrets/redact.ts';
 import type { IchorContext } from '../context.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { mayBeUnfilled } from '../../spec/unfilled.ts';
@@ -18,6 +17,7 @@ import { print, printJson, say } from '../output.ts';
 import type { RenderFlags } from './render.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { secretsInPatches } from '../../spec/lint/secrets.ts';
+import { unredacted } from '../unredacted-output.ts';
 
 const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs despite these errors';
 
@@ -27,7 +27,7 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
   const bundle = await openBundle(this, cluster);
   // Do not fetch short-lived secrets for redacted output: it never reaches a node, and each fetch may create a new key.
   const fetchesEphemeral = flags.to !== undefined || flags.showSecrets;
-  const { features, secrets } = await openFeatures(this, cluster, { fetchesEphemeral });
+  const { features, ephemeral } = await openFeatures(this, cluster, { fetchesEphemeral });
   const rendered = configsOf(this, cluster, { bundle, features, hasHeldBack: flags.heldBack }, flags);
   if (flags.to !== undefined) {
     const count = await writeConfigs(resolve(this.cwd, flags.to), rendered);
@@ -36,12 +36,13 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
       `Wrote ${count} configs to ${flags.to}. They hold the secrets of ${cluster.name}: do not commit them.`,
     );
   }
-  const redactor = createRedactor([...secretValuesOf(bundle), ...secrets, ...secretsInPatches(cluster.nodes)]);
+  this.redactor.add([...ephemeral, ...secretsInPatches(cluster.nodes)]);
+  const output = flags.showSecrets ? unredacted(this) : this;
   const shown: { readonly node: string; readonly config: string }[] = [];
   for await (const { node, config } of rendered)
-    shown.push({ node, config: flags.showSecrets ? config : redactor.redact(config) });
-  if (flags.output === 'json') return printJson(this, { nodes: shown });
-  print(this, shown.map(({ node, config }) => (shown.length === 1 ? config : `# ${node}\n${config}`)).join('---\n'));
+    shown.push({ node, config: flags.showSecrets ? config : this.redactor.redactStrictly(config) });
+  if (flags.output === 'json') return printJson(output, { nodes: shown });
+  print(output, shown.map(({ node, config }) => (shown.length === 1 ? config : `# ${node}\n${config}`)).join('---\n'));
 }
 
 /** Renders nodes one at a time and prints their warnings. Validation errors are reported together at the end. */

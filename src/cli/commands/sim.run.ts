@@ -29,7 +29,7 @@ import { imageContents, registerPinnedSchematics } from '../cluster/image-conten
 import { bootImage } from '../../app/runs/proxmox.ts';
 import { imageOf } from '../../images/node-image.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
-import { print, printJson, say } from '../output.ts';
+import { print, printJson, say, printJsonLine, printJsonLines } from '../output.ts';
 import { requireNetworkNamespace, simulatedState } from '../world.ts';
 import { renderTable } from '../terminal/table.ts';
 import type { SimFlags } from './sim.ts';
@@ -82,7 +82,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     onProblem: (message) => say(this, `simulator: ${message}`),
     onConsole: (machine, line) =>
       flags.output === 'json'
-        ? this.process.stdout.write(`${JSON.stringify({ v: 1, console: { machine, line } })}\n`)
+        ? printJsonLine(this, { console: { machine, line } })
         : say(this, `console of ${machine}: ${line}`),
   });
   try {
@@ -121,8 +121,7 @@ interface SimulationSummary {
 
 /** Lists the machines, and how to connect to them. */
 function announce(context: IchorContext, flags: SimFlags, { file, machines, proxmox }: SimulationSummary): void {
-  if (flags.output === 'json')
-    context.process.stdout.write(`${JSON.stringify({ v: 1, world: resolve(context.cwd, flags.world), machines })}\n`);
+  if (flags.output === 'json') printJsonLine(context, { world: resolve(context.cwd, flags.world), machines });
   else
     print(
       context,
@@ -177,7 +176,7 @@ async function withExistingDiskData(
 
 /** Handles control commands from stdin, and reports each call that a fault affects. The simulation continues after EOF. */
 function listen(context: IchorContext, simulation: Simulation): void {
-  const emit = (value: object): void => context.process.stdout.write(`${JSON.stringify(value)}\n`);
+  const emit = (value: object): void => printJsonLines(context, [value]);
   simulation.faults.onHit((hit) => emit({ v: 1, hit }));
   const lines = createInterface({ input: process.stdin });
   // Replies carry no request id, so commands run one at a time to keep the replies in order.

@@ -9,7 +9,7 @@ import { requireCluster } from '../cluster-file.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
 import { Exit } from '../failure.ts';
-import { columnsOf, stdoutColours, jsonValue, printProse, printJson } from '../output.ts';
+import { columnsOf, stdoutColours, printProse, printJson, clearScreen, printJsonLine } from '../output.ts';
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
@@ -75,7 +75,7 @@ async function show(
 ): Promise<number> {
   const { observation, plan, conditions, causes } = await lifecycle.status(context.signal, { isPatient: !flags.watch });
   if (flags.out !== undefined)
-    await writeObservationFile(context.cwd, flags.out, {
+    await writeObservationFile(context, flags.out, {
       v: 1,
       cluster: plan.cluster,
       observation,
@@ -90,13 +90,15 @@ async function show(
   if (flags.output === 'json') {
     const shown = { observation: seen, conditions, causes, ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }) };
     // With --watch, print one JSON document per line.
-    if (flags.watch) context.process.stdout.write(`${JSON.stringify({ v: 1, ...shown }, jsonValue)}\n`);
+    if (flags.watch) printJsonLine(context, shown);
     else printJson(context, shown);
   } else {
-    if (flags.watch && context.process.stdout.isTTY === true) context.process.stdout.write('\u001b[H\u001b[2J');
+    if (flags.watch) clearScreen(context);
     const colours = stdoutColours(context);
     const screen = { colours, columns: columnsOf(context.process.stdout), hasEvidence: flags.evidence };
-    printProse(context, renderStatus({ cluster, observation, conditions, causes, selected, ...screen }));
+    // Redact before the layout, which may wrap a line within a secret.
+    const health = context.redactor.redactJson({ conditions, causes });
+    printProse(context, renderStatus({ cluster, observation, ...health, selected, ...screen }));
     if (isHealthy({ conditions, causes })) printProse(context, colours.dim(DOCTOR_HINT));
     const addons = renderAddons(observation);
     if (addons !== undefined) printProse(context, `\n${addons}`);

@@ -6,6 +6,7 @@ import { print, say } from '../output.ts';
 import { serveView } from '../serve-view.ts';
 import { openEnvironment } from '../world.ts';
 import type { UiFlags } from './ui.ts';
+import { unredacted } from '../unredacted-output.ts';
 
 export async function runUi(this: IchorContext, flags: UiFlags, ...paths: string[]): Promise<void> {
   const { link, watch, ended } = await serveView(this, flags, listenAddress(flags.listen), {
@@ -16,7 +17,7 @@ export async function runUi(this: IchorContext, flags: UiFlags, ...paths: string
   watch.subscribe((event) => {
     if (event.kind === 'note' && event.level === 'warn') say(this, `warning: ${event.cluster}: ${event.text}`);
   });
-  print(this, link);
+  print(unredacted(this), link);
   say(
     this,
     `Open this link in a browser${link.includes('#') ? '' : ', and enter $ICHOR_UI_TOKEN'}. The view is read-only. Ctrl-C stops it.`,

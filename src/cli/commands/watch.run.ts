@@ -13,18 +13,18 @@ import { createMetrics, mountMetrics } from '../../server/monitoring/metrics.ts'
 import type { IchorContext } from '../context.ts';
 import { listenAddress } from '../listen.ts';
 import { addViewToService } from '../serve-view.ts';
-import { safeJson } from '../terminal/safe-text.ts';
 import { VERSION } from '../version.ts';
 import { viewAccess } from '../view-access.ts';
 import { openEnvironment } from '../world.ts';
 import { openWatch } from './watch-apply.run.ts';
 import type { WatchFlags } from './watch.ts';
+import { printJsonLines } from '../output.ts';
 
 export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: string[]): Promise<void> {
   const address = listenAddress(flags.listen);
   const access = viewAccess(this, flags, address);
   const environment = openEnvironment(this, flags);
-  const write = (line: string): void => this.process.stdout.write(`${safeJson(line.trimEnd())}\n`);
+  const write = (line: string): void => printJsonLines(this, [JSON.parse(line)]);
   const log = createLog(write, flags.logLevel, environment.clock);
   const host: Host = {
     ...this,
@@ -46,9 +46,10 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
     actors,
   });
   logWatch(watch, log);
-  const app = createApp(watch);
+  const app = createApp(watch, this);
   const metrics = createMetrics(watch, {
     version: VERSION,
+    redactor: this.redactor,
     webhooks: webhooks.map(({ name }) => name),
     isStoreDown: replica.isStoreDown,
   });
@@ -59,6 +60,7 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
     clock: environment.clock,
     wallTime: wallClock.now,
     records: environment.store.records,
+    redactor: this.redactor,
     webhooks,
     afterMs: flags.alertAfter * 1000,
     log,

@@ -4,10 +4,12 @@ import type { EventBody, RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { createVirtualClock } from '../../sim/virtual-clock.ts';
 import type { IchorContext } from '../context.ts';
 import { createRunView } from './run-view.ts';
+import { createRedactor } from '../../secrets/redact.ts';
 
 function listener(stderr: { readonly isTTY?: boolean; readonly columns?: number; readonly rows?: number } = {}) {
   const written = { stdout: '', stderr: '' };
   const context: IchorContext = {
+    redactor: createRedactor(),
     say: () => undefined,
     process: {
       stdout: { write: (text) => void (written.stdout += text) },

@@ -2,12 +2,11 @@
 import { advance, EMPTY_PROGRESS, type Progress } from '../../app/views/progress.ts';
 import type { Clock } from '../../base/system.ts';
 import type { EventSink, RunEvent } from '../../lifecycle/core/index.ts';
-import { hasColour, type IchorContext } from '../context.ts';
+import { type IchorContext } from '../context.ts';
 import type { OutputFormat } from '../flags.ts';
-import { jsonValue, say, stderrColours } from '../output.ts';
+import { say, stderrColours, printJsonLines, redrawLines } from '../output.ts';
 import { renderBoard } from './board.ts';
 import { HEARTBEAT_MS, staysAboveBoard, renderEventLine, renderHeartbeat } from './run-log.ts';
-import { safeJson, safeText } from './safe-text.ts';
 
 export interface RunView {
   readonly sink: EventSink;
@@ -86,15 +85,12 @@ function oncePerTick(show: () => void): () => void {
 }
 
 function createJsonView(context: IchorContext): RunRenderer {
-  let lines = '';
-  const flush = (): void => {
-    if (lines !== '') context.process.stdout.write(lines);
-    lines = '';
-  };
+  const events: RunEvent[] = [];
+  const flush = (): void => printJsonLines(context, events.splice(0));
   const flushSoon = oncePerTick(flush);
   return {
     sink(event) {
-      lines += `${safeJson(JSON.stringify(event, jsonValue))}\n`;
+      events.push(event);
       flushSoon();
     },
     close: flush,
@@ -127,16 +123,14 @@ function createLiveView(context: IchorContext, { now, clock }: Run): RunRenderer
   let isPaused = false;
   let isOpen = true;
   const erase = (): void => {
-    if (drawn > 0) stderr.write(`\u001b[${drawn}F\u001b[J`);
+    redrawLines(context, drawn, []);
     drawn = 0;
   };
   const draw = (): void => {
     if (isPaused) return;
     const size = { columns: stderr.columns || 80, rows: stderr.rows || 24 };
     const lines = renderBoard(now(), { ...size, now: clock.now(), colours });
-    const text = safeText(lines.map((line) => `${line}\n`).join(''), hasColour(context, stderr));
-    // One write, so that the board does not flicker.
-    if (drawn + lines.length > 0) stderr.write(`${drawn === 0 ? '' : `\u001b[${drawn}F\u001b[J`}${text}`);
+    redrawLines(context, drawn, lines);
     drawn = lines.length;
   };
   const above = (text: string): void => {

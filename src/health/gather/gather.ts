@@ -7,7 +7,6 @@ import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { Evidence, KubernetesEvidence, NodeEvidence } from '../evidence.ts';
 import { readKubernetes, type KubernetesSource } from './kubernetes.ts';
 import { readNode } from './node.ts';
-import { withoutSecrets } from './redact.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { DOCTOR_SOURCES } from '../sources.ts';
@@ -25,8 +24,8 @@ export interface GatherOptions {
   readonly clock: Clock;
   /** Findings about local files. */
   readonly findings: readonly Finding[];
-  /** Values that must not get into the evidence, besides those of the nodes' configs. */
-  readonly secrets: readonly string[];
+  /** Receives the secrets in the nodes' configs, for the redactor. */
+  readonly onSecrets: (values: readonly string[]) => void;
   /** The settings of the pod network probe. Absent if the probe should not run. */
   readonly probe?: Pick<Probe, 'name' | 'image' | 'onLeftover'> | undefined;
 }
@@ -38,21 +37,19 @@ interface GatherContext extends GatherOptions {
   readonly basics: Evidence;
   readonly signal: AbortSignal;
   readonly onUnread: (place: string) => (what: string, reason: unknown) => void;
-  readonly onSecrets: (values: readonly string[]) => void;
 }
 
-/** The result has no secrets, so it can be written to a report. */
+/** The result is not redacted, since rules compare addresses and names that may be secret. */
 export async function gatherEvidence(
   basics: Evidence,
   gatherOptions: GatherOptions,
   signal: AbortSignal,
 ): Promise<Evidence> {
-  const [secrets, unread] = [[...gatherOptions.secrets], [...basics.unread]];
+  const unread = [...basics.unread];
   const gathering: GatherContext = {
     ...gatherOptions,
     basics,
     signal,
-    onSecrets: (values) => secrets.push(...values),
     onUnread: (place) => (what, reason) => {
       signal.throwIfAborted();
       unread.push(`${place}: ${what}: ${messageOf(reason)}`);
@@ -67,10 +64,15 @@ export async function gatherEvidence(
   const probe = await gatherProbe(gathering);
   const sources = probe === undefined ? DOCTOR_SOURCES : [...DOCTOR_SOURCES, 'probe' as const];
   const findings = [...basics.findings, ...gatherOptions.findings];
-  return withoutSecrets(
-    { ...basics, sources, nodes, ...optional('kubernetes', kubernetes), ...optional('probe', probe), findings, unread },
-    secrets,
-  );
+  return {
+    ...basics,
+    sources,
+    nodes,
+    ...optional('kubernetes', kubernetes),
+    ...optional('probe', probe),
+    findings,
+    unread,
+  };
 }
 
 async function gatherNode(

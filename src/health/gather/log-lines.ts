@@ -1,6 +1,7 @@
 /** Timestamps a node's log lines, and filters them for diagnosis. */
 import { stripVTControlCharacters } from 'node:util';
 import type { LogLine } from '../evidence.ts';
+import { clipText } from '../../base/clip-text.ts';
 
 /** Matches timestamps in RFC 3339 (kernel, controllers, etcd, containerd) and in Go's standard log format (machined). */
 const DATE = /(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)/;
@@ -31,7 +32,7 @@ export function notableLines(source: string, lines: readonly LogLine[]): readonl
   const kept = lines.filter(({ text }) => text.trim() !== '' && (!ROUTINE.test(text) || text.includes('"err":')));
   return kept
     .slice(source === 'kernel' ? 0 : -KEPT_LINES)
-    .map(({ at, text }) => ({ at, text: text.slice(0, MAX_LINE_LENGTH) }));
+    .map(({ at, text }) => ({ at, text: clipText(text, MAX_LINE_LENGTH) }));
 }
 
 const CONTROLLER = /controller (starting|failed)\b.*"controller": ?"([^"]+)"/;

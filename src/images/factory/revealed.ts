@@ -2,6 +2,7 @@
 import { isIP } from 'node:net';
 import { isRemoval } from '../../catalog/kernel-args/kernel-args.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
+import { mentionsSecret } from '../../base/secret-guesses.ts';
 
 /** Describes each private item without its value, such as `the kernel argument ip (an address)`. Empty if the schematic reveals nothing. */
 export function revealedBy({ customization = {} }: Schematic): readonly string[] {
@@ -35,13 +36,8 @@ const META: Readonly<Record<number, string>> = {
   16: 'the token of a machine',
 };
 
-const SECRET_WORD = /token|secret|passw|passphrase|credential|private|(?:auth|api|access|join)[-_.]?key/i;
-const LOGIN_IN_URL = /:\/\/[^/\s@]+@/;
-/** Matches a likely hash, key or token: a long run of mixed letters and digits. */
-const RANDOM_TEXT = /(?=[A-Za-z+/]*\d)(?=[\d+/]*[A-Za-z])[A-Za-z\d+/]{32,}/;
-
 function describeSensitive(text: string): string | undefined {
-  if (SECRET_WORD.test(text) || LOGIN_IN_URL.test(text) || RANDOM_TEXT.test(text)) return 'it looks like a secret';
+  if (mentionsSecret(text)) return 'it looks like a secret';
   if (hasAddress(text)) return 'an address';
   return /:\/\//.test(text) ? 'the address of a server' : undefined;
 }

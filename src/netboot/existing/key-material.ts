@@ -3,6 +3,7 @@
  * tar, ISO, gzip and zip files. xz and zstd are not unpacked: boot images use them, and Node.js cannot read them.
  */
 import { constants, gunzipSync, inflateRawSync, type ZlibOptions } from 'node:zlib';
+import { assignsSecret } from '../../base/secret-guesses.ts';
 
 /** How much of a file is searched. Configs, and archives of them, are far smaller. */
 export const SEARCHED_BYTES = 16 * 2 ** 20;
@@ -36,12 +37,8 @@ const TEXT_FILES: readonly Pattern[] = [
   ['a kubeconfig', (text) => hasKey(text, 'users') && hasKey(text, 'client-key-data|token|password')],
   ['a talosconfig', (text) => hasKey(text, 'contexts') && hasKey(text, 'key')],
   ['a Kubernetes Secret', (text) => text.split(/^---/m).some(isFilledSecret)],
-  ['a file with a token or password', (text) => TOKEN.test(text) || PASSWORD.test(text)],
+  ['a file with a token or password', assignsSecret],
 ];
-
-const TOKEN =
-  /(?:token|secret|(?:private|preshared|auth|api|access)[_-]?key)["']?[ \t]*[:=][ \t]*["']?(?=[\w+/.=-]{0,200}\d)[\w+/.=-]{16}/i;
-const PASSWORD = /(?:password|passphrase)["']?[ \t]*[:=][ \t]*["']?(?![$<{|>])[^\s"']{6}/i;
 
 /** Patterns that are specific enough for binary files too. */
 const KEYS: readonly Pattern[] = [

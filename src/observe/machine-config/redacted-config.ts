@@ -5,6 +5,7 @@ import { parseConfig } from './canonical.ts';
 import { isWithinPath } from './diff.ts';
 import { mayShow, SECRET } from './redact.ts';
 import { unknownSettings } from './unknown-settings.ts';
+import { patternOfRedacted, REDACTED } from '../../secrets/redact.ts';
 
 /** All documents, each as one line of JSON, which is YAML too. */
 export function redactedConfig(config: string): string {
@@ -46,4 +47,46 @@ export function redactedPaths(config: string): readonly string[] {
   };
   for (const [name, document] of parseConfig(config)) walk(name === 'v1alpha1' ? '' : name, [], document);
   return [...places];
+}
+
+/**
+ * Fills what the redactor has hidden in a saved config with the wanted config's text at the same place. A hidden value cannot be compared, so
+ * it must not count as a difference.
+ */
+export function withHiddenAsWanted(saved: string, wanted: string): string {
+  if (!saved.includes(REDACTED)) return saved;
+  const documents = (config: string): Fields => Object.fromEntries(parseConfig(config));
+  const filled = Object.values(fieldsOf(fillHidden(documents(saved), [documents(wanted)])));
+  return filled.map((document) => `${JSON.stringify(document)}\n`).join('---\n');
+}
+
+/** `candidates` are the wanted values at this place. The entries of a list share one place. */
+function fillHidden(saved: unknown, candidates: readonly unknown[]): unknown {
+  if (Array.isArray(saved)) {
+    const open = candidates.flat().filter((candidate) => !saved.includes(candidate));
+    return saved.map((item, index) => {
+      const sameIndex = candidates.flatMap((list) => (Array.isArray(list) ? list.slice(index, index + 1) : []));
+      return fillHidden(item, [...sameIndex.filter((candidate) => open.includes(candidate)), ...open]);
+    });
+  }
+  if (isRecord(saved)) {
+    const maps = candidates.filter(isRecord);
+    const openKeys = maps.flatMap(Object.keys).filter((key) => !Object.hasOwn(saved, key));
+    return Object.fromEntries(
+      Object.entries(saved).map(([savedKey, value]) => {
+        const key = String(fillHidden(savedKey, openKeys));
+        return [
+          key,
+          fillHidden(
+            value,
+            maps.map((map) => map[key]),
+          ),
+        ];
+      }),
+    );
+  }
+  if (typeof saved !== 'string' || !saved.includes(REDACTED)) return saved;
+  const pattern = patternOfRedacted(saved);
+  const scalars = candidates.filter((candidate) => candidate !== undefined && typeof candidate !== 'object');
+  return scalars.find((candidate) => candidate === SECRET || pattern.test(String(candidate))) ?? saved;
 }

@@ -11,7 +11,7 @@ import { isWithinPath, splitSettingId, type ConfigDifference } from '../machine-
 import type { Digest } from '../machine-config/digest.ts';
 import { isInlineManifestChange } from '../machine-config/inert-differences.ts';
 import { needsRewriting, rewrittenIfOlder } from '../machine-config/mixed-format.ts';
-import { redactedConfig, redactedDocument } from '../machine-config/redacted-config.ts';
+import { redactedConfig, redactedDocument, withHiddenAsWanted } from '../machine-config/redacted-config.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { NodeSessions } from '../discovery/node-sessions.ts';
 import { isUnrequestedChange, ADDED_ON_NODE, withProvenance, REMOVABLE } from './former-settings.ts';
@@ -78,8 +78,9 @@ async function withConfig(
     return { ...seen, facts: { ...seen.facts, config: unread('its running config is not in the observation') } };
   const talos = async (): Promise<string> => valueOf(seen.facts.talos) ?? 'v1.13.0';
   const newer = needsRewriting(wanted, (kind) => parseConfig(running).has(kind)) ? rewritten[seen.node] : undefined;
-  const own = areConfigsUnredacted ? wanted : withoutSecrets(wanted);
-  const found = await readConfig(nodeWith(newer ?? running), { wanted: own, digest, talos }, {});
+  const own = areConfigsUnredacted ? wanted : redactedWanted(wanted);
+  const compared = withHiddenAsWanted(newer ?? running, own.released ?? own.config);
+  const found = await readConfig(nodeWith(compared), { wanted: own, digest, talos }, {});
   if (found === undefined) return seen;
   const earlier = valueOf(seen.facts.config)?.differences ?? [];
   // Redacted inline manifests all look alike, so only their number can be compared. Ignore even that if the saved observation found that the
@@ -129,11 +130,11 @@ export async function redactedDifferences(
   wanted: WantedConfig,
   talos: string,
 ): Promise<readonly ConfigDifference[]> {
-  const reading = { wanted: withoutSecrets(wanted), digest: (text: string) => text, talos: async () => talos };
+  const reading = { wanted: redactedWanted(wanted), digest: (text: string) => text, talos: async () => talos };
   return (await readConfig(nodeWith(running), reading, {}))?.differences ?? [];
 }
 
-function withoutSecrets({ config, talos: version, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
+function redactedWanted({ config, talos: version, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
   return {
     config: redactedConfig(config),
     ...optional('talos', version),

@@ -8,6 +8,7 @@ import { socketKey } from '../../base/world.ts';
 import type { Device, DeviceKind } from '../../spec/power.ts';
 import { METHOD_TITLES } from './port.ts';
 import type { DeviceAccess, HttpReply, Login } from './transport.ts';
+import { clipText } from '../../base/clip-text.ts';
 
 /** BMCs are slow. Reads get a shorter timeout, since `status` waits for them. */
 export const READ_TIMEOUT_MS = 15_000;
@@ -35,7 +36,7 @@ export function deviceLabel(kind: DeviceKind, { host, port }: Device): string {
 
 /** Sanitises and shortens a device's text for use in a message. */
 export function sanitizeDeviceText(text: string): string {
-  return visibleText(text.trim().replaceAll(/\s+/g, ' ')).slice(0, 200);
+  return clipText(visibleText(text.trim().replaceAll(/\s+/g, ' ')), 200);
 }
 
 export function loginRefusedError(kind: DeviceKind, label: string): IchorError {

@@ -23,8 +23,11 @@ export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Pr
     if (event.kind === 'note' || event.kind === 'source') return;
     const { state } = event;
     const known = alertsByCluster.get(state.name);
-    if (event.kind !== 'removed' && state.isMine)
-      return (known ?? open(state.name)).update(state, [...problemsOf(state), ...sourceProblems(watch, state)]);
+    if (event.kind !== 'removed' && state.isMine) {
+      // Alerts are stored, and compared with the stored ones.
+      const problems = options.redactor.redactJson([...problemsOf(state), ...sourceProblems(watch, state)]);
+      return (known ?? open(state.name)).update(state, problems);
+    }
     alertsByCluster.delete(state.name);
     if (event.kind === 'removed') known?.remove();
     else known?.stop();

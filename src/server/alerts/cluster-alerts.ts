@@ -11,8 +11,9 @@ import type { Log } from '../log.ts';
 import { nextAlertState, storedAlerts, without, type Alerts, type AlertState } from './alert.ts';
 import { RESEND_MS, type AppliedRevision } from './formats.ts';
 import type { Webhook } from './webhook.ts';
+import type { Host } from '../../app/environment/host.ts';
 
-export interface AlertOptions {
+export interface AlertOptions extends Pick<Host, 'redactor'> {
   readonly clock: Clock;
   /** Real time, as the receivers see it. */
   readonly wallTime: () => number;

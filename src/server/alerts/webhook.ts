@@ -48,7 +48,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
         } catch (reason) {
           return { why: reason instanceof IchorError ? reason.message : 'its URL is not valid' };
         }
-        const { body, headers } = FORMATS[kind](change);
+        const { body, headers } = FORMATS[kind](host.redactor.redactJson(change));
         const request = {
           method: 'POST',
           body,
@@ -81,6 +81,7 @@ function resolveWebhookUrl(host: Host, kind: WebhookKind, place: string): URL {
     throw new IchorError('invalid-input', `the URL of ${what} is a secret, and other users can read a command line`, {
       hint: HINT,
     });
+  if (isSecret) host.redactor.add([text, url.href]);
   return url;
 }
 

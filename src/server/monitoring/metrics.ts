@@ -3,13 +3,14 @@ import type { Hono } from 'hono';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Watch } from '../../app/watch/watch.ts';
 import { CLUSTER_METRICS, type Sample } from './cluster-metrics.ts';
+import type { Host } from '../../app/environment/host.ts';
 
 export interface Metrics {
   readonly registry: Registry;
   onAttempt(webhook: string, isDelivered: boolean): void;
 }
 
-interface Service {
+interface Service extends Pick<Host, 'redactor'> {
   readonly version: string;
   /** The webhook names. */
   readonly webhooks: readonly string[];
@@ -18,13 +19,13 @@ interface Service {
 
 export function createMetrics(
   watch: Pick<Watch, 'states' | 'sourceError'>,
-  { version, webhooks, isStoreDown }: Service,
+  { version, webhooks, isStoreDown, redactor }: Service,
 ): Metrics {
   const registry = new Registry();
   const add = (name: string, help: string, labelNames: readonly string[], samples: () => readonly Sample[]): void => {
     const collect = (): void => {
       metric.reset();
-      const unique = new Map(samples().map((sample) => [JSON.stringify(sample[1]), sample]));
+      const unique = new Map(redactor.redactJson(samples()).map((sample) => [JSON.stringify(sample[1]), sample]));
       for (const [value, labels = {}] of unique.values()) {
         const given = Object.entries(labels).flatMap(([label, text]) => (text === undefined ? [] : [[label, text]]));
         if (value !== undefined) metric.inc(Object.fromEntries(given), Number(value));

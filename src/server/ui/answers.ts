@@ -2,7 +2,6 @@
 import { readBootTimelines } from '../../app/netboot/boot-timelines.ts';
 import { readLogTail, readMachineDetails, type LogTail, type MachineDetails } from '../../app/nodes/node-details.ts';
 import { shownConfig, type ConfigLine } from '../../app/views/config.ts';
-import { createRedactors } from '../../app/watch/redactors.ts';
 import type { Host } from '../../app/environment/host.ts';
 import type { Environment } from '../../app/environment/environment.ts';
 import { runWithTimeLimit } from '../../app/watch/bounded.ts';
@@ -27,15 +26,16 @@ import {
 import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
 import { differenceOf, planView } from './plan-view.ts';
-import { memoizeByObject, ExpiringCache } from './recent.ts';
+import { ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
 import { notExamined } from '../../health/sources.ts';
 import { readLoads, readNodePods, type NodeLoad } from '../../app/nodes/node-usage.ts';
 import { ViewHistory } from './history.ts';
 import { nodesToQueryForLoad, podsView, usageView } from './usage-view.ts';
+import { memoizeByObject } from '../../base/once.ts';
 
-export interface ViewSources {
+export interface ViewSources extends Pick<Host, 'redactor'> {
   readonly watch: Pick<Watch, 'states' | 'state' | 'opened' | 'poll' | 'sourceError' | 'subscribe'>;
   readonly environment: Pick<Environment, 'clock' | 'store' | 'simulated'>;
   /** The real clock. A simulation's clock runs faster. */
@@ -64,7 +64,6 @@ export class ViewApi {
   readonly #loads: ExpiringCache<ReadonlyMap<string, NodeLoad | undefined>>;
   readonly #pods: ExpiringCache<model.PodsView>;
   readonly #history: ViewHistory;
-  readonly #redactors: ReturnType<typeof createRedactors>;
   readonly #polledAt = new Map<string, number>();
   readonly #configs = memoizeByObject<Cluster, Map<string, Promise<readonly ConfigLine[]>>>(() => new Map());
 
@@ -72,7 +71,6 @@ export class ViewApi {
     const { environment, wall } = sources;
     this.#sources = sources;
     this.#runs = new RunReader(environment, wall);
-    this.#redactors = createRedactors(wall);
     this.#polls = new ExpiringCache(wall);
     this.#details = new ExpiringCache(wall);
     this.#logs = new ExpiringCache(wall);
@@ -86,25 +84,16 @@ export class ViewApi {
 
   async fleet(): Promise<model.FleetView> {
     const { watch, environment, version } = this.#sources;
-    const clusters = this.#states().map(async (state) => {
-      const summary = clusterSummary(state, await this.#withFleetTimeout(() => this.#runs.current(state.name)));
-      return (
-        (await this.#withFleetTimeout(() => this.redacted(state.name, summary))) ??
-        clusterSummary(withoutObservation(state), undefined)
-      );
-    });
+    const clusters = this.#states().map(async (state) =>
+      clusterSummary(state, await this.#withFleetTimeout(() => this.#runs.current(state.name))),
+    );
     const notes =
       watch.sourceError === undefined ? [] : [errorNote(watch.sourceError, 'The files may be out of date: ')];
     return { version, isSimulated: environment.simulated !== undefined, clusters: await Promise.all(clusters), notes };
   }
 
-  async nodes(): Promise<model.NodesView> {
-    const lists = this.#states().map(
-      async (state) =>
-        (await this.#withFleetTimeout(() => this.redacted(state.name, nodesOf(state)))) ??
-        nodesOf(withoutObservation(state)),
-    );
-    return { nodes: (await Promise.all(lists)).flat() };
+  nodes(): model.NodesView {
+    return { nodes: this.#states().flatMap(nodesOf) };
   }
 
   async cluster(name: string): Promise<model.ClusterView> {
@@ -224,17 +213,7 @@ export class ViewApi {
     );
   }
 
-  /** Redacts a response or error. Rejects if the cluster's secrets cannot be opened, since any text from a machine might contain a secret. */
-  async redacted<T>(name: string, answer: T): Promise<T> {
-    const opened = this.#sources.watch.opened(name);
-    if (opened === undefined) return answer;
-    const redact = await this.#redactors(opened);
-    return JSON.parse(
-      JSON.stringify(answer, (_, value: unknown) => (typeof value === 'string' ? redact(value) : value)),
-    );
-  }
-
-  /** Gives up after a short timeout, so that a slow store or secret provider cannot block the fleet pages. */
+  /** Gives up after a short timeout, so that a slow store cannot block the fleet pages. */
   #withFleetTimeout<T>(answer: () => Promise<T>): Promise<T | undefined> {
     const bound = {
       clock: this.#sources.wall,

@@ -23,7 +23,7 @@ import type {
   RunSummary,
 } from './model.ts';
 import { planBadge } from './plan-view.ts';
-import { memoizeByObject } from './recent.ts';
+import { memoizeByObject } from '../../base/once.ts';
 
 function healthViewInput({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes };

@@ -19,7 +19,7 @@ import {
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Badge, Difference, Note, PlanView, Row, Tone } from './model.ts';
-import { memoizeByObject } from './recent.ts';
+import { memoizeByObject } from '../../base/once.ts';
 
 /** Shows `in sync` only if every node was compared. */
 export function planBadge({ plan, observation }: PollResult): Badge {

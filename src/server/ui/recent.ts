@@ -22,13 +22,3 @@ export class ExpiringCache<T> {
     return entry.answer;
   }
 }
-
-/** Memoises a function by object identity, in a WeakMap. */
-export function memoizeByObject<Key extends object, Value>(compute: (key: Key) => Value): (key: Key) => Value {
-  const known = new WeakMap<Key, { readonly value: Value }>();
-  return (key) => {
-    const found = known.get(key) ?? { value: compute(key) };
-    known.set(key, found);
-    return found.value;
-  };
-}

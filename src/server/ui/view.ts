@@ -48,9 +48,7 @@ export const ROUTES: Readonly<Record<string, Route>> = {
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
   const answers = new ViewApi(sources);
   const send = async (context: Context, answer: () => unknown): Promise<Response> => {
-    const [status, shown] = await outcomeOf(answer)
-      .then(async ([code, value]) => [code, await answers.redacted(context.req.param('cluster') ?? '', value)] as const)
-      .catch(errorOutcome);
+    const [status, shown] = sources.redactor.redactJson(await outcomeOf(answer));
     // The page renders text safely, but bidirectional control characters still need escaping.
     const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(one) : one));
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;

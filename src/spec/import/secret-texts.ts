@@ -4,9 +4,8 @@
  */
 import { secretFieldsIn } from '../../talos/documents/secret-fields.ts';
 import { isRecord } from '../patch-facts.ts';
-import { isReferenceText, findSecretsByPattern } from '../secret-forms.ts';
-import { isSecretVariable, isSecretWord } from '../secret-names.ts';
 import { asText, plainDocuments } from './plain-yaml.ts';
+import { isReferenceText, findSecretsByPattern, isSecretVariable, isSecretWord } from '../../base/secret-guesses.ts';
 
 /** A scalar with a secret in it. */
 export interface SecretText {

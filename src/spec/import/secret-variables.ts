@@ -111,7 +111,7 @@ export function containsVariableValue(text: string, { value }: SecretVariable): 
 
 function patchWithReferences(patch: DraftPatch, node: string, names: VariableNames): DraftPatch {
   if (patch.reference !== undefined) return patch;
-  const text = withoutSecrets(
+  const text = withVariablesForSecrets(
     patch.hasOwnVariables === true ? patch.text : names.replaceValues(patch.text, patch.hasOwnVariables === false),
     node,
     names,
@@ -124,7 +124,7 @@ function patchWithReferences(patch: DraftPatch, node: string, names: VariableNam
 }
 
 /** Parses all scalars as strings, so that an all-digit passphrase is not read as a number. */
-function withoutSecrets(text: string, node: string, names: VariableNames): string {
+function withVariablesForSecrets(text: string, node: string, names: VariableNames): string {
   const documents = parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
   let isChanged = false;

@@ -6,11 +6,16 @@ import type { Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import type { Feature, NodeSpec } from '../model.ts';
 import { createPatchReader, isRecord, type PatchDocument } from '../patch-facts.ts';
-import { isReferenceText, findSecretsByPattern } from '../secret-forms.ts';
-import { isSecretKey, isSecretVariable, isSecretWord } from '../secret-names.ts';
 import { parseSecretReference, SECRET_HINT } from '../secret-reference.ts';
 import type { Path } from '../tree.ts';
 import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
+import {
+  isReferenceText,
+  findSecretsByPattern,
+  isSecretKey,
+  isSecretVariable,
+  isSecretWord,
+} from '../../base/secret-guesses.ts';
 
 export const secretRules: readonly LintRule[] = [
   { name: 'secrets are references', check: checkSpec },

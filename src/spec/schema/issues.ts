@@ -5,10 +5,10 @@ import { nearest } from '../../catalog/nearest.ts';
 import { NEWEST } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
-import { findSecretsByPattern } from '../secret-forms.ts';
 import { isRelativeSize } from '../size.ts';
 import { keyWhereAt, treeAt, type MapTree, type Path, type Tree } from '../tree.ts';
 import { equivalentKey } from './foreign-keys.ts';
+import { findSecretsByPattern, mayNameSecret } from '../../base/secret-guesses.ts';
 
 type Issue = z.core.$ZodIssue;
 
@@ -154,7 +154,7 @@ function invalidValueFinding(context: Context, path: Path, issue: Issue): Placed
 }
 
 function mayBeSecret(path: Path): boolean {
-  return path[0] === 'features' || /key|secret|token|password|credential/i.test(String(path.at(-1)));
+  return path[0] === 'features' || mayNameSecret(String(path.at(-1)));
 }
 
 function foundText(value: Tree): string {

@@ -1,8 +1,8 @@
 /** Removes chart values that are secret or that a cluster file cannot express, and reports their names. */
 import { isRecord, type Fields } from '../../../base/record.ts';
 import { holdsSecret } from '../../../spec/import/secret-texts.ts';
-import { isSecretVariable, isSecretWord } from '../../../spec/secret-names.ts';
 import type { AddonReading } from './reading.ts';
+import { isSecretVariable, isSecretWord } from '../../../base/secret-guesses.ts';
 
 export interface KnownSecrets {
   /** Dotted names of values that came from a Secret. */

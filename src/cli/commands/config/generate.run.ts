@@ -23,6 +23,7 @@ import { checkEndpoint } from './endpoint.ts';
 import { renderConfigFinding } from './finding-line.ts';
 import { destinationsOf, type OutputType } from './generate-output.ts';
 import type { GenerateFlags } from './route.ts';
+import { unredacted } from '../../unredacted-output.ts';
 
 export async function runGenerate(
   this: IchorContext,
@@ -70,7 +71,7 @@ export async function runGenerate(
   const taken = destinations.find(({ path }) => path !== undefined && existsSync(resolve(this.cwd, path)));
   if (taken?.path !== undefined && !flags.force) throw alreadyExistsError(taken.path);
   for (const { type, path } of destinations) {
-    if (path === undefined) print(this, texts[type]);
+    if (path === undefined) print(unredacted(this), texts[type]);
     else await write(this, path, texts[type], flags.force);
   }
 }

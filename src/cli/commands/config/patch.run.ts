@@ -7,6 +7,7 @@ import { reportingInvisibleCharacters } from '../../invisible.ts';
 import { namedFileOf, print, say, stderrColours } from '../../output.ts';
 import { renderConfigFinding } from './finding-line.ts';
 import type { PatchFlags } from './route.ts';
+import { unredacted } from '../../unredacted-output.ts';
 
 export async function runPatch(this: IchorContext, flags: PatchFlags, file: string): Promise<void> {
   const config = await readInput(this, file);
@@ -19,6 +20,6 @@ export async function runPatch(this: IchorContext, flags: PatchFlags, file: stri
   for (const notice of notices)
     say(this, renderConfigFinding({ ...notice, position: undefined }, file, stderrColours(this)));
   const output = namedFileOf(flags.output);
-  if (output === undefined) print(this, text);
+  if (output === undefined) print(unredacted(this), text);
   else await replacePrivateFile(resolve(this.cwd, output), text);
 }

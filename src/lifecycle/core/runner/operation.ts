@@ -104,6 +104,8 @@ export interface RunDeps extends Pick<
   /** The image that each node is to run. */
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly consents: GivenConsents;
+  /** Returns a plan as it would be saved. */
+  readonly redactPlan?: (plan: Plan) => Plan;
   readonly hasNewSecrets?: boolean | undefined;
   /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;

@@ -157,7 +157,12 @@ async function promptForConsents(
 async function admit(session: Session, reading: Reading, isFirst: boolean): Promise<readonly Step[]> {
   const { request, approvedStepIds } = session;
   const { plan, input, note } = reading;
-  const whyStale = isFirst && request.expected !== undefined ? whyPlanIsStale(request.expected, plan) : undefined;
+  // The id of a step may contain a secret, such as the name of a volume.
+  const { redactPlan = (same) => same } = session.parts;
+  const whyStale =
+    isFirst && request.expected !== undefined
+      ? whyPlanIsStale(redactPlan(request.expected), redactPlan(plan))
+      : undefined;
   if (whyStale !== undefined)
     throw new IchorError('world-moved', `the plan is out of date: ${whyStale}`, {
       hint: 'Give the same `--confirm`, `--node` and `--prune` flags that you gave to `ichor plan`. If they are the same, make and review a new plan.',

@@ -1,0 +1,138 @@
+/** Finds known values in a text: as they are, in their usual encodings, and cut off by an ellipsis. */
+import { parsePem } from '../pki/pem.ts';
+import { decodePem } from './bundle.ts';
+
+/** Shorter values occur in any text by chance, so they are never matched. */
+const MIN_LENGTH = 4;
+const MIN_DISTINCT_LENGTH = 8;
+/** The shortest line of a longer secret that is worth hiding by itself. */
+const MIN_PIECE_LENGTH = 12;
+/** Longer values are keys and files, which programs do not print in lower case or as hexadecimal digits. */
+const MAX_RECODED_LENGTH = 255;
+
+export interface Match {
+  readonly start: number;
+  readonly end: number;
+  /** The value could be an ordinary word or number, such as `home`, `1500` or `controlplane`. */
+  readonly isOrdinary: boolean;
+}
+
+export class SecretMatcher {
+  readonly #values = new Set<string>();
+  /** The forms of all values by the hash of their first four characters, longest first. */
+  readonly #forms = new Map<number, string[]>();
+
+  add(value: string): void {
+    if (value.length < MIN_LENGTH || this.#values.has(value)) return;
+    this.#values.add(value);
+    for (const form of new Set(encodedForms(value))) {
+      const hash = hashAt(form, 0);
+      const forms = [...(this.#forms.get(hash) ?? []), form];
+      this.#forms.set(
+        hash,
+        forms.toSorted((a, b) => b.length - a.length),
+      );
+    }
+  }
+
+  /** All matches, ordered by their start. They may overlap. */
+  find(text: string): readonly Match[] {
+    const matches: Match[] = [];
+    if (this.#forms.size === 0) return matches;
+    for (let start = 0; start <= text.length - MIN_LENGTH; start += 1) {
+      const forms = this.#forms.get(hashAt(text, start));
+      if (forms === undefined) continue;
+      for (const form of forms) {
+        const length = matchedLength(text, start, form);
+        if (length > 0) matches.push({ start, end: start + length, isOrdinary: isOrdinary(form) });
+      }
+    }
+    return matches;
+  }
+}
+
+function hashAt(text: string, start: number): number {
+  let hash = 0;
+  for (let at = start; at < start + MIN_LENGTH; at += 1) hash = (hash << 7) | (text.charCodeAt(at) & 127);
+  return hash;
+}
+
+function matchedLength(text: string, start: number, form: string): number {
+  let length = 0;
+  while (length < form.length && text[start + length] === form[length]) length += 1;
+  const isCutOff = length >= MIN_DISTINCT_LENGTH && text[start + length] === '…';
+  return length === form.length || isCutOff ? length : 0;
+}
+
+function isOrdinary(form: string): boolean {
+  return form.length < MIN_DISTINCT_LENGTH || /^[A-Za-z][a-z-]{0,11}$/.test(form);
+}
+
+function encodedForms(value: string): readonly string[] {
+  const decoded = /^[A-Za-z0-9+/]{40,}=*$/.test(value) ? decodePem(value) : value;
+  const pieces = parsePem(decoded)[0] === undefined ? piecesOf(value) : [decoded, ...pemLines(decoded)];
+  return [value, ...pieces].flatMap((text) => [
+    text,
+    ...quotedForms(text),
+    ...urlForms(text),
+    ...insideBase64(text),
+    Buffer.from(text).toString('base64'),
+    ...(isOrdinary(text) || text.length > MAX_RECODED_LENGTH
+      ? []
+      : [text.toLowerCase(), Buffer.from(text).toString('hex')]),
+  ]);
+}
+
+/** The text inside the quotes of JSON, of JSON within JSON, of Go's JSON, of YAML and of a shell. */
+function quotedForms(text: string): readonly string[] {
+  const json = JSON.stringify(text).slice(1, -1);
+  return [
+    json,
+    JSON.stringify(json).slice(1, -1),
+    json.replaceAll(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`),
+    text.replaceAll("'", "''"),
+    text.replaceAll("'", "'\\''"),
+  ];
+}
+
+function urlForms(text: string): readonly string[] {
+  // The round trip replaces lone surrogates, which `encodeURIComponent` refuses.
+  const loose = encodeURIComponent(Buffer.from(text).toString());
+  const strict = loose.replaceAll(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
+  return [loose, strict, strict.replaceAll('%20', '+')];
+}
+
+/** The parts that are secret on their own: the second half of `id.secret`, `USER:PASSWORD` or `NAME=SECRET`, or else each long line. */
+function piecesOf(value: string): readonly string[] {
+  const half = /^[a-z0-9]{6}\.([a-z0-9]{16})$/.exec(value) ?? /^[^\s:=/]+[:=](?!\/)(\S{12,})$/.exec(value);
+  if (half !== null) return half.slice(1);
+  return value
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line.length >= MIN_PIECE_LENGTH);
+}
+
+function pemLines(pem: string): readonly string[] {
+  const blocks = parsePem(pem).filter((block) => block.label.endsWith('PRIVATE KEY'));
+  return blocks.flatMap((block) => {
+    const body = Buffer.from(block.der).toString('base64');
+    return [body, ...(body.match(/.{1,64}/g) ?? []).filter((line) => line.length >= MIN_PIECE_LENGTH)];
+  });
+}
+
+/**
+ * The forms that `text` can take inside a longer base64 string: one for each of the three alignments, minus the edge characters that depend on
+ * neighbouring bytes.
+ */
+function insideBase64(text: string): readonly string[] {
+  if (text.length < MIN_DISTINCT_LENGTH) return [];
+  const bytes = Buffer.from(text, 'utf8');
+  const standard = [0, 1, 2].map((shift) => {
+    const encoded = Buffer.concat([Buffer.alloc(shift), bytes])
+      .toString('base64')
+      .replace(/=+$/, '');
+    const isWhole = (shift + bytes.length) % 3 === 0;
+    return encoded.slice(shift === 0 ? 0 : shift + 1, isWhole ? undefined : -1);
+  });
+  return standard.flatMap((form) => [form, form.replaceAll('+', '-').replaceAll('/', '_')]);
+}
