@@ -26,6 +26,7 @@ import { buildChartRequest, wantedVersion } from './release-changes.ts';
 import type { AddonSources } from './sources.ts';
 import { isSyncObject, syncNow } from './sync-now.ts';
 import type { Report } from '../base/report.ts';
+import { withChartLogins } from './helm/login.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -58,7 +59,7 @@ export class AddonInstaller {
     session: KubernetesSession,
     parent: AbortSignal,
   ): Promise<AddonPreview> {
-    const { helm } = this.sources;
+    const helm = withChartLogins(this.sources.helm, this.sources.chartLogin);
     const signal = timeoutSignal(PREVIEW_TIMEOUT_MS, parent);
     try {
       const chartRequest = buildChartRequest(recipe, addon);
@@ -206,7 +207,7 @@ export class AddonInstaller {
         call.report(`there is no \`helm\` on the PATH: a pod in the cluster runs \`helm ${command.args[0]}\``);
         return this.#runExclusively(() => inPod(command, session, signal));
       });
-    return { ...call, helm };
+    return { ...call, helm: withChartLogins(helm, this.sources.chartLogin) };
   }
 
   #runExclusively<T>(task: () => Promise<T>): Promise<T> {

@@ -3,9 +3,12 @@ import type { RepositoryWants } from '../spec/gitops.ts';
 import type { SecretReference } from '../spec/model.ts';
 import type { GitFiles } from './git/held-chart.ts';
 import type { Helm } from './helm/port.ts';
+import type { FindChartLogin } from './helm/login.ts';
 
 export interface AddonSources {
   readonly helm: Helm;
+  /** Absent in a simulation. */
+  readonly chartLogin?: FindChartLogin;
   /** The image of the pod that runs Helm if it is not installed locally. */
   readonly helmImage: string;
   /** Reads a URL, or a path relative to the cluster file. */

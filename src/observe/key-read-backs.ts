@@ -173,7 +173,7 @@ export const KEY_READ_BACKS: readonly KeyReadBack[] = [
     'These keys only group other keys, which have their own entries.',
   ),
   entry(
-    `endpoint.outside nodes.NAME.dnsName accept.* limits.* gates.* keep.* podImages.* power.* notes.* backup.* ${below('proxmox', 'url token tokenId fingerprint ca hostReserve')} gitops.argocd.checkout gitops.flux.checkout ${below('features', 'NAME.after tailscale.oauth tailscale.expires local-path.namespace')}`,
+    `endpoint.outside nodes.NAME.dnsName accept.* limits.* gates.* keep.* chartLogins.* podImages.* power.* notes.* backup.* ${below('proxmox', 'url token tokenId fingerprint ca hostReserve')} gitops.argocd.checkout gitops.flux.checkout ${below('features', 'NAME.after tailscale.oauth tailscale.expires local-path.namespace')}`,
     [],
     'These keys configure Ichor itself, and set nothing in the cluster.',
   ),

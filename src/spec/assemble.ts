@@ -13,7 +13,7 @@ import type { Finding } from './finding.ts';
 import type { Cluster, ClusterNetwork, Endpoint, Feature, Limits, NodeSpec, Wave } from './model.ts';
 import type { DocumentInput, FeatureInput } from './schema/document.ts';
 import { readWindow } from './schema/window.ts';
-import { resolveRelativeToFile } from './secret-reference.ts';
+import { resolveRelativeToFile, parseSecretReference } from './secret-reference.ts';
 import type { MapTree } from './tree.ts';
 import { readValuesFiles } from './values-files.ts';
 
@@ -53,6 +53,7 @@ export function assembleCluster(input: AssembleInput): {
       },
     }),
     ...(document.backup && { backup: backupOf(document.backup, file) }),
+    ...(document.chartLogins && { chartLogins: chartLoginsOf(document.chartLogins, input.file) }),
     ...(document.podImages && { podImages: podImagesOf(document.podImages) }),
     ...(document.variables && { variables: document.variables }),
     ...(document.literal && { literal: document.literal }),
@@ -83,6 +84,16 @@ function waveOf({ nodes: named = [], labels, windows }: WrittenWave, nodes: read
     nodes: [...new Set([...named, ...labelled.map(({ name }) => name)])],
     ...(windows === undefined ? {} : { windows: windows.map(readWindow) }),
   };
+}
+
+function chartLoginsOf(
+  written: NonNullable<DocumentInput['chartLogins']>,
+  file: string,
+): NonNullable<Cluster['chartLogins']> {
+  return Object.entries(written).flatMap(([host, login]) => {
+    const password = parseSecretReference(login.password, file);
+    return password === undefined ? [] : [{ host, username: login.username, password }];
+  });
 }
 
 function podImagesOf({ test, helm }: NonNullable<DocumentInput['podImages']>): NonNullable<Cluster['podImages']> {

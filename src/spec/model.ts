@@ -338,6 +338,12 @@ export interface Cluster {
   /** Secrets that outlive the cluster, and their encrypted file. The path is resolved against the cluster file's folder. */
   readonly keep?: { readonly secrets: readonly string[]; readonly file: string };
   readonly backup?: BackupSpec;
+  /** Logins for Helm repositories and OCI registries. */
+  readonly chartLogins?: readonly {
+    readonly host: string;
+    readonly username: string;
+    readonly password: SecretReference;
+  }[];
   /** Overrides the images of Ichor's short-lived pods. */
   readonly podImages?: { readonly test?: string; readonly helm?: string };
   /** Digests of the manifests and charts beside the file, by path. */

@@ -57,6 +57,7 @@ const READ_BY_RUNS: readonly (readonly [RegExp, (cluster: Cluster) => unknown])[
   [/\.dnsName$/, ({ nodes }) => nodes.map(({ dnsName }) => dnsName)],
   [/\.notes\./, ({ nodes }) => nodes.map(({ notes }) => notes)],
   [/^literal/, ({ literal }) => literal],
+  [/^chartLogins\./, ({ chartLogins }) => chartLogins],
   [/^podImages\./, podImages],
   [/\.checkout$|argocd.*knownHosts$/, gitOpsOf],
   [/^nodes\.\*\.(uuid|serial|proxmox\.vmid)$/, ({ nodes }) => nodes.map(({ identity }) => identity)],

@@ -170,6 +170,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
     'features: { etcd-backup: { install: true } }\nbackup: { to: s3://a/b, recipients: [age1a] }',
   ],
   [/^keep/, 'keep: { secrets: [a/b] }'],
+  [/^chartLogins/, 'chartLogins: { data: { username: a, password: { env: P } } }'],
   [/^podImages/, 'network: { cni: cilium }'],
 ];
 

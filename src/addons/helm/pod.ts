@@ -17,6 +17,7 @@ import {
   type Helm,
   type HelmCommand,
 } from './port.ts';
+import { FETCH_INDEX_SCRIPT } from './login.ts';
 
 /** Reads a file through the Talos API. `node` is the Kubernetes Node name. */
 export type ReadNodeFile = (node: string, path: string) => Promise<string>;
@@ -86,7 +87,11 @@ function creationRounds(command: HelmCommand, pod: Manifest, port: number): read
     { server: `https://localhost:${port}`, 'certificate-authority': `${ACCOUNT_FILES}/ca.crt` },
     { tokenFile: `${ACCOUNT_FILES}/token` },
   );
-  const files = { 'values.yaml': kubernetesYaml(command.source?.values ?? {}), kubeconfig };
+  const files = {
+    'values.yaml': kubernetesYaml(command.source?.values ?? {}),
+    kubeconfig,
+    ...(command.login && { login: command.login.text }),
+  };
   const data = Object.fromEntries(
     Object.entries(files).map(([name, content]) => [name, Buffer.from(content).toString('base64')]),
   );
@@ -117,6 +122,7 @@ function helmPodManifest(command: HelmCommand, image: string): Manifest {
     HOME: '/tmp',
     VALUES: '/input/values.yaml',
     ...(changesCluster(command) && { KUBECONFIG: '/input/kubeconfig' }),
+    ...(command.login && { [command.login.variable]: '/input/login', HELM_REPOSITORY_CACHE: '/tmp/charts' }),
   };
   return testPod({
     name: NAME,
@@ -143,6 +149,7 @@ function helmPodManifest(command: HelmCommand, image: string): Manifest {
 /** On success, only `helm template` prints output. Secret data is stripped, and the rest is compressed to fit a large chart into one log file. */
 export const POD_SCRIPT = `cd "$(mktemp -d)"
 ${CLIENT_SIDE_APPLY_SCRIPT}
+${FETCH_INDEX_SCRIPT}
 helm "$@" < "$VALUES" > output 2> errors || { tail -c 1500 errors; exit 1; }
 [ "$1" = template ] || exit 0
 awk 'function flush() { printf "%s", secret ? bare : whole; whole = bare = ""; secret = hidden = 0 }

@@ -11,6 +11,8 @@ export interface HelmCommand {
   readonly args: readonly [verb: 'template' | 'show' | 'upgrade' | 'rollback' | 'uninstall', ...string[]];
   /** The chart that the arguments name. Its values go to standard input. */
   readonly source?: ChartSource;
+  /** A config file with the chart's login, and the variable that tells Helm its path. */
+  readonly login?: { readonly variable: string; readonly text: string };
 }
 
 /** Resolves with the standard output. Fails with `not-found` if Helm is not installed. */
@@ -42,7 +44,7 @@ export function helmFailure(command: HelmCommand, output: string): IchorError {
     });
   if (changesCluster(command)) return new IchorError(code, message);
   return new IchorError('failed', message, {
-    hint: 'The chart was not applied. Check the version and the values, and whether the repository can be reached.',
+    hint: 'The chart was not applied. Check the version and the values, and whether the repository can be reached. A login goes under `chartLogins`.',
   });
 }
 

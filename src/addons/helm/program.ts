@@ -1,4 +1,4 @@
-/** Runs the Helm on the PATH. Values go through standard input and the client key through the environment, so no secret reaches a file. */
+/** Runs the Helm on the PATH. Values go through standard input and the client key through the environment, so neither reaches a file. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,6 +19,8 @@ import {
   type Helm,
   type HelmCommand,
 } from './port.ts';
+import { FETCH_INDEX_SCRIPT } from './login.ts';
+import { writeCredentialsFile, type CredentialsFile } from '../../store/credentials-file.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -46,6 +48,7 @@ const CREDENTIAL_API = 'client.authentication.k8s.io/v1';
  */
 const SUPERVISOR = `command -v helm >/dev/null || exit ${NOT_FOUND}
 ${CLIENT_SIDE_APPLY_SCRIPT}
+${FETCH_INDEX_SCRIPT}
 exec 4<&0
 helm "$@" <&4 3<&- &
 helm=$!
@@ -58,13 +61,23 @@ exit $status`;
 export function createHelm(options: HelmOptions): Helm {
   return async (command, { target }, signal) => {
     const folder = await mkdtemp(join(tmpdir(), 'ichor-helm-'));
+    let loginFile: CredentialsFile | undefined;
     try {
       const access = changesCluster(command) ? options.accessTo(target) : undefined;
       const kubeconfig = join(folder, 'kubeconfig');
       await writeFile(kubeconfig, access === undefined ? '' : kubeconfigFor(target, access), { mode: 0o600 });
-      const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
+      const env: Record<string, string | undefined> = {
+        ...environmentFor(options.env, access),
+        KUBECONFIG: kubeconfig,
+      };
+      if (command.login !== undefined) {
+        loginFile = writeCredentialsFile(command.login.text, options);
+        env[command.login.variable] = loginFile.path;
+        env['HELM_REPOSITORY_CACHE'] = folder;
+      }
       return await run(command, { cwd: options.folder, env }, signal);
     } finally {
+      loginFile?.remove();
       await rm(folder, { recursive: true, force: true });
     }
   };

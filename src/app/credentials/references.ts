@@ -9,6 +9,7 @@ import { secretsOf } from '../../spec/node-features.ts';
 import { parseSecretReference } from '../../spec/secret-reference.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import type { Host } from '../environment/host.ts';
+import type { FindChartLogin } from '../../addons/helm/login.ts';
 
 export type SecretHost = Pick<Host, 'cwd' | 'env' | 'signal' | 'redactor'>;
 
@@ -16,6 +17,13 @@ export function resolverOf(host: SecretHost, cluster: Pick<Cluster, 'file'>): Se
   const sources = createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
   // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
   return createSecretResolver({ ...sources, folder: resolve(host.cwd) }, host.redactor);
+}
+
+export function chartLoginsOf({ chartLogins = [] }: Cluster, resolver: SecretResolver): FindChartLogin {
+  return async (host) => {
+    const login = chartLogins.find((one) => one.host === host);
+    return login && { username: login.username, password: (await resolver.resolve(login.password)).trim() };
+  };
 }
 
 const informedRedactors = memoizeByObject<Cluster, WeakSet<Redactor>>(() => new WeakSet());

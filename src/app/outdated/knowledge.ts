@@ -12,6 +12,7 @@ import type { Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Component } from './components.ts';
 import { feedName, readFeed, releaseList, type Feed, type Release } from './feeds.ts';
+import type { FindChartLogin } from '../../addons/helm/login.ts';
 
 export interface ReleaseProvenance {
   readonly from: 'live' | 'cache' | 'built-in';
@@ -39,7 +40,7 @@ export async function withPublishedReleases(
   host: Host,
   environment: Environment,
   components: readonly Component[],
-  isOffline: boolean,
+  { isOffline, findLogin }: { readonly isOffline: boolean; readonly findLogin: FindChartLogin },
 ): Promise<readonly KnownComponent[]> {
   const path = join(dirname(environment.imageFolder), 'releases.json');
   const cache = readCache(path);
@@ -50,7 +51,7 @@ export async function withPublishedReleases(
   const now = new Date(environment.clock.now()).toISOString();
   await Promise.all(
     [...feeds].map(([name, feed]) =>
-      fetchReleases(host, environment, feed).then(
+      fetchReleases(host, environment, feed, findLogin).then(
         (releases) => cache.set(name, { asOf: now, releases }),
         (reason: unknown) => failures.set(name, rootCauseMessage(reason)),
       ),
@@ -78,16 +79,27 @@ export async function withPublishedReleases(
   });
 }
 
+async function withLogin(address: string, findLogin: FindChartLogin): Promise<string> {
+  const url = new URL(address);
+  const login = await findLogin(url.host);
+  if (login === undefined) return address;
+  url.username = encodeURIComponent(login.username);
+  url.password = encodeURIComponent(login.password);
+  return url.href;
+}
+
 async function fetchReleases(
   host: Host,
   { fetchImages, simulated }: Environment,
   feed: Feed,
+  findLogin: FindChartLogin,
 ): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
     throw new Error('the simulator has no release list for this component');
+  const opened = feed.kind === 'helm' ? { ...feed, url: await withLogin(feed.url, findLogin) } : feed;
   const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
   try {
-    return await readFeed(feed, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));
+    return await readFeed(opened, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));
   } finally {
     deadline.dispose();
   }

@@ -23,7 +23,7 @@ import type { Host } from '../environment/host.ts';
 import { webFetch } from '../environment/environment.ts';
 import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
-import { resolverOf } from '../credentials/references.ts';
+import { resolverOf, chartLoginsOf } from '../credentials/references.ts';
 
 export function apiAccess(
   { dialer }: SocketConnectorOptions,
@@ -57,6 +57,7 @@ export function addonSources(
         refuseFinding(chartFinding(confinement, command.source));
       return helm(command, session, signal);
     },
+    chartLogin: chartLoginsOf(cluster, secrets),
     helmImage: podImages(cluster).helm,
     async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
       if (checkout !== undefined) return readCheckout(resolve(host.cwd, checkout));

@@ -15,6 +15,7 @@ import { printJson, printProse } from '../output.ts';
 import { renderOutdated, type OutdatedRow } from '../terminal/outdated.ts';
 import { openEnvironment } from '../world.ts';
 import type { OutdatedFlags } from './outdated.ts';
+import { chartLoginsOf, resolverOf } from '../../app/credentials/references.ts';
 
 export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...names: string[]): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -23,7 +24,10 @@ export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...n
   const { observation, unread } = flags.offline
     ? { unread: '--offline does not contact nodes' }
     : await observe(this, { cluster, environment, at: flags.at });
-  const all = await withPublishedReleases(this, environment, componentsOf(cluster, observation), flags.offline);
+  const all = await withPublishedReleases(this, environment, componentsOf(cluster, observation), {
+    isOffline: flags.offline,
+    findLogin: chartLoginsOf(cluster, resolverOf(this, cluster)),
+  });
   const judged = all
     .filter(({ name }) => names.length === 0 || names.includes(name))
     .map((component) => {

@@ -161,6 +161,14 @@ export const CLUSTER_KEYS: KeyEntries = {
     'none',
   ],
   'keep.file': ['The SOPS file that holds the saved Secrets.', '`kept.sops.yaml`', 'secrets/kept.sops.yaml', 'none'],
+  chartLogins: [
+    'Logins for Helm repositories and OCI registries, by host. The host includes the port if the URL has one.',
+    'none',
+    '{ charts.lan: { username: me, password: { env: CHART_TOKEN } } }',
+    'none',
+  ],
+  'chartLogins.NAME.username': ['The user name.', 'required', 'me', 'none'],
+  'chartLogins.NAME.password': ['The password or token.', 'required', '{ env: CHART_TOKEN }', 'none'],
   podImages: [
     'Alternative images for the short-lived pods that Ichor runs, for example from a mirror.',
     'none',

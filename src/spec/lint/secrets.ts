@@ -103,7 +103,8 @@ function embeddedSecretFindings(cluster: LintedCluster, text: string, path: Path
 }
 
 const EMBEDDED_SECRET_HINTS: Readonly<Record<string, string>> = {
-  gitops: 'Write the secret under `credentials`, as a reference.',
+  gitops: 'Write the secret under `credentials`, as a reference. The login for a chart goes under `chartLogins`.',
+  network: 'The login for a chart goes under `chartLogins`, as a reference. Otherwise keep this file private.',
   gates: 'Use a `command` gate, which can read the secret from the environment.',
 };
 

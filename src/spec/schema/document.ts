@@ -191,6 +191,12 @@ export const documentSchema = z
       })
       .optional(),
     backup: backup.optional(),
+    chartLogins: z
+      .record(
+        z.string().regex(/^[a-z\d.:[\]-]+$/, 'expected a host in lower case, with its port if the URL has one'),
+        z.strictObject({ username: z.string().min(1), password: secretReference }),
+      )
+      .optional(),
     podImages: z
       .strictObject({
         test: z.string().optional(),
