@@ -80,6 +80,15 @@ const KEY_LIKE = /-----BEGIN|(?=[A-Za-z0-9+/_=-]*\d)(?=[A-Za-z0-9+/_=-]*[A-Za-z]
 /** A URL with a user or a query (`https://me:password@proxy`, `?jointoken=`), or an argument such as `--admin-password=`. */
 const SECRET_PARTS = /:\/\/(?:[^/\s]*@|\S*\?)|--[\w-]*(?:password|token|secret)[\w-]*=/;
 
+/** A guess for a Helm value, given its dotted name. */
+export function isSecretChartValue(name: string, text: string): boolean {
+  return (
+    /(private|secret|access|api|cert)[-_]?key$|client[-_]?secret$|(^|\.)(auth|authorization|headers)$/i.test(name) ||
+    /\b(ca|tls|certificateSecret)\b.*\.key$/.test(name) ||
+    /\b(Bearer|Basic) [\w+/]|\bbindPW: *\S|https:\/\/hooks\./.test(text)
+  );
+}
+
 /** Matches a URL with a user name, which may be a token, or with a secret in its query. */
 export function hasSecretUrl(text: string): boolean {
   return /:\/\/[^/@\s]+@|[?&][^=&\s]*(?:token|secret|passw)[^=&\s]*=/i.test(text);

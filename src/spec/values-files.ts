@@ -10,6 +10,9 @@ import { valueAt } from './patch-facts.ts';
 import { resolveRelativeToFile } from './secret-reference.ts';
 import type { Path } from './tree.ts';
 
+/** Where `ichor import cluster` writes Helm values, beside the cluster file. */
+export const IMPORTED_VALUES_FOLDER = 'imported-values';
+
 /** Replaces each `values` that is a path or a list with the merged map. */
 export function readValuesFiles(input: AssembleInput): readonly Finding[] {
   const { document } = input;
@@ -52,7 +55,9 @@ function documentsOf(
   const text = readThirdPartyFile(path);
   if (text === undefined) {
     const message = `values file ${path} cannot be read: there is no such file`;
-    const hint = 'The path is relative to the file that names it.';
+    const hint = item.startsWith(`${IMPORTED_VALUES_FOLDER}/`)
+      ? 'Git ignores imported values until somebody has read them. Where the import ran, delete the .gitignore beside them, and commit them.'
+      : 'The path is relative to the file that names it.';
     return none({ ...byRule('file-not-found'), message, hint });
   }
   const documents = readYamlDocuments(text, KUBERNETES_YAML);

@@ -67,15 +67,18 @@ async function clusterWith(objects: readonly Manifest[], text = FILE): Promise<O
 
 /** Every import has no error, shows no secret, and leaves nothing to do. */
 async function imported(inside: OperatorWorld) {
-  const { text, notes, findings, variables } = await importRunning(inside);
+  const { text, notes, findings, variables, ...made } = await importRunning(inside);
+  const files = Object.fromEntries(made.files ?? []);
   const report = notes.map(({ kind, what, reason }) => `${kind} ${what}: ${reason}`).join('\n');
   expect(findings).toEqual([]);
-  expect(text + report).not.toContain('hidden');
-  const world = await operatorWorld(text, { inside, confirmed });
+  expect(text + report + JSON.stringify(files)).not.toContain('hidden');
+  const world = await operatorWorld({ text, files }, { inside, confirmed });
   const { plan } = await world.plan();
   expect([...plan.steps, ...plan.findings.filter(({ severity }) => severity === 'error')]).toEqual([]);
-  const { network, gitops } = parse(text);
-  return { world, cni: network.cni, gitops, report, secrets: variables.map(({ value }) => value) };
+  const { network, gitops } = parse(text, (key, value) =>
+    key === 'values' ? parse(files[String(value)] ?? '') : value,
+  );
+  return { world, text, files, cni: network.cni, gitops, report, secrets: variables.map(({ value }) => value) };
 }
 
 async function rebuildWarnings(world: OperatorWorld): Promise<Fields> {
@@ -85,6 +88,19 @@ async function rebuildWarnings(world: OperatorWorld): Promise<Fields> {
   );
   return Object.fromEntries(own.map(({ rule, message }) => [rule, message.replace(/.*deploy: /, '')]));
 }
+
+test('values whose secrets no guess finds are only in a file that Git ignores', async () => {
+  const { text, report, files } = await imported(
+    await clusterWith(cilium({ ...IPAM, notify: 'https://chat.lan/canary' })),
+  );
+
+  expect(text + report).not.toContain('canary');
+  expect(report).toContain('Read them, delete imported-values/.gitignore');
+  expect(Object.entries(files)).toEqual([
+    ['imported-values/.gitignore', expect.stringMatching(/^\*$/m)],
+    ['imported-values/cilium.yaml', expect.stringContaining('canary')],
+  ]);
+});
 
 test('a rebuild from the imported file has the pod network and Flux, and names what it loses', async () => {
   const before = await clusterWith([

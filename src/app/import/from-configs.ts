@@ -52,6 +52,7 @@ import { manualStepNotes } from '../../spec/import/advice.ts';
 import { withLiterals } from '../../spec/import/literals.ts';
 import { withPatchesInFiles } from '../../spec/import/long-patches.ts';
 import { withoutNegatedLabel } from '../../spec/import/negated-labels.ts';
+import { withValuesInFiles } from './addons/values-files.ts';
 
 export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
   readonly random: Random;
@@ -125,7 +126,8 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
     },
   );
-  const { draft, variables } = withAddons(referring, input.addons, input.paths.variables);
+  const values = withValuesInFiles(input.addons, tools.readFile);
+  const { draft, variables } = withAddons(referring, values.addons, input.paths.variables);
   const secrets = [
     ...(input.secrets ?? []),
     ...(input.encryptedValues ?? []).flatMap(({ value = '' }) => (value.length > 7 ? [value] : [])),
@@ -133,14 +135,14 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     ...secretsOfDocuments(configs.flatMap(({ documents }) => documents.map(({ value }) => value))),
   ];
   const spec = factorOutSharedValues(draft);
-  const { cluster, ...written } = await writtenFiles(spec, { ...tools, secrets });
+  const { cluster, ...written } = await writtenFiles(spec, values.files, { ...tools, secrets });
   const compare = (loaded: Cluster) => differencesOf(loaded, made.configs, { ...rendering, variables });
   return {
     ...written,
     ...comparison(cluster, compare),
     notes: [
       ...(input.notes ?? []),
-      ...addonNotes(input.addons, cluster),
+      ...addonNotes(values.addons, cluster),
       ...[...working, made, images, files].flatMap(({ notes }) => notes),
       ...variableNotes(variables),
       ...manualStepNotes(draft, spec),
@@ -155,12 +157,13 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   };
 }
 
-async function writtenFiles(whole: FactoredSpec, tools: ImportTools & FileCheck) {
+async function writtenFiles(whole: FactoredSpec, values: ReadonlyMap<string, string>, tools: ImportTools & FileCheck) {
   const existing = (path: string): string | undefined => tools.readFile?.(path);
-  const { spec, files } =
+  const { spec, files: patches } =
     tools.writesFiles === true
       ? withPatchesInFiles(whole, existing)
       : { spec: whole, files: new Map<string, string>() };
+  const files = new Map([...patches, ...values]);
   const readFile = (path: string): string | undefined => files.get(path) ?? existing(path);
   return { ...(await checkedFile(specText(spec), { ...tools, readFile })), files };
 }

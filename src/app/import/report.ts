@@ -11,7 +11,7 @@ import type { Cluster } from '../../spec/model.ts';
 
 export interface ImportReport {
   readonly text: string;
-  /** Patch files to write beside the cluster file, keyed by the path that `text` uses. */
+  /** Long patches and Helm values to write beside the cluster file, keyed by the path that `text` uses. */
   readonly files?: ReadonlyMap<string, string>;
   readonly notes: readonly ImportNote[];
   readonly differences: readonly ConfigDifference[];

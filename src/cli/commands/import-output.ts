@@ -71,9 +71,9 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   refuseExisting(context, flags);
   const report = redactReport(context, made);
   const to = namedFileOf(flags.to);
-  for (const [path, patch] of made.files ?? []) {
-    await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), patch);
-    say(context, `Wrote a long patch to ${path}, beside the cluster file.`);
+  for (const [path, content] of made.files ?? []) {
+    await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), content);
+    say(context, `Wrote ${path} beside the cluster file.`);
   }
   if (to !== undefined) {
     await replacePrivateFile(resolve(context.cwd, to), report.text);

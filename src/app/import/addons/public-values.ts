@@ -2,7 +2,7 @@
 import { isRecord, type Fields } from '../../../base/record.ts';
 import { holdsSecret } from '../../../spec/import/secret-texts.ts';
 import type { AddonReading } from './reading.ts';
-import { isSecretVariable, isSecretWord } from '../../../base/secret-guesses.ts';
+import { isSecretVariable, isSecretWord, isSecretChartValue } from '../../../base/secret-guesses.ts';
 
 export interface KnownSecrets {
   /** Dotted names of values that came from a Secret. */
@@ -14,8 +14,6 @@ export interface KnownSecrets {
 /** Argo CD and Cilium chart values that become Secrets, and whose key names the user chooses. */
 const SECRET_PARTS =
   /^(configs\.(credentialTemplates|clusterCredentials|secret\.extra)|notifications\.secret\.items)$|^configs\.secret\.\w+(Secret|UUID)$/;
-const SECRET_NAMES =
-  /(private|secret|access|api|cert)[-_]?key$|client[-_]?secret$|(^|\.)(auth|authorization|headers)$/i;
 /** Minimum length for a substring match. Shorter secrets would match by chance. */
 const MIN_SUBSTRING_LENGTH = 8;
 
@@ -77,10 +75,8 @@ function isSecret(name: string, value: unknown, known: KnownSecrets): boolean {
   return (
     text !== '' &&
     (isSecretWord(key) ||
-      SECRET_NAMES.test(name) ||
-      /\b(ca|tls|certificateSecret)\b.*\.key$/.test(name) ||
+      isSecretChartValue(name, text) ||
       holdsSecret(text.replace(/^--/, '')) ||
-      /\b(Bearer|Basic) [\w+/]|\bbindPW: *\S|https:\/\/hooks\./.test(text) ||
       known.texts.some((part) => text === part || (part.length >= MIN_SUBSTRING_LENGTH && text.includes(part))))
   );
 }
