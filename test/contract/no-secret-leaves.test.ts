@@ -114,9 +114,9 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
   await ichor('apply --yes', 0);
   const token = parseBundle(read('clusters/home.secrets.yaml')).secrets.bootstraptoken;
   const message = `quoted ${token} canary1.example canary2 p@ss canary2%20p%40ss ${btoa('canary2 p@ss')} https://u:canary3@host`;
-  const status = { conditions: [{ type: 'Ready', status: 'False', reason: 'BuildFailed', message }] };
-  const path = parseObjectPath('/apis/kustomize.toolkit.fluxcd.io/v1/namespaces/flux-system/kustomizations/apps');
-  const failing = JSON.stringify(object('Kustomization flux-system/apps', { spec: {}, status }));
+  const status = { conditions: [{ type: 'Ready', status: 'False', reason: 'InstallFailed', message }] };
+  const path = parseObjectPath('/apis/helm.toolkit.fluxcd.io/v2/namespaces/flux-system/helmreleases/web');
+  const failing = JSON.stringify(object('HelmRelease flux-system/web', { spec: {}, status }));
   simulation.act('node-0', (turn) => path && writeObject(turn, path, failing));
   simulation.fault('node-0', { kind: 'kernel-log', line: message });
   await lab.clock.pass(20 * 60_000);
@@ -134,7 +134,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
   outputs['report'] = read('report.json');
   outputs['report, read back'] = (await lab.type('doctor --from report.json')).text;
   const watch = await lab.watch('--alert-after 0', lab.options);
-  await lab.clock.until(() => lab.receiver.requests.some(({ body }) => body.includes('quoted')));
+  await watch.looks('home', 3);
   outputs['webhook'] = JSON.stringify(lab.receiver.requests);
   outputs['log'] = watch.lines.join('\n');
   outputs['web view'] = '';
