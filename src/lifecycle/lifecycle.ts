@@ -144,7 +144,7 @@ export function createLifecycle(deps: LifecycleDeps): Lifecycle {
   const status = new StatusReader(deps, observer, emit);
   const read = (operation: Operation, signal: AbortSignal, guard?: BundleGuard): Promise<Reading> => {
     allowManyListeners(signal);
-    return readOperation(runDeps, operation, signal, guard);
+    return readOperation(runDeps, operation, signal, { bundleGuard: guard });
   };
   const plan: Lifecycle['plan'] = async (request, signal) => {
     const reading = await read(converge(request), signal, reportGuard());

@@ -123,12 +123,11 @@ function createPrompts(
   };
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
-  const approve = async (): Promise<boolean> =>
-    isApproved || isNameTyped || withViewPaused(() => askToRun(context, withoutTerminal));
-  if (flags.yes || !canAsk(context)) return { onPlan, approve };
+  const approve = async (): Promise<boolean> => isNameTyped || withViewPaused(() => askToRun(context, withoutTerminal));
+  const approval = isApproved ? { onPlan } : { onPlan, approve };
+  if (flags.yes || !canAsk(context)) return approval;
   return {
-    onPlan,
-    approve,
+    ...approval,
     ask: createYesNoPrompt(context),
     askConsent: (consents) =>
       withViewPaused(async () => {

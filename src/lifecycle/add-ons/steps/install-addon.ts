@@ -27,6 +27,7 @@ import {
 } from '../addon-state.ts';
 import type { AddonCall } from '../../../addons/installer.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
+import type { RuleId } from '../../../reference/rules/rules.ts';
 
 export type InstallStep = ClusterStep<
   WantedAddon & {
@@ -50,6 +51,11 @@ export type InstallStep = ClusterStep<
   }
 >;
 
+const DELAY_RULES: Readonly<Record<string, readonly RuleId[]>> = {
+  cni: ['cni-waits-for-kube-proxy'],
+  'kube-vip': ['vip-held'],
+};
+
 export const installAddon = defineStep<InstallStep>({
   kind: 'install-addon',
   scope: 'control-planes',
@@ -67,6 +73,8 @@ export const installAddon = defineStep<InstallStep>({
           isFromGit: args.addon === 'cni' && args.isOnce === true,
           isUnseen: args.isUnseen === true,
         },
+    writesAddon: args.addon,
+    announcedBy: DELAY_RULES[args.addon] ?? [],
     isRoutine: true,
     onlyWaits: args.isApplied === true,
     disruptsPods: args.disruptsPods === true,

@@ -62,6 +62,10 @@ export class RunLease {
     return this.#deps.lock.holder;
   }
 
+  get isHeld(): boolean {
+    return this.#deps.lock.latest?.kind === 'held';
+  }
+
   /** Waits until a killed run's Lease has expired. Rejects with a BusyError if the holder is alive, or at the deadline. */
   async acquire(observation: Observation, signal: AbortSignal): Promise<Acquisition> {
     const { clock, report } = this.#deps;

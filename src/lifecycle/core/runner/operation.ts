@@ -144,7 +144,7 @@ export interface RunRequest {
   readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation) => void;
   /** Prompts for missing consents of one kind; absent in non-interactive runs. */
   readonly askConsent?: (consents: readonly Consent[]) => Promise<boolean>;
-  /** Asked before anything is changed, and again before a disruption of a node that was not in the first plan. */
+  /** Asked before anything is changed, and again for a plan that goes beyond the approved one. If absent, the run never undoes a newer change. */
   readonly approve?: (plan: Plan) => Promise<boolean>;
   /** Asks whether to keep waiting for stalled machines; absent in non-interactive runs. */
   readonly askToWait?: AskToWait;

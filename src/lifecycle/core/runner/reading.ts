@@ -37,15 +37,21 @@ import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
 import { predictedFailures, withConsequences } from '../plan/consequences.ts';
 
+interface ReadOptions {
+  readonly bundleGuard?: BundleGuard | undefined;
+  /** Gets the events `observed` and `plan`. */
+  readonly emit?: RunDeps['emit'];
+}
+
 export async function readOperation<Facts>(
   deps: RunDeps,
   operation: Operation<Facts>,
   signal: AbortSignal,
-  bundleGuard: BundleGuard = operationGuard(deps, operation),
+  { bundleGuard = operationGuard(deps, operation), emit = deps.emit }: ReadOptions = {},
 ): Promise<Reading<Facts>> {
   const input = await readPlanInput(deps, operation, signal);
   const { observation } = input;
-  deps.emit({ kind: 'observed', nodes: toPublished(observation).nodes, complete: true });
+  emit({ kind: 'observed', nodes: toPublished(observation).nodes, complete: true });
   bundleGuard.admit(observation);
   preflight(deps, operation, input);
   // An operation without `read` has no facts.
@@ -57,7 +63,7 @@ export async function readOperation<Facts>(
   const drafted = withConsents(withPrecautions(allowed, input), input, deps.consents);
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal)) ?? [])];
   const plan = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
-  deps.emit({ kind: 'plan', plan });
+  emit({ kind: 'plan', plan });
   return { input, facts, plan, note: operation.note?.(input, facts) };
 }
 

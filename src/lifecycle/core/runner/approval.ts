@@ -1,0 +1,121 @@
+/** What was approved in a run, and which steps of a later plan go beyond it (docs/design/36-approval-bounds-the-run.md). */
+import type { Observation } from '../../../observe/facts/observation.ts';
+import { isDisruption } from '../plan/invariants.ts';
+import { onlyWaits, outcomeOf, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Reading } from './operation.ts';
+import {
+  addonOf,
+  configChangesByItself,
+  newDifferences,
+  undoesAddonChange,
+  undoesSetting,
+  undoesUpgrade,
+  type Observations,
+} from './outside-changes.ts';
+
+export interface Excess {
+  /** The steps that the approval does not cover. */
+  readonly unapproved: readonly Step[];
+  /** Those among them that would undo somebody else's change. */
+  readonly undoing: readonly Step[];
+}
+
+export class Approval {
+  #approved: Reading;
+  /** The steps that this run has begun, by id. */
+  readonly #begun = new Map<string, Step>();
+  #hasBegunSinceApproval = false;
+
+  constructor(approved: Reading) {
+    this.#approved = approved;
+  }
+
+  get hasBegun(): boolean {
+    return this.#begun.size > 0;
+  }
+
+  renew(approved: Reading): void {
+    this.#approved = approved;
+    this.#hasBegunSinceApproval = false;
+  }
+
+  begin(steps: readonly Step[]): void {
+    this.#hasBegunSinceApproval = true;
+    for (const step of steps) if (!onlyWaits(step) || !this.#begun.has(step.id)) this.#begun.set(step.id, step);
+  }
+
+  excessOf({ plan, input }: Reading): Excess {
+    const seen = { approved: this.#approved.input.observation, now: input.observation };
+    const changes = plan.steps.filter((step) => isHighImpact(step, seen.now) || isChange(step));
+    const undoing = changes.filter((step) => this.#undoesOthersWork(step, seen));
+    const isCovered = (step: Step): boolean =>
+      this.#hasBegunSinceApproval ? this.#isConsequence(step, seen) : this.#wasShown(step);
+    return { unapproved: changes.filter((step) => undoing.includes(step) || !isCovered(step)), undoing };
+  }
+
+  #wasShown(step: Step): boolean {
+    const shown = new Set(this.#approved.plan.steps.filter(({ id }) => id === step.id).flatMap(shownLines));
+    return shownLines(step).every((line) => shown.has(line));
+  }
+
+  #undoesOthersWork(step: Step, seen: Observations): boolean {
+    if (step.node === undefined) return !this.#hasActedAs(step) && undoesAddonChange(step, seen);
+    const own = this.#stepsOn(step.node);
+    return (!own.some(replacesConfig) && undoesSetting(step, seen)) || (own.length === 0 && undoesUpgrade(step, seen));
+  }
+
+  /** True for an announced stage, and for work that follows from the approved plan. */
+  #isConsequence(step: Step, seen: Observations): boolean {
+    const { plan } = this.#approved;
+    const { isOfStage, announcedBy = [] } = traitsOf(step);
+    if (isOfStage === true && plan.path !== undefined) return true;
+    const isKnown = this.#hasActedAs(step) || plan.steps.some((one) => one.id === step.id && !onlyWaits(one));
+    const hasConsent = plan.consents?.some(
+      ({ node, action, givenAs }) => node === step.node && OUTAGE_CONSENTS.has(action) && givenAs !== undefined,
+    );
+    if (isHighImpact(step, seen.now) && !isKnown && hasConsent !== true) return false;
+    if (step.node === undefined)
+      return (
+        isKnown || addonOf(step, seen.now) === undefined || plan.findings.some(({ rule }) => announcedBy.includes(rule))
+      );
+    const own = this.#stepsOn(step.node);
+    if (own.some(replacesConfig) || configChangesByItself(step, seen)) return true;
+    // A node that could not be read gets the settings that were approved for the others.
+    const places = new Set(plan.steps.flatMap((one) => traitsOf(one).sends ?? []));
+    if (newDifferences(step, seen).some(({ place = '' }) => !places.has(place))) return false;
+    return isOfStage === true || own.length > 0 || plan.differences.some(({ node }) => node === step.node);
+  }
+
+  #hasActedAs({ id }: Step): boolean {
+    const begun = this.#begun.get(id);
+    return begun !== undefined && !onlyWaits(begun);
+  }
+
+  #stepsOn(node: string): readonly Step[] {
+    return [...this.#begun.values(), ...this.#approved.plan.steps].filter((step) => step.node === node);
+  }
+}
+
+const OUTAGE_CONSENTS: ReadonlySet<string> = new Set(['reboot', 'interrupt', 'move', 'rename']);
+
+/** Any reboot counts: a kept machine serves nothing in this cluster, but may still matter to someone. */
+export function isHighImpact(step: Step, observation: Observation): boolean {
+  return isDisruption(step, observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
+}
+
+function isChange(step: Step): boolean {
+  const { isPrecaution, cleansUp } = traitsOf(step);
+  return !onlyWaits(step) && isPrecaution !== true && cleansUp !== true;
+}
+
+/** True if the node's config after the step is the run's own work. */
+function replacesConfig(step: Step): boolean {
+  const { enrollsMachine, resetsNode } = traitsOf(step);
+  return enrollsMachine === true || resetsNode === true;
+}
+
+function shownLines(step: Step): readonly string[] {
+  const { does, settings = [], erases = [] } = outcomeOf(step);
+  return [step.impact, ...does, ...settings, ...erases];
+}

@@ -1,0 +1,209 @@
+/** Gets one round of a run ready: its plan, the consents, the approval and the Lease. */
+import { BusyError, IchorError } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
+import { consentToken, type Consent } from '../consent/consent.ts';
+import { firstRefusal } from '../plan/invariants.ts';
+import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
+import { traitsOf, kindOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+import type { Operation, Reading, Run, RunRequest } from './operation.ts';
+import { readOperation, violationsIn } from './reading.ts';
+import { needsLease, whyNoLease, type Acquisition } from '../engine/run-lease.ts';
+import type { EventBody } from '../engine/event.ts';
+import { Approval, isHighImpact } from './approval.ts';
+
+/** No other run can have begun and ended during a shorter prompt. */
+const BRIEF_PROMPT_MS = 1_000;
+
+export interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
+  readonly operation: Operation;
+  /** Absent until the first plan is approved. */
+  approval?: Approval;
+  /** Consents for which the user was asked. */
+  readonly promptedConsents: Set<string>;
+  /** The time spent at prompts since the plan was last compared. */
+  promptedMs: number;
+}
+
+/** Plans until an approved plan is known to be current: another run may have ended before the Lease was taken, or during a prompt. */
+export async function approvedRound(
+  session: Session,
+): Promise<{ readonly reading: Reading; readonly steps: readonly Step[] }> {
+  const { parts, operation, progress, signal } = session;
+  let current: Reading | undefined;
+  for (;;) {
+    const wasHeld = parts.lease?.isHeld === true;
+    const reading = await planWithOptionalConsents(session, current);
+    progress.plan = reading.plan;
+    const steps = await admit(session, reading, current !== undefined);
+    const hasWaited = session.promptedMs >= BRIEF_PROMPT_MS;
+    session.promptedMs = 0;
+    const lease = steps.some(needsLease) ? await takeLease(session, reading) : undefined;
+    if (!hasWaited && (wasHeld || lease?.kind !== 'held')) return { reading, steps };
+    const events: EventBody[] = [];
+    current = await readOperation(parts, operation, signal, { emit: (event) => void events.push(event) });
+    const whyStale = whyPlanIsStale(reading.plan, current.plan);
+    const isSame = whyStale === undefined && isSameWork(reading.plan, current.plan);
+    if (!isSame && lease?.kind === 'held' && lease.releasedBy !== undefined && session.request.approve === undefined)
+      throw new BusyError(`${parts.cluster.name} was changed by ${lease.releasedBy} while this run waited`, {
+        hint: `The plan is out of date (${whyStale ?? 'its steps differ'}), and was not run. Check that your files are current, then run this again.`,
+      });
+    if (!isSame) for (const event of events) parts.emit(event);
+  }
+}
+
+/** Some steps record no facts, so only their arguments show a change. */
+function isSameWork(one: Plan, other: Plan): boolean {
+  const workOf = ({ steps }: Plan): string => JSON.stringify(steps.map(({ id, args }) => [id, args]));
+  return workOf(one) === workOf(other);
+}
+
+async function prompt(session: Session, ask: () => Promise<boolean> | undefined): Promise<boolean | undefined> {
+  // The wall clock also counts the time in which a laptop sleeps.
+  const since = session.parts.clock.now();
+  const answer = await ask();
+  if (answer !== undefined) session.promptedMs += Math.abs(session.parts.clock.now() - since);
+  return answer;
+}
+
+/** An optional consent changes the plan: the user sees the plan without it, answers, and then approves the plan with it. */
+async function planWithOptionalConsents(session: Session, known: Reading | undefined): Promise<Reading> {
+  const { parts, operation, request, signal } = session;
+  for (let reading = known; ; reading = undefined) {
+    reading ??= await readOperation(parts, operation, signal);
+    const ambiguous = parts.consents.settle(reading.plan.consents ?? []);
+    if (ambiguous !== undefined) throw ambiguous;
+    const offers = missingConsentGroups(session, reading, 'optional', ({ action }) => action);
+    if (offers.length > 0 && request.askConsent !== undefined && request.expected === undefined)
+      request.onPlan?.(reading.plan, reading.note, reading.input.observation);
+    let isGranted = false;
+    for (const group of offers) if (await promptForConsents(session, group)) isGranted = true;
+    if (!isGranted) return reading;
+  }
+}
+
+/** The consents still to ask for, grouped into one prompt per key. */
+function missingConsentGroups(
+  { parts, promptedConsents }: Session,
+  { plan }: Reading,
+  need: Consent['need'],
+  keyOf: (consent: Consent) => string,
+): readonly (readonly Consent[])[] {
+  const open = (plan.consents ?? []).filter(
+    (one) =>
+      one.need === need && !parts.consents.words.has(consentToken(one)) && !promptedConsents.has(consentToken(one)),
+  );
+  return [...new Set(open.map(keyOf))].map((key) => open.filter((one) => keyOf(one) === key));
+}
+
+async function promptForConsents(session: Session, consents: readonly Consent[]): Promise<boolean> {
+  const { parts, request, promptedConsents } = session;
+  for (const consent of consents) promptedConsents.add(consentToken(consent));
+  if (request.expected !== undefined || (await prompt(session, () => request.askConsent?.(consents))) !== true)
+    return false;
+  for (const consent of consents) parts.consents.grant(consent);
+  return true;
+}
+
+/** The steps that may be run. Rejects unless the rules and the user allow them. */
+async function admit(session: Session, reading: Reading, isRepeated: boolean): Promise<readonly Step[]> {
+  const { request, approval } = session;
+  const { plan, input, note } = reading;
+  if (approval === undefined) refuseStaleSavedPlan(session, plan);
+  if (plan.steps.length === 0) return [];
+  const { unapproved, undoing } = approval?.excessOf(reading) ?? { unapproved: plan.steps, undoing: [] };
+  const isBound = approval !== undefined && request.expected !== undefined;
+  if (undoing.length > 0 && (isBound || request.approve === undefined))
+    throw outOfDate(session, 'the cluster was changed meanwhile', undoing);
+  const steps = isBound && unapproved.length > 0 ? reviewedSteps(session, reading, unapproved) : plan.steps;
+  const needsApproval = !isBound && unapproved.length > 0;
+  if (needsApproval && approval !== undefined)
+    request.onNote?.(
+      undoing.length > 0
+        ? 'Somebody has changed the cluster since this plan was made. The new plan undoes that change.'
+        : 'The next plan has changes that the last one did not show.',
+    );
+  if (needsApproval || (!isRepeated && unapproved.length === 0 && steps.some((step) => traitsOf(step).isOfStage)))
+    request.onPlan?.(plan, note, input.observation);
+  await refuseViolations(session, reading, steps);
+  if (approval === undefined) warnIfNoLease(request, reading);
+  if (!needsApproval) return steps;
+  if ((await prompt(session, () => request.approve?.(plan))) === false)
+    throw new IchorError('refused', 'the plan was not approved', { hint: doneSoFar(session) });
+  if (approval === undefined) session.approval = new Approval(reading);
+  else approval.renew(reading);
+  return steps;
+}
+
+function refuseStaleSavedPlan({ parts, request: { expected } }: Session, plan: Plan): void {
+  // The id of a step may contain a secret, such as the name of a volume.
+  const { redactPlan = (same) => same } = parts;
+  const whyStale = expected && whyPlanIsStale(redactPlan(expected), redactPlan(plan));
+  if (whyStale !== undefined)
+    throw new IchorError('world-moved', `the plan is out of date: ${whyStale}`, {
+      hint: 'Give the same `--confirm`, `--node` and `--prune` flags that you gave to `ichor plan`. If they are the same, make and review a new plan.',
+    });
+}
+
+function outOfDate(session: Session, why: string, steps: readonly Step[]): IchorError {
+  const [first, ...others] = steps.map((step) => kindOf(step).describe(step));
+  const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+  return new BusyError(`the plan is out of date: ${why}, and the run would now ${first}${more}`, {
+    hint: `${doneSoFar(session)} Check that your files are current, and review a new plan.`,
+  });
+}
+
+function doneSoFar({ approval }: Session): string {
+  return approval?.hasBegun === true ? 'The steps of the earlier plan are done.' : 'Nothing was changed.';
+}
+
+/** Nobody can be asked about a saved plan, so the run finishes its work without the `fresh` steps and their dependents. */
+function reviewedSteps(session: Session, { plan: { steps }, input }: Reading, fresh: readonly Step[]): readonly Step[] {
+  if (session.approval?.hasBegun !== true) throw outOfDate(session, 'the cluster has changed', fresh);
+  const barred = new Set(fresh.map((step) => step.id));
+  for (const step of steps) if (step.waitsFor.some((id) => barred.has(id))) barred.add(step.id);
+  const isAwaited = ({ id }: Step): boolean => steps.some((step) => !barred.has(step.id) && step.waitsFor.includes(id));
+  for (const step of steps.toReversed()) if (traitsOf(step).isPrecaution && !isAwaited(step)) barred.add(step.id);
+  const allowedSteps = withoutSteps(steps, (step) => !barred.has(step.id));
+  if (allowedSteps.length > 0) return allowedSteps;
+  const disruptions = fresh.filter((step) => isHighImpact(step, input.observation));
+  if (disruptions.length === 0) throw outOfDate(session, 'it did not show all changes', fresh);
+  const names = [...new Set(disruptions.map((step) => step.node))].join(', ');
+  const message = `${names} would be taken down, which is not in the reviewed plan; that part was not run`;
+  throw new IchorError('changes-pending', message, { hint: 'Make and review a new plan.' });
+}
+
+/** Prompts for missing consents only if nothing else would refuse the plan. */
+async function refuseViolations(session: Session, reading: Reading, steps: readonly Step[]): Promise<void> {
+  if (violationsIn(reading, steps).every(({ consent }) => consent !== undefined))
+    for (const group of missingConsentGroups(session, reading, 'required', ({ coveredBy, loss }) => coveredBy ?? loss))
+      if (!(await promptForConsents(session, group))) break;
+  const refusal = firstRefusal(violationsIn(reading, steps));
+  if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
+}
+
+/** Warns before approval if the run cannot take the Lease, unless the cluster does not exist yet. */
+function warnIfNoLease({ onNote }: RunRequest, { input: { observation } }: Reading): void {
+  const why = whyNoLease(observation);
+  if (why !== undefined && observation.nodes.some(({ reached }) => reached.kind === 'secure'))
+    onNote?.(noLeaseText(why));
+}
+
+function noLeaseText(why: string): string {
+  return `This run starts without a Lease, since ${why}: it locks out only other runs on this computer.`;
+}
+
+async function takeLease(
+  { parts, operation, request, signal }: Session,
+  { input }: Reading,
+): Promise<Acquisition | undefined> {
+  const lease = await parts.lease?.acquire(input.observation, signal);
+  if (lease?.kind === 'unwritable' && whyNoLease(input.observation) === undefined) {
+    if (operation.withoutLease === 'refused')
+      throw new IchorError('unreachable', `\`${operation.command}\` needs the cluster's Lease, and ${lease.why}`, {
+        hint: 'Nothing was changed. `ichor doctor` looks for the cause.',
+      });
+    request.onNote?.(noLeaseText(lease.why));
+  }
+  return lease;
+}

@@ -1,0 +1,84 @@
+/** Recognises steps that would undo what somebody else has changed since the approval. It answers only where both observations prove that. */
+import type { AddonObservation } from '../../../kubernetes/addons/observe.ts';
+import { triesConfig } from '../../../observe/facts/config-trial.ts';
+import { nodeIn, valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
+import { sends, traitsOf } from '../step/step-kind.ts';
+import type { Step } from '../step/step.ts';
+
+export interface Observations {
+  readonly approved: Observation;
+  readonly now: Observation;
+}
+
+/** The differences that the step resolves, and that its node did not have at the approval. A change of a list may change the rest of it. */
+export function newDifferences(step: Step, { approved, now }: Observations): readonly ConfigDifference[] {
+  const known = configOf(step, approved)?.differences ?? [];
+  const settingOf = ({ path }: ConfigDifference): string => path.replace(/\[.*/, '');
+  const overlap = (one: ConfigDifference, other: ConfigDifference): boolean =>
+    one.document === other.document &&
+    (isWithinPath(settingOf(one), settingOf(other)) || isWithinPath(settingOf(other), settingOf(one)));
+  return (configOf(step, now)?.differences ?? []).filter(
+    (one) => sends(step, one) && !known.some((other) => overlap(one, other)),
+  );
+}
+
+/** True if new differences need no editor: a trial ends, a staged config boots, or a held-back part of the config becomes due. */
+export function configChangesByItself(step: Step, { approved, now }: Observations): boolean {
+  const isTrying = [approved, now].some(({ nodes }) =>
+    nodes.some((seen) => seen.node === step.node && triesConfig(seen)),
+  );
+  const before = configOf(step, approved);
+  if (isTrying || before === undefined) return isTrying;
+  return (
+    (before.wantedStored ?? before.unwantedStored) !== undefined ||
+    before.wantedDigest !== configOf(step, now)?.wantedDigest
+  );
+}
+
+export function undoesSetting(step: Step, seen: Observations): boolean {
+  return (
+    hasChanged(seen, (observation) => configOf(step, observation)?.digest) &&
+    !configChangesByItself(step, seen) &&
+    newDifferences(step, seen).length > 0
+  );
+}
+
+/** The caller must know that this run has not touched the node's image. */
+export function undoesUpgrade(step: Step, seen: Observations): boolean {
+  const factsOf = (observation: Observation) => nodeIn(observation, step.node ?? '')?.facts;
+  return (
+    step.impact === 'upgrade' &&
+    (['talos', 'schematic'] as const).some((name) =>
+      hasChanged(seen, (observation) => {
+        const fact = factsOf(observation)?.[name];
+        return fact && valueOf<unknown>(fact);
+      }),
+    )
+  );
+}
+
+/** The caller must know that this run has not touched the add-on. */
+export function undoesAddonChange(step: Step, seen: Observations): boolean {
+  return (
+    hasChanged(seen, (observation) => addonOf(step, observation)?.digest) ||
+    hasChanged(seen, (observation) => addonOf(step, observation)?.release?.revision)
+  );
+}
+
+/** The installed add-on that the step writes. */
+export function addonOf(step: Step, { platform }: Observation): AddonObservation | undefined {
+  const { writesAddon } = traitsOf(step);
+  return (platform && valueOf(platform))?.addons.find(({ name }) => name === writesAddon);
+}
+
+function hasChanged({ approved, now }: Observations, read: (observation: Observation) => unknown): boolean {
+  const before = read(approved);
+  const after = read(now);
+  return before !== undefined && after !== undefined && JSON.stringify(before) !== JSON.stringify(after);
+}
+
+function configOf({ node = '' }: Step, observation: Observation): ConfigObservation | undefined {
+  const seen = nodeIn(observation, node);
+  return seen && valueOf(seen.facts.config);
+}
