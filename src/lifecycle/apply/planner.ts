@@ -6,7 +6,6 @@ import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { NodeSpec } from '../../spec/model.ts';
 import {
   planAddonRemovals,
   planAddons,
@@ -14,6 +13,7 @@ import {
   ciliumBeforeKernel,
   ciliumKernelFindings,
 } from '../add-ons/index.ts';
+import { type NodeSpec, controlPlanes } from '../../spec/model.ts';
 import {
   bootMediaFindings,
   observationFindings,
@@ -43,7 +43,7 @@ import { countsTowardDisruptionLimit } from '../core/plan/invariants.ts';
 import { inventoryFindings } from '../core/plan/machines-not-in-file.ts';
 import { withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
-import { draftOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { draftOf, type Draft, type PlanInput, requestConsent } from '../core/step/draft.ts';
 import { barredNodes } from '../core/step/node-finding.ts';
 import type { Step } from '../core/step/step.ts';
 import { planDisarming } from '../etcd/index.ts';
@@ -69,6 +69,7 @@ import { planVolumes, volumesAroundReboots } from '../volumes/index.ts';
 import { differencesOf } from './differences.ts';
 import { endpointGapFindings } from './endpoint-gaps.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
@@ -114,6 +115,7 @@ const PASSES: readonly Pass[] = [
   orderingPass(unknownOnOneNodeFirst),
   planKubernetesStage,
   ciliumKernelFindings,
+  requestConsentOfLaterStages,
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
   firecrackerFindings,
@@ -169,6 +171,16 @@ function planKubernetesStage(draft: Draft, { kubernetes }: PlannedVersions): rea
   const differences = differencesOf(draft, { isKubernetesNext: isKubernetesNext(draft, kubernetes, findings) });
   draft.differences.splice(0, Infinity, ...differences);
   return findings;
+}
+
+/** If Kubernetes goes first, no step of this plan shows that a later stage reboots the only control plane. */
+function requestConsentOfLaterStages(draft: Draft, { path, lastTalos }: PlannedVersions): void {
+  const [only, second] = controlPlanes(draft.input.cluster);
+  if (only === undefined || second !== undefined || path?.[0]?.part !== 'kubernetes') return;
+  const { name } = only;
+  if (lastTalos?.has(name) !== true || !draft.steps.some((step) => traitsOf(step).isOfStage)) return;
+  const loss = `a later stage upgrades Talos on ${name}, the only control plane: etcd and the Kubernetes API are down while it reboots`;
+  requestConsent(draft, { action: 'reboot', subject: name, node: name, loss, need: 'required' });
 }
 
 /** A node with a config in try mode gets no other steps until the try ends; the next round plans the rest. */

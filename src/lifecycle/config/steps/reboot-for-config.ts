@@ -46,6 +46,7 @@ import {
   type Judgement,
 } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import { completesControlPlane } from '../../core/step/later-rounds.ts';
 
 type RebootStep = NodeStep<
   ConfigChanges & RecoveryArguments & { peerSubnets?: Texts; mends?: true; wasVoter?: boolean; drain?: boolean }
@@ -89,8 +90,9 @@ export function planConfigReboots(draft: Draft): void {
     );
     const isRepair = differences.some((difference) => mayRepair(observed, difference));
     const shouldReboot = isRepair || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
-    if (shouldReboot && requestRebootConsent(draft, node.name, differences))
-      planNode(draft, { node, observed, differences, isRepair });
+    const rebootsLater = differences.length > 0 && completesControlPlane(draft);
+    const isAllowed = (shouldReboot || rebootsLater) && requestRebootConsent(draft, node.name, differences);
+    if (shouldReboot && isAllowed) planNode(draft, { node, observed, differences, isRepair });
   }
 }
 

@@ -67,6 +67,8 @@ export const changeNetwork = defineStep<NetworkStep>({
 export function planNetworkChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const endpoint = missingEndpoint(cluster, observation);
+  // The API server restarts for a VIP that becomes the endpoint. So the VIP is not optional, and its step demands the consent before that.
+  const isVipNeeded = endpoint !== undefined && cluster.endpoint.host === cluster.network.vip;
   let last: string | undefined;
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
@@ -74,7 +76,7 @@ export function planNetworkChanges(draft: Draft): void {
     const isTrying = triesConfig(observed);
     const isFree = whyDisruptionMustWait(cluster, observation, node.name) === undefined;
     const mayTry = (): boolean =>
-      !isOnlyControlPlane(cluster, node) || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
+      !isOnlyControlPlane(cluster, node) || isVipNeeded || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
     const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&

@@ -36,6 +36,7 @@ import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { dropPlatformAddress } from '../platform-address.ts';
 import { keepTriedConfig } from '../try-config.ts';
 import { admit, nodeNameOf, tryNetwork, revertedFailure } from './change-network.ts';
+import { completesControlPlane } from '../../core/step/later-rounds.ts';
 
 type MoveStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string; to: string }>;
 
@@ -76,7 +77,8 @@ export const moveNode = defineStep<MoveStep>({
 /** Moves one node at a time regardless of the limits. A move that an earlier run began needs no new consent. */
 export function planMoves(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  if (whyClusterNotReady(cluster, observation) !== undefined) return;
+  const isReady = whyClusterNotReady(cluster, observation) === undefined;
+  if (!isReady && !completesControlPlane(draft)) return;
   let last: string | undefined;
   for (const move of movesOf(cluster, observation)) {
     const { name } = move.node;
@@ -85,7 +87,7 @@ export function planMoves(draft: Draft): void {
       !move.isBegun &&
       whyChangeMustWait(cluster, observation, name) === undefined &&
       offerConsent(draft, 'move', name, loss);
-    if (draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
+    if (!isReady || draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
     planMove(draft, move, last);
     last = `move-node/${name}`;
   }

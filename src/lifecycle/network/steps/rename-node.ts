@@ -37,6 +37,7 @@ import { drainAndReboot } from '../../core/step/node-power.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
+import { completesControlPlane } from '../../core/step/later-rounds.ts';
 
 type RenameStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string }>;
 
@@ -65,7 +66,8 @@ export const renameNode = defineStep<RenameStep>({
 
 export function planRenames(draft: Draft): void {
   const { cluster, observation } = draft.input;
-  if (whyClusterNotReady(cluster, observation) !== undefined) return;
+  const isReady = whyClusterNotReady(cluster, observation) === undefined;
+  if (!isReady && !completesControlPlane(draft)) return;
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed?.reached.kind !== 'secure' || draft.barred.has(node.name)) continue;
@@ -83,7 +85,7 @@ export function planRenames(draft: Draft): void {
         `${from} is renamed to ${node.name}, with a drain, a reboot and a new Node`,
       );
     const changes = mayBegin ? nameChanges(observed) : [];
-    if (former !== undefined || mayBegin) planNode(draft, { node, observed, from, changes });
+    if (isReady && (former !== undefined || mayBegin)) planNode(draft, { node, observed, from, changes });
   }
 }
 
