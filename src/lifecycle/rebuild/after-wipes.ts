@@ -16,7 +16,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
 import { planCluster } from '../apply/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
-import { barringFindings, subplanForNodes, type Plan } from '../core/plan/plan.ts';
+import { barringFindings, subplanForNodes, type Plan, withoutSteps } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
 import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
@@ -27,13 +27,25 @@ import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
 import { optional } from '../../base/record.ts';
 import { findingsAboutSteps } from '../core/plan/consequences.ts';
 import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
 
 const WIPED = 'it is wiped';
 
 /** Plans the `apply` that will follow the wipes. `only` names the node if just one is rebuilt. */
 export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: string | undefined): Plan {
   const plan = planCluster({ ...input, observation: observationAfterWipes(input, wipes, only) });
-  return only === undefined ? plan : subplanForNodes(plan, new Set([only]));
+  return only === undefined ? plan : withoutAddonUpdates(subplanForNodes(plan, new Set([only])));
+}
+
+/** The plan for rebuilding one node shows no add-ons, so their updates are left to `apply`. */
+export function withoutAddonUpdates(plan: Plan): Plan {
+  const updated = plan.steps.map(traitsOf).flatMap(({ addon }) => (addon?.isUpdate === true ? addon.name : []));
+  if (updated.length === 0) return plan;
+  return {
+    ...plan,
+    steps: withoutSteps(plan.steps, ({ args }) => !updated.some((name) => args['addon'] === name)),
+    consents: (plan.consents ?? []).filter(({ subject }) => !updated.some((name) => subject === `addon/${name}`)),
+  };
 }
 
 /**

@@ -26,7 +26,7 @@ import {
   wasKilledWhileRemovingMarks,
   type RebuildScope,
 } from '../teardown/index.ts';
-import { announceBuild, planAfterWipes } from './after-wipes.ts';
+import { announceBuild, planAfterWipes, withoutAddonUpdates } from './after-wipes.ts';
 import { readNotReinstalled } from './read-not-reinstalled.ts';
 import { optional } from '../../base/record.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
@@ -117,7 +117,8 @@ function createRebuildOperation(
       const observation = { ...input.observation, ...optional('cniInGit', facts.cniInGit) };
       const wipes = facts.isBuilding ? undefined : planWipes({ ...input, observation }, facts.outliving);
       if (wipes !== undefined && isWiping(wipes)) return wipes;
-      const plan = withMarks(building(input).plan(withSavedSecrets(input, facts), undefined), scope);
+      const whole = building(input).plan(withSavedSecrets(input, facts), undefined);
+      const plan = withMarks(node === undefined ? whole : withoutAddonUpdates(whole), scope);
       const notWipedFindings = wipes?.findings.filter(({ rule }) => rule === 'not-wiped') ?? [];
       return { ...plan, findings: [...(facts.isResumed ? [RESUMED] : notWipedFindings), ...plan.findings] };
     },

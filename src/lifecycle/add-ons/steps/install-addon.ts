@@ -73,7 +73,6 @@ export const installAddon = defineStep<InstallStep>({
           isFromGit: args.addon === 'cni' && args.isOnce === true,
           isUnseen: args.isUnseen === true,
         },
-    writesAddon: args.addon,
     announcedBy: DELAY_RULES[args.addon] ?? [],
     isRoutine: true,
     onlyWaits: args.isApplied === true,
@@ -117,6 +116,9 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   // Replan, because the update checks run only if the planner has observed the add-on.
   if (step.args.isUnseen === true && installed?.digest !== undefined && needsUpdate(step.args, state))
     return { kind: 'replan', why: `the cluster already has ${installed.title}` };
+  // A step that was approved as a wait must not undo a change that was made meanwhile.
+  if (step.args.isApplied === true && needsUpdate(step.args, state))
+    return { kind: 'replan', why: `${title} was changed meanwhile` };
   if (!isApplied(step.args, state)) return due(dueText(step.args, state));
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);

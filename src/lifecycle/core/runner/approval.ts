@@ -13,6 +13,7 @@ import {
   undoesUpgrade,
   type Observations,
 } from './outside-changes.ts';
+import type { StepOutcome } from '../engine/engine.ts';
 
 export interface Excess {
   /** The steps that the approval does not cover. */
@@ -25,6 +26,8 @@ export class Approval {
   #approved: Reading;
   /** The steps that this run has begun, by id. */
   readonly #begun = new Map<string, Step>();
+  /** The nodes whose whole config is this run's work. */
+  readonly #installed = new Set<string>();
   #hasBegunSinceApproval = false;
 
   constructor(approved: Reading) {
@@ -40,7 +43,9 @@ export class Approval {
     this.#hasBegunSinceApproval = false;
   }
 
-  begin(steps: readonly Step[]): void {
+  noteRound(steps: readonly Step[], outcomes: readonly StepOutcome[]): void {
+    for (const { kind, step } of outcomes)
+      if (kind !== 'skipped' && traitsOf(step).enrollsMachine === true) this.#installed.add(step.node ?? '');
     this.#hasBegunSinceApproval = true;
     for (const step of steps) if (!onlyWaits(step) || !this.#begun.has(step.id)) this.#begun.set(step.id, step);
   }
@@ -62,7 +67,9 @@ export class Approval {
   #undoesOthersWork(step: Step, seen: Observations): boolean {
     if (step.node === undefined) return !this.#hasActedAs(step) && undoesAddonChange(step, seen);
     const own = this.#stepsOn(step.node);
-    return (!own.some(replacesConfig) && undoesSetting(step, seen)) || (own.length === 0 && undoesUpgrade(step, seen));
+    return (
+      (!this.#installed.has(step.node) && undoesSetting(step, seen)) || (own.length === 0 && undoesUpgrade(step, seen))
+    );
   }
 
   /** True for an announced stage, and for work that follows from the approved plan. */
@@ -80,7 +87,7 @@ export class Approval {
         isKnown || addonOf(step, seen.now) === undefined || plan.findings.some(({ rule }) => announcedBy.includes(rule))
       );
     const own = this.#stepsOn(step.node);
-    if (own.some(replacesConfig) || configChangesByItself(step, seen)) return true;
+    if (this.#installed.has(step.node) || configChangesByItself(step, seen)) return true;
     // A node that could not be read gets the settings that were approved for the others.
     const places = new Set(plan.steps.flatMap((one) => traitsOf(one).sends ?? []));
     if (newDifferences(step, seen).some(({ place = '' }) => !places.has(place))) return false;
@@ -107,12 +114,6 @@ export function isHighImpact(step: Step, observation: Observation): boolean {
 function isChange(step: Step): boolean {
   const { isPrecaution, cleansUp } = traitsOf(step);
   return !onlyWaits(step) && isPrecaution !== true && cleansUp !== true;
-}
-
-/** True if the node's config after the step is the run's own work. */
-function replacesConfig(step: Step): boolean {
-  const { enrollsMachine, resetsNode } = traitsOf(step);
-  return enrollsMachine === true || resetsNode === true;
 }
 
 function shownLines(step: Step): readonly string[] {

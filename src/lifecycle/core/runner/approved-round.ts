@@ -117,10 +117,10 @@ async function admit(session: Session, reading: Reading, isRepeated: boolean): P
     throw outOfDate(session, 'the cluster was changed meanwhile', undoing);
   const steps = isBound && unapproved.length > 0 ? reviewedSteps(session, reading, unapproved) : plan.steps;
   const needsApproval = !isBound && unapproved.length > 0;
-  if (needsApproval && approval !== undefined)
+  if (needsApproval && approval !== undefined && request.approve !== undefined)
     request.onNote?.(
       undoing.length > 0
-        ? 'Somebody has changed the cluster since this plan was made. The new plan undoes that change.'
+        ? 'Somebody has changed the cluster since the approved plan was made. The new plan undoes that change.'
         : 'The next plan has changes that the last one did not show.',
     );
   if (needsApproval || (!isRepeated && unapproved.length === 0 && steps.some((step) => traitsOf(step).isOfStage)))

@@ -68,8 +68,8 @@ export function undoesAddonChange(step: Step, seen: Observations): boolean {
 
 /** The installed add-on that the step writes. */
 export function addonOf(step: Step, { platform }: Observation): AddonObservation | undefined {
-  const { writesAddon } = traitsOf(step);
-  return (platform && valueOf(platform))?.addons.find(({ name }) => name === writesAddon);
+  const { addon } = traitsOf(step);
+  return (platform && valueOf(platform))?.addons.find(({ name }) => name === addon?.name);
 }
 
 function hasChanged({ approved, now }: Observations, read: (observation: Observation) => unknown): boolean {

@@ -70,8 +70,8 @@ async function runRounds(session: Session): Promise<Ending> {
       return operation.idle === undefined ? operation.end(run) : { exit: 0, message: operation.idle };
     await request.prepare?.(steps, signal);
     const preparing = preparingSteps(steps);
-    session.approval?.begin(steps);
     const outcomes = await perform(operation, run, preparing);
+    session.approval?.noteRound(steps, outcomes);
     progress.outcomes = [...progress.outcomes, ...outcomes];
     signal.throwIfAborted();
     const failure = worstFailure(outcomes);

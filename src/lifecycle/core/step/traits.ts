@@ -89,8 +89,6 @@ export interface Traits {
   readonly mayBreakAddons?: boolean;
   /** The step waits for an already accepted setting to take effect. */
   readonly verifiesConfig?: boolean;
-  /** The name of the add-on that the step installs or updates. */
-  readonly writesAddon?: string;
   /** The rules of the findings by which an earlier plan of the run says that this step will follow. */
   readonly announcedBy?: Texts;
   /** The step's role in providing the pod network. */
