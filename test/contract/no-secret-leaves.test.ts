@@ -9,7 +9,7 @@ import { ROUTES } from '../../src/server/ui/view.ts';
 import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
 import { standInManifests } from '../../src/sim/cluster/stand-ins.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
-import { object } from '../support/foreign-addons.ts';
+import { object, prerequisites } from '../support/foreign-addons.ts';
 import { watchedFleet } from '../support/watched-fleet.ts';
 
 /** Every canary contains this, also in base64 (`Y2FuYXJ5`). */
@@ -24,7 +24,10 @@ const PATCHES = `patches:
   - machine: { certSANs: ["talos.\${DOMAIN}"], sysctls: { kernel.domainname: "\${DOMAIN}" } }
   - { apiVersion: v1alpha1, kind: KubeNodeConfig, labels: { site: "\${DOMAIN}" }, annotations: { "\${DOMAIN}/owner": me } }
 `;
-const asReal = ({ simulated: _, ...environment }: Environment): Environment => environment;
+function asReal(environment: Environment): Environment {
+  const { simulated: _, ...real } = environment;
+  return real;
+}
 
 async function homeLab(kind: keyof typeof REFERENCES, more = '') {
   const fleet = await watchedFleet({ home: 1 }, { change: (text) => `${text}scheduling: true\n` });
@@ -88,15 +91,32 @@ test.each(KINDS)('a variable from %s reaches the node and no output, and what wa
   await ichor('plan --verbose', 2);
   await ichor('apply --yes -o json', 0);
   await ichor('plan', 0);
-  await setValues({ DOMAIN: 'canary3.example' });
-  simulation.fault('node-0', { kind: 'config-ignored' });
-  expect(await ichor('apply --yes', 3)).toContain('<redacted>');
 
   const written = Object.entries(simulation.view('node-0').cluster?.kubernetes.written ?? {});
   const records = JSON.stringify(written.filter(([key]) => key.includes('ichor')));
   expect(records).toContain('ichor-applied');
   expect(state()).toContain('talos.<redacted>');
   for (const text of [read('plan.json'), read('seen.json'), state(), records]) expect(text).not.toMatch(CANARY);
+});
+
+test('a read-back that fails quotes no variable, and the next run finishes', async () => {
+  const { ichor, setValues, simulation } = await homeLab('env');
+  await setValues({ DOMAIN: 'canary1.example' });
+  simulation.fault('node-0', { kind: 'config-ignored' });
+
+  expect(await ichor('apply --yes', 3)).toMatch(/FAILED.*<redacted>/);
+  await ichor('reboot node-0 --yes --confirm reboot:node-0', 0);
+  await ichor('apply --yes', 0);
+});
+
+test('a backup of a cluster with variables is restored', async () => {
+  const { ichor, setValues } = await homeLab('file');
+  await setValues({ DOMAIN: 'canary1.example' });
+  await ichor('apply --yes', 0);
+  const [path] = /[^\s"]*backups\/home[^\s"]+/.exec(await ichor('backup --plaintext --to backups', 0)) ?? [];
+
+  await ichor(`restore ${path} --yes --confirm erase:node-0,overwrite:etcd`, 0);
+  await ichor('plan', 0);
 });
 
 test.each(KINDS)('secrets from %s that the cluster quotes reach no output', async (kind) => {
@@ -115,9 +135,15 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
   const token = parseBundle(read('clusters/home.secrets.yaml')).secrets.bootstraptoken;
   const message = `quoted ${token} canary1.example canary2 p@ss canary2%20p%40ss ${btoa('canary2 p@ss')} https://u:canary3@host`;
   const status = { conditions: [{ type: 'Ready', status: 'False', reason: 'InstallFailed', message }] };
-  const path = parseObjectPath('/apis/helm.toolkit.fluxcd.io/v2/namespaces/flux-system/helmreleases/web');
-  const failing = JSON.stringify(object('HelmRelease flux-system/web', { spec: {}, status }));
-  simulation.act('node-0', (turn) => path && writeObject(turn, path, failing));
+  const failing = object('HelmRelease flux-system/web', { spec: {}, status });
+  for (const [place, one] of [
+    ['apiextensions.k8s.io/v1/customresourcedefinitions', prerequisites(failing).at(-1)],
+    ['helm.toolkit.fluxcd.io/v2/namespaces/flux-system/helmreleases', failing],
+  ] as const) {
+    const path = parseObjectPath(`/apis/${place}/${one?.metadata.name}`);
+    expect(simulation.act('node-0', (turn) => path && writeObject(turn, path, JSON.stringify(one)))).toBeDefined();
+    await lab.clock.pass(60_000);
+  }
   simulation.fault('node-0', { kind: 'kernel-log', line: message });
   await lab.clock.pass(20 * 60_000);
 

@@ -114,7 +114,8 @@ async function applyAll(server: ObjectServer, objects: readonly Manifest[]): Pro
   }
 }
 
-function prerequisites({ apiVersion, kind, metadata: { namespace } }: Manifest): readonly Manifest[] {
+/** The object's namespace and CRD. */
+export function prerequisites({ apiVersion, kind, metadata: { namespace } }: Manifest): readonly Manifest[] {
   const [group = '', name] = apiVersion.split('/');
   const plural = `${kind.toLowerCase().replace(/y$/, 'ie')}s`;
   const spec = {

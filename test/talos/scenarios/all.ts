@@ -33,10 +33,12 @@ import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade 
 import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 import { doctorCures } from './doctor-cures.ts';
+import { secretVariables } from './secret-variables.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
   liveSettings,
+  secretVariables,
   networkKept,
   kubernetesUpgrade,
   importCluster,
@@ -109,7 +111,7 @@ export const SCENARIOS: readonly Scenario[] = [
 ];
 
 /** What CI runs on the real cluster, within 20 minutes. */
-const IN_CI: readonly Scenario[] = [bringUp, liveSettings, networkKept, kubernetesUpgrade];
+const IN_CI: readonly Scenario[] = [bringUp, liveSettings, secretVariables, networkKept, kubernetesUpgrade];
 
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};

@@ -1,0 +1,43 @@
+/** Only real machines get the values of variables: a simulation uses samples. */
+import { expect } from 'vitest';
+import { at, nodeObject } from '../lab/facts.ts';
+import type { Scenario } from '../lab/scenario.ts';
+
+export const secretVariables: Scenario = {
+  name: 'secret-variables',
+  title: 'a secret variable is set, changed and removed, and no output shows it',
+  on: {},
+  isRealOnly: true,
+  async run(lab) {
+    const base = lab.file;
+    const variables = { DOMAIN: { file: 'domain.txt' } };
+    const outputs: string[] = [];
+    const type = async (words: string, code = 0) => outputs.push(JSON.stringify(await lab.ichor(words, code)));
+    lab.edit((file) => {
+      file['variables'] = variables;
+      file.patches.push({ machine: { nodeLabels: { 'example.org/site': 'talos.${DOMAIN}' } } });
+    });
+
+    for (const [value, flags] of [
+      ['canary1.example', '--plan plan.json --output text'],
+      ['canary2.example', '--yes'],
+    ] as const) {
+      lab.writeFile('domain.txt', value);
+      await type('plan --out plan.json', 2);
+      await type(`apply ${flags}`);
+      outputs.push(lab.readFile('plan.json'));
+
+      for (const node of lab.nodes)
+        expect(at(await nodeObject(lab, node), 'metadata', 'labels', 'example.org/site')).toBe(`talos.${value}`);
+    }
+    await type('status --out seen.json');
+    await type('plan --offline --observation seen.json');
+    lab.edit((file) => (file['variables'] = variables), base);
+    await type('apply --yes');
+    lab.write(base);
+
+    const all = [...outputs, lab.readFile('seen.json')].join('\n');
+    expect(all).toContain('talos.<redacted>');
+    expect(all).not.toMatch(/canary\d/);
+  },
+};
