@@ -10,11 +10,12 @@ import { parseInstallerImage } from './urls.ts';
 /** Lists each release from `from` to the oldest supported one. It names each installer, because talosctl's default has no extensions. */
 export function manualUpgradeText(cluster: Cluster, nodes: readonly NodeSpec[], from: string): string {
   const last = recommendedRelease(OLDEST.minor);
+  const hops = upgradePath(from, last);
   const lines = [
-    'Take an etcd snapshot. Then bring all nodes to each release in turn, one node at a time, control planes first:',
+    `Take an etcd snapshot. Upgrade all nodes to ${hops.join(', then ')}, with these installers: one node at a time, control planes first.`,
   ];
   let running = from;
-  for (const hop of upgradePath(from, last)) {
+  for (const hop of hops) {
     const { oldest, newest } = kubernetesRange(hop);
     const command = `talosctl upgrade --nodes ADDRESS${upgradeKeepsData(running) ? '' : ' --preserve'}`;
     lines.push(`${hop}, which runs Kubernetes ${oldest} to ${newest}`);
