@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import type { Environment } from '../../src/app/environment/environment.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { ROUTES } from '../../src/server/ui/view.ts';
-import { parseObjectPath } from '../../src/sim/cluster/kinds.ts';
+import { parseObjectPath, KINDS as BUILT_IN_KINDS } from '../../src/sim/cluster/kinds.ts';
 import { standInManifests } from '../../src/sim/cluster/stand-ins.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
 import { object, prerequisites } from '../support/foreign-addons.ts';
@@ -19,6 +19,12 @@ const REFERENCES = {
   file: (name: string) => `{ file: ${name}.txt }`,
   sops: (name: string) => `{ sops: "values.sops.yaml#${name}" }`,
   exec: (name: string) => `{ exec: [/bin/cat, ${name}.txt] }`,
+};
+const HELM_RELEASES = {
+  apiVersion: 'helm.toolkit.fluxcd.io/v2',
+  kind: 'HelmRelease',
+  plural: 'helmreleases',
+  isNamespaced: true,
 };
 const PATCHES = `patches:
   - machine: { certSANs: ["talos.\${DOMAIN}"], sysctls: { kernel.domainname: "\${DOMAIN}" } }
@@ -140,7 +146,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
     ['apiextensions.k8s.io/v1/customresourcedefinitions', prerequisites(failing).at(-1)],
     ['helm.toolkit.fluxcd.io/v2/namespaces/flux-system/helmreleases', failing],
   ] as const) {
-    const path = parseObjectPath(`/apis/${place}/${one?.metadata.name}`);
+    const path = parseObjectPath(`/apis/${place}/${one?.metadata.name}`, [...BUILT_IN_KINDS, HELM_RELEASES]);
     expect(simulation.act('node-0', (turn) => path && writeObject(turn, path, JSON.stringify(one)))).toBeDefined();
     await lab.clock.pass(60_000);
   }
