@@ -10,6 +10,7 @@ const GENERATORS = {
   'gen:schema': ['schema'],
   'gen:lint': ['.oxlintrc.json'],
   'gen:docs': ['docs/reference'],
+  'gen:api': ['api'],
 };
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));

@@ -1,0 +1,50 @@
+// `npm run gen:api`: records the package's public types in api/, and compiles the programs of earlier releases against them.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
+import { root, run } from '../install.js';
+
+const WORK = join(root, 'tmp/api');
+const ENTRIES = { ichor: join(WORK, 'lib/index.d.ts'), 'ichor-sim': join(WORK, 'lib/sim/index.d.ts') };
+const SILENT = { default: { logLevel: 'none' } };
+
+rmSync(WORK, { recursive: true, force: true });
+for (const project of ['tools/api', 'test/fixtures/callers'])
+  run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', project]);
+
+const configs = Object.entries(ENTRIES).map(([name, entry]) => configFor(name, entry));
+const compilerState = CompilerState.create(configs[0], { additionalEntryPoints: Object.values(ENTRIES) });
+for (const config of configs)
+  if (!Extractor.invoke(config, { localBuild: true, compilerState }).succeeded) process.exit(1);
+for (const file of Object.keys(ENTRIES).map((name) => `${name}.api.md`))
+  writeFileSync(join(root, 'api', file), withoutProse(readFileSync(join(WORK, file), 'utf8')));
+
+/** A new comment or a reworded rule changes no type, so it must not make the report stale. */
+function withoutProse(report) {
+  return report
+    .replaceAll(' (undocumented)', '')
+    .replaceAll(/^ *\/\/( @public)?\n/gm, '')
+    .replaceAll(/"(?:[^"\\\n]|\\.)*"/g, (literal) => (/ .*\."$/.test(literal) ? 'string' : literal));
+}
+
+function configFor(name, entry) {
+  const compilerOptions = { module: 'nodenext', lib: ['es2023'], types: ['node'], strict: true, skipLibCheck: true };
+  return ExtractorConfig.prepare({
+    packageJsonFullPath: join(root, 'package.json'),
+    configObject: {
+      projectFolder: root,
+      mainEntryPointFilePath: entry,
+      compiler: { overrideTsconfig: { compilerOptions, files: [entry] }, skipLibCheck: true },
+      newlineKind: 'lf',
+      apiReport: {
+        enabled: true,
+        reportFileName: name,
+        reportFolder: WORK,
+        reportTempFolder: WORK,
+        // Most public types have no export of their own: callers reach them through Plan, Observation and Cluster.
+        includeForgottenExports: true,
+      },
+      messages: { extractorMessageReporting: SILENT, tsdocMessageReporting: SILENT },
+    },
+  });
+}
