@@ -76,6 +76,8 @@ export class NodeConnection {
 
   async request(method: string, path: string, headers: OutgoingHttpHeaders): Promise<ClientHttp2Stream> {
     const session = await this.#open();
+    const dropReason = dropReasons.get(session);
+    if (dropReason !== undefined) throw dropReason;
     const stream = session.request({ ...headers, ':method': method, ':path': path });
     keepAliveFor(session, stream);
     return stream;
@@ -93,8 +95,11 @@ export class NodeConnection {
     this.#routing?.abort();
     this.#session = undefined;
     const reason = new TalosApiError('unreachable', `${this.#peer.node}: the connection was dropped`);
-    // Destroy the session if there is one. Node forbids destroying only its socket, which native code may still write to.
-    for (const [socket, session] of this.#sockets) (session ?? socket).destroy(reason);
+    for (const [socket, session] of this.#sockets) {
+      // Destroy the session if there is one. Node forbids destroying only its socket, which native code may still write to.
+      if (session === undefined) socket.destroy(reason);
+      else dropSession(session, reason);
+    }
   }
 
   close(): void {
@@ -155,6 +160,17 @@ export class NodeConnection {
     session.unref();
     return session;
   }
+}
+
+const dropReasons = new WeakMap<ClientHttp2Session, Error>();
+
+/**
+ * Refuses new calls at once, and destroys the session later. Code that awaits an answer resumes inside nghttp2's read callback. If it destroys
+ * the session there while other calls are open, Node.js 20 uses freed memory, and the process aborts later, often at its exit.
+ */
+function dropSession(session: ClientHttp2Session, reason: Error): void {
+  dropReasons.set(session, reason);
+  setImmediate(() => session.destroy(reason));
 }
 
 const openStreams = new WeakMap<ClientHttp2Session, number>();
