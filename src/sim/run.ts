@@ -3,6 +3,7 @@ import { networkInterfaces } from 'node:os';
 import type { Clock } from '../base/system.ts';
 import { SIMULATED_POWER, socketKey, type SocketAddress } from '../base/world.ts';
 import { openClockServer } from './clock/clock-server.ts';
+import { shareClockInProcess } from './clock/following-clock.ts';
 import { createPacedClock } from './clock/paced-clock.ts';
 import type { MachineDefinition } from './definition.ts';
 import { fetchConfigs } from './transports/config-fetches.ts';
@@ -152,10 +153,12 @@ async function startTime({ clock, speed, worldFile }: RunSimulatorOptions): Prom
   const paced = createPacedClock(speed);
   if (worldFile === undefined) return { clock: paced, close: () => paced.close() };
   const server = await openClockServer(paced);
+  const endSharing = shareClockInProcess(server.socket, paced, speed);
   return {
     clock: paced,
     socket: server.socket,
     close() {
+      endSharing();
       server.close();
       paced.close();
     },

@@ -62,6 +62,19 @@ describe('the installed package', () => {
     expect(stdout).toContain('needs reboot:cp-1');
     expect((await simulator.inspect()).calls).toMatchObject({ 'cp-1 Reboot': 1 });
   });
+
+  it("runs the guide's example with the simulator in the same process, and ends", async () => {
+    const [, example] = readFileSync(join(root, 'docs/guide/library.md'), 'utf8').matchAll(/```js\n(.*?)```/gs);
+    const script = sandbox.path('prefix/lib/simulated.mjs');
+    writeFileSync(script, example?.[1] ?? '');
+    mkdirSync(sandbox.path('own-test'));
+    writeFileSync(sandbox.path('own-test/cluster.yaml'), homeCluster({ controlPlanes: 1, workers: 0 }));
+
+    const options = { cwd: sandbox.path('own-test'), env: sandbox.env };
+    const { stdout } = await promisify(execFile)(process.execPath, [script], options);
+
+    expect(stdout).toContain('home is up');
+  });
 });
 
 function keepBuildTools(path: string): void {

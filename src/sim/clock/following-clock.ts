@@ -1,5 +1,5 @@
 /**
- * The clock of a command that talks to a simulation in another process. It follows simulated time, which pauses while the command is busy, and
+ * The clock of a command that talks to a simulation by its world file. It follows simulated time, which pauses while the command is busy, and
  * falls back to the wall clock when the simulation ends.
  */
 import { connect, type Socket } from 'node:net';
@@ -17,6 +17,38 @@ export function createFollowingClock(address: SocketAddress, speed: number): Clo
   const clock = clocksBySimulation.get(key) ?? new FollowingTime(address, speed, () => clocksBySimulation.delete(key));
   clocksBySimulation.set(key, clock);
   return clock;
+}
+
+/** Lets clients in the simulation's own process use its clock without the socket. Returns a function to call when the simulation ends. */
+export function shareClockInProcess(address: SocketAddress, simulated: Clock, speed: number): () => void {
+  const key = socketKey(address.host, address.port);
+  const pending = new Set<Timer & { cancel: () => void }>();
+  let clock = simulated;
+  clocksBySimulation.set(key, {
+    waitsForWork: true,
+    now: () => clock.now(),
+    setTimer(ms, callback) {
+      const fire = (): void => {
+        pending.delete(timer);
+        callback();
+      };
+      const timer = { at: clock.now() + ms, callback: fire, cancel: clock.setTimer(ms, fire) };
+      pending.add(timer);
+      return () => {
+        pending.delete(timer);
+        timer.cancel();
+      };
+    },
+  });
+  return () => {
+    clocksBySimulation.delete(key);
+    // A run that outlives the simulation must still reach its deadlines.
+    clock = createScaledClock(speed, clock.now());
+    for (const timer of pending) {
+      timer.cancel();
+      timer.cancel = clock.setTimer(Math.max(0, timer.at - clock.now()), timer.callback);
+    }
+  };
 }
 
 interface PendingTimer {
