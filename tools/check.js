@@ -6,8 +6,7 @@ import { ensurePackages, root, run } from './install.js';
 ensurePackages();
 const npx = (...args) => run('npx', ['--no-install', ...args]);
 npx('oxfmt', '--check', 'src', 'ui', 'test', 'tools', 'bench');
-npx('tsc', '-p', 'tsconfig.json');
-npx('tsc', '-p', 'ui/tsconfig.json');
+run('node', ['tools/check-types.js', 'tsconfig.json', 'ui/tsconfig.json']);
 npx('oxlint', '--quiet', 'src', 'ui', 'test', 'tools', 'bench');
 run('node', ['tools/generated.js']);
 if (!process.argv.includes('--static')) {
