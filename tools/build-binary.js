@@ -22,7 +22,9 @@ const nodeLicence = join(dirname(process.execPath), '..', 'LICENSE');
 
 if (!isMac && process.platform !== 'linux') fail('The single executable is built on Linux and macOS only.');
 if (process.config.variables.node_shared_openssl || !readFileSync(process.execPath).includes(FUSE))
-  fail(`${process.execPath} needs shared libraries that other computers lack. Use a Node.js from nodejs.org.`);
+  fail(
+    `${process.execPath} needs shared libraries that other computers lack. Use a Node.js from nodejs.org, or install the npm package: npm run install:global`,
+  );
 
 ensurePackages();
 const name = `ichor-${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`;

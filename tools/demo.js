@@ -15,5 +15,6 @@ const result = spawnSync('node', [join(root, 'bin/ichor.js'), 'rehearse', ...exa
   stdio: 'inherit',
 });
 // Who came from the README has no `ichor` yet.
-if (result.status === 0) process.stderr.write('Here `ichor` is `npx ichor`; `npm link` puts it on your PATH.\n');
+if (result.status === 0)
+  process.stderr.write('Here `ichor` is `npx ichor`; `npm run install:global` puts it on your PATH.\n');
 process.exit(result.status ?? 130);
