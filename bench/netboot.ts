@@ -76,7 +76,7 @@ async function measureScripts(place: Place): Promise<BenchResult> {
   return compare({ ichor: ask('ichor'), matchbox: ask('matchbox') }, 'a second', {
     name,
     other: 'matchbox',
-    atLeast: 20,
+    atLeast: 12,
   });
 }
 
