@@ -30,7 +30,8 @@ function isBroken(page: string, link: string): boolean {
 }
 
 test('every relative link leads to a file, and to a heading in it', () => {
-  const broken = ['README.md', 'CHANGELOG.md', 'test/requirements.md', ...DOCS].flatMap((page) =>
+  const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'test/requirements.md', ...DOCS];
+  const broken = pages.flatMap((page) =>
     [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
       .filter(([, link = '']) => isBroken(page, link))
       .map(([, link]) => `${page}: ${link}`),
