@@ -11,6 +11,7 @@ import { standInManifests } from '../../src/sim/cluster/stand-ins.ts';
 import { writeObject } from '../../src/sim/cluster/written-objects.ts';
 import { object, prerequisites } from '../support/foreign-addons.ts';
 import { watchedFleet } from '../support/watched-fleet.ts';
+import { execSync } from 'node:child_process';
 
 /** Every canary contains this, also in base64 (`Y2FuYXJ5`). */
 const CANARY = /canary\d|Y2FuYXJ5/;
@@ -123,6 +124,31 @@ test('a backup of a cluster with variables is restored', async () => {
 
   await ichor(`restore ${path} --yes --confirm erase:node-0,overwrite:etcd`, 0);
   await ichor('plan', 0);
+});
+
+test('`import cluster` leaves no Helm value where Git would add it', async () => {
+  const { type, write, read, texts, folder, options, start } = await homeLab('env');
+  write(
+    'clusters/home.yaml',
+    `${texts['home']}gitops: { argocd: { values: { notify: "https://chat.lan/canary1" } } }\n`,
+  );
+  write('new/README.md', '');
+  expect(await start('apply --yes -f clusters/home.yaml').ended()).toBe(0);
+  await type('talosconfig --to talosconfig -f clusters/home.yaml');
+  const recipient = await identityToRecipient(options.env['SOPS_AGE_KEY'] ?? '');
+
+  const { exit, text } = await type(
+    `import cluster --talosconfig talosconfig --age ${recipient} --to new/cluster.yaml`,
+  );
+
+  expect(exit, text).toBe(0);
+  expect(read('new/imported-values/argocd.yaml')).toMatch(CANARY);
+  const added = execSync('git init -q && git add -A && git diff --cached', {
+    cwd: join(folder, 'new'),
+    encoding: 'utf8',
+  });
+  expect(added).toContain('values: imported-values/argocd.yaml');
+  expect(added + text).not.toMatch(CANARY);
 });
 
 test.each(KINDS)('secrets from %s that the cluster quotes reach no output', async (kind) => {

@@ -17,6 +17,7 @@ import { namedFileOf, print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { ImportFlags } from './import.ts';
 import { unredacted } from '../unredacted-output.ts';
+import { mkdir } from 'node:fs/promises';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
 export function clusterFileFolder(
@@ -72,7 +73,9 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   const report = redactReport(context, made);
   const to = namedFileOf(flags.to);
   for (const [path, content] of made.files ?? []) {
-    await replacePrivateFile(resolve(clusterFileFolder(context, flags), path), content);
+    const target = resolve(clusterFileFolder(context, flags), path);
+    await mkdir(dirname(target), { recursive: true });
+    await replacePrivateFile(target, content);
     say(context, `Wrote ${path} beside the cluster file.`);
   }
   if (to !== undefined) {
