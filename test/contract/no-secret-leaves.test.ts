@@ -89,6 +89,7 @@ test.each(KINDS)('a variable from %s reaches the node and no output, and what wa
   expect(await ichor('apply --plan plan.json', 0)).toContain('talos.<redacted>');
   expect(JSON.stringify(simulation.world())).toContain('talos.canary1.example');
   await ichor('render', 0);
+  expect(await ichor('import live node-0', 0)).toContain('has no setting that is missing');
   await ichor('status -o json --out seen.json', 0);
   await ichor('plan --offline --observation seen.json', 0);
   expect((await type('render --show-secrets -f clusters/home.yaml')).text).toContain('talos.canary1.example');

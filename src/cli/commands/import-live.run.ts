@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { createTwoFilesPatch } from 'diff';
 import { loadFile } from '../../app/project/cluster-file.ts';
-import { sampleFeatures } from '../../app/project/features.ts';
+import { openFeatures } from '../../app/project/features.ts';
 import { wantedConfigs } from '../../app/runs/session.ts';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
@@ -28,6 +28,9 @@ import { askNode } from '../cluster/ask-node.ts';
 import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import type { ImportLiveFlags } from './import.ts';
+import { openEnvironment } from '../world.ts';
+import { REDACTED } from '../../secrets/redact.ts';
+import { samplesFor } from '../../spec/node-features.ts';
 
 interface RunningConfig {
   readonly node: string;
@@ -42,7 +45,9 @@ export async function runImportLive(
   node: string,
   ...names: readonly string[]
 ): Promise<void> {
-  const running = await askNode(this, flags, node, async ({ session }): Promise<RunningConfig> => {
+  const environment = openEnvironment(this, flags);
+  const isSimulated = environment.simulated !== undefined;
+  const read = await askNode({ ...this, environment }, flags, node, async ({ session }): Promise<RunningConfig> => {
     const options = { signal: this.signal };
     // A config applied in try mode may be a mistake that the node is about to roll back.
     await refuseDuringTry({ name: node, session, options }, 'nothing is imported from it');
@@ -54,11 +59,16 @@ export async function runImportLive(
   const { cluster } = await loadFile(this, flags.file);
   if (cluster === undefined)
     throw new IchorError('invalid-input', 'the cluster file changed while the node was being read');
+  // Fails if a variable is unavailable, since its value could then end up in the file.
+  if (cluster.variables !== undefined && !isSimulated) await openFeatures(this, cluster, { fetchesEphemeral: false });
+  const running = { ...read, config: this.redactor.redact(read.config) };
   const bundle = await sampleBundle(cluster.talos, this.random);
-  const found = await differencesOf(this, { cluster, bundle, running });
+  const found = await differencesOf({ cluster, bundle, running });
   const chosen =
     names.length === 0 ? found.filter(originatesOnNode) : names.map((name) => findDifferenceByName(found, name, node));
-  const taken = chosen.filter((difference) => !patchText(running, [difference]).includes(SECRET));
+  const taken = chosen.filter(
+    (difference) => ![SECRET, REDACTED].some((mark) => patchText(running, [difference]).includes(mark)),
+  );
   for (const difference of chosen.filter((one) => !taken.includes(one)))
     say(this, `${nameOf(difference)} was skipped, because it may be secret. Add it by hand, as a secret reference.`);
   if (taken.length === 0) {
@@ -90,11 +100,8 @@ interface ComparisonInput {
   readonly running: RunningConfig;
 }
 
-async function differencesOf(
-  context: IchorContext,
-  { cluster, bundle, running }: ComparisonInput,
-): Promise<readonly ConfigDifference[]> {
-  const secrets = { bundle, features: sampleFeatures(context, cluster).features };
+async function differencesOf({ cluster, bundle, running }: ComparisonInput): Promise<readonly ConfigDifference[]> {
+  const secrets = { bundle, features: samplesFor(cluster) };
   const nodes = cluster.nodes.filter(({ name }) => name === running.node);
   const wanted = wantedConfigs(renderAll(cluster, secrets, nodes), { cluster, secrets, ephemeral: [] });
   const own = wanted.get(running.node);
@@ -147,7 +154,7 @@ async function refuseIneffectivePatches(
     path: compared.cluster.file,
     readFile: (path) => (path === file ? after : readTextFile(resolve(context.cwd, path), path)),
   });
-  const left = cluster === undefined ? taken : await differencesOf(context, { ...compared, cluster });
+  const left = cluster === undefined ? taken : await differencesOf({ ...compared, cluster });
   const open = taken.filter(({ place }) => left.some((difference) => difference.place === place));
   const [error] = findings.filter(({ severity }) => severity === 'error');
   if (cluster !== undefined && !hasErrors(findings) && open.length === 0) return;

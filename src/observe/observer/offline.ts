@@ -131,7 +131,9 @@ export async function redactedDifferences(
   talos: string,
 ): Promise<readonly ConfigDifference[]> {
   const reading = { wanted: redactedWanted(wanted), digest: (text: string) => text, talos: async () => talos };
-  return (await readConfig(nodeWith(running), reading, {}))?.differences ?? [];
+  return (
+    (await readConfig(nodeWith(withHiddenAsWanted(running, reading.wanted.config)), reading, {}))?.differences ?? []
+  );
 }
 
 function redactedWanted({ config, talos: version, released, older, imageNeeds, defaults }: WantedConfig): WantedConfig {
