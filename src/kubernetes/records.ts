@@ -23,6 +23,14 @@ export const RECORDS = {
     holds: 'keyed digests of the settings that the file had for each node; they decide what is removed from a node',
     removed: 'never',
   },
+  variables: {
+    name: 'ichor-variables',
+    on: 'ConfigMap',
+    version: 1,
+    holds:
+      'the length and a keyed digest of the latest values of `variables`, so that a former value is still redacted',
+    removed: 'never',
+  },
   inventory: {
     name: 'ichor-inventory-',
     on: 'ConfigMap, one for each add-on',

@@ -52,8 +52,9 @@ import type { AskGates, GateCommands, StepTools } from './core/step/step-context
 import { bindPlan } from './subjects.ts';
 import type { Redactor } from '../secrets/redact.ts';
 import { formerSecretsPass } from '../observe/observer/former-secrets.ts';
+import { retiredVariablesPass, type VariableDeps } from '../observe/observer/retired-variables.ts';
 
-export interface LifecycleDeps extends StatusDeps {
+export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'> {
   readonly runId: string;
   /** Resolves when `rendered` has all secrets; absent if it already does. Planning need not wait for it. */
   readonly secretsMade?: Promise<void>;
@@ -217,6 +218,7 @@ function openObserver(
 ): LiveObserver {
   return withPasses(createObserver(deps), [
     formerSecretsPass(deps.redactor),
+    retiredVariablesPass(deps),
     bundlePass(deps),
     powerObservationPass(deps),
     endpointObservationPass(deps),

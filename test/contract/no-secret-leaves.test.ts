@@ -107,12 +107,28 @@ test.each(KINDS)('a variable from %s reaches the node and no output, and what wa
   for (const text of [read('plan.json'), read('seen.json'), state(), records]) expect(text).not.toMatch(CANARY);
 });
 
+test('a variable that leaves the file together with its uses stays hidden', async () => {
+  const { ichor, setValues, write, read, texts, state } = await homeLab('env');
+  await setValues({ DOMAIN: 'canary1.example' });
+  await ichor('apply --yes', 0);
+  write('clusters/home.yaml', read('clusters/home.yaml').replace(PATCHES, ''));
+  expect(await ichor('import live node-0', 0)).toContain('was not changed');
+  write('clusters/home.yaml', texts['home'] ?? '');
+
+  expect(await ichor('plan --out plan.json', 2)).toContain('talos.<redacted>');
+  await ichor('apply --plan plan.json', 0);
+  expect(read('plan.json') + state()).not.toMatch(CANARY);
+});
+
 test('a read-back that fails quotes no variable, and the next run finishes', async () => {
   const { ichor, setValues, simulation } = await homeLab('env');
   await setValues({ DOMAIN: 'canary1.example' });
+  await ichor('apply --yes', 0);
+  await setValues({ DOMAIN: 'canary2.example' });
   simulation.fault('node-0', { kind: 'config-ignored' });
 
   expect(await ichor('apply --yes', 3)).toMatch(/FAILED.*<redacted>/);
+  await ichor('plan --verbose', 2);
   await ichor('reboot node-0 --yes --confirm reboot:node-0', 0);
   await ichor('apply --yes', 0);
 });

@@ -37,6 +37,7 @@ import { openPower } from './power.ts';
 import { openMachines } from './proxmox.ts';
 import { learnClusterSecrets, resolverOf } from '../credentials/references.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
+import { variablesIn } from '../../spec/patch-variables.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -174,7 +175,7 @@ async function configsOf(
   request: SessionRequest,
   reach: NodeSessions,
   resolver: SecretResolver,
-): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade'>> {
+): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade' | 'variables'>> {
   const { cluster, bundle } = request;
   // Simulated machines get no real secret.
   const usesSamples =
@@ -192,7 +193,10 @@ async function configsOf(
     refuseErrors(cluster.file, findings);
   }
   const rendered = wantedConfigs(configs, { cluster, secrets, ephemeral });
-  if (!('draft' in bundle)) return { rendered };
+  const variables = usesSamples
+    ? []
+    : [...variablesIn(features).values()].filter((value) => !ephemeral.includes(value));
+  if (!('draft' in bundle)) return { rendered, variables };
   const secretsMade = bundle.whole.then((whole) => {
     const made = { bundle: whole, features };
     for (const [node, config] of wantedConfigs(renderAll(cluster, made), { cluster, secrets: made, ephemeral }))
@@ -200,7 +204,7 @@ async function configsOf(
   });
   // Avoid an unhandled rejection. The step that sends a config reports the failure.
   secretsMade.catch(() => undefined);
-  return { rendered, secretsMade };
+  return { rendered, variables, secretsMade };
 }
 
 /**

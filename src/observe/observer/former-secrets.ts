@@ -1,4 +1,4 @@
-/** A reference yields only its current value. This pass teaches the redactor the former one, which a node still runs in the same setting. */
+/** A reference yields only its current value. This pass teaches the redactor the former one, which a node still runs in the same setting. It needs no record. */
 import { patternOfRedacted, type Redactor } from '../../secrets/redact.ts';
 import { valueOf } from '../facts/observation.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';

@@ -32,9 +32,8 @@ export const secretVariables: Scenario = {
     }
     await type('status --out seen.json');
     await type('plan --offline --observation seen.json');
-    lab.edit((file) => (file['variables'] = variables), base);
-    await type('apply --yes');
     lab.write(base);
+    await type('apply --yes');
 
     const all = [...outputs, lab.readFile('seen.json')].join('\n');
     expect(all).toContain('talos.<redacted>');

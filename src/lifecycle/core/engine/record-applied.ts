@@ -24,15 +24,15 @@ import {
 } from '../../../observe/observer/former-settings.ts';
 import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
+import { recordVariables, type VariableDeps } from '../../../observe/observer/retired-variables.ts';
 
 /** At the `begun` stage, settings that were deleted from the file stay in the record, since a staged config may still apply them. */
 export type ApplyStage = 'begun' | 'done';
 
-export interface RecordDeps {
+export interface RecordDeps extends VariableDeps {
   readonly stage: ApplyStage;
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  readonly digest: Digest;
   readonly notes?: Notes;
 }
 
@@ -43,6 +43,7 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
   const session = deps.observer.kubernetes.session();
   if (session === undefined) return;
   try {
+    await recordVariables(deps, session.objects, signal);
     const [before, sent] = [await readRecord(session, signal), await readSentSettings(deps.notes)];
     // Nodes that are not in the file any more are left out.
     const stillThere = (settings: AppliedSettings = new Map()): Map<string, ReadonlySet<string>> =>
