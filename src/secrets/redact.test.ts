@@ -88,6 +88,7 @@ test.each([
   ['home', 'homework in /home/me/lab on home-1', undefined],
   ['home', 'label site: home', 'label site: <redacted>'],
   ['hunter2', '\u001B[1mhunter2\u001B[22m', '\u001B[1m<redacted>\u001B[22m'],
+  ['smithfamily', 'name: smithfamily01', 'name: <redacted>01'],
   ['apply', 'Run `ichor apply`.', undefined],
   ['nvme0n1', '  ichor reset w-1 --confirm erase:w-1/nvme0n1', undefined],
   ['true', 'scheduling: true', undefined],

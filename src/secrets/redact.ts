@@ -2,7 +2,7 @@
 import { replaceQuotedSecrets } from '../base/secret-guesses.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decodePem } from './bundle.ts';
-import { SecretMatcher, type Match } from './secret-matcher.ts';
+import { SecretMatcher, type Match, MIN_DISTINCT_LENGTH } from './secret-matcher.ts';
 
 export const REDACTED = '<redacted>';
 
@@ -21,7 +21,7 @@ export interface Redactor {
 }
 
 /** The fields of Ichor's data that quote a setting's value. Elsewhere, a single word is one of Ichor's own ids or states. */
-const VALUE_FIELDS = new Set(['from', 'to', 'was', 'is', 'wanted', 'running', 'labels', 'annotations']);
+const VALUE_FIELDS = new Set(['from', 'to', 'was', 'is', 'wanted', 'running', 'present', 'labels', 'annotations']);
 const IDENTIFIER = /^[\w./:-]*$/;
 const COMMAND_START = /(?:(?:^ *|`|: +)(?:ichor|kubectl|talosctl) [^`]*|--confirm \S*)$/;
 /** A letter or digit at the end, unless it ends a colour code or an escape such as `\n`. */
@@ -83,9 +83,11 @@ export function patternOfRedacted(redacted: string): RegExp {
   return new RegExp(`^${parts.join('(.+?)')}$`);
 }
 
+/** False for a short value within another word, and for a word of a command to copy. */
 function standsAlone(text: string, { start, end }: Match): boolean {
   const before = text.slice(text.lastIndexOf('\n', start) + 1, start);
-  return !WORD_END.test(before) && !/[A-Za-z\d]/.test(text.charAt(end)) && !COMMAND_START.test(before);
+  const isWholeWord = !WORD_END.test(before) && !/[A-Za-z\d]/.test(text.charAt(end));
+  return (isWholeWord || end - start >= MIN_DISTINCT_LENGTH) && !COMMAND_START.test(before);
 }
 
 /** True for `10.0.4.1` in `10.0.4.101`. */

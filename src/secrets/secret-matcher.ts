@@ -4,7 +4,7 @@ import { decodePem } from './bundle.ts';
 
 /** Shorter values occur in any text by chance, so they are never matched. */
 const MIN_LENGTH = 4;
-const MIN_DISTINCT_LENGTH = 8;
+export const MIN_DISTINCT_LENGTH = 8;
 /** The shortest line of a longer secret that is worth hiding by itself. */
 const MIN_PIECE_LENGTH = 12;
 /** Longer values are keys and files, which programs do not print in lower case or as hexadecimal digits. */
