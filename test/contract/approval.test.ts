@@ -84,6 +84,7 @@ test.each(OPERATION_NAMES)(
 
 test.each([
   ['an add-on', { mtu: 1300 }, 'update Cilium'],
+  ['the same setting', { files: 2222 }, 'fs.file-max'],
   ['a setting', { maps: 2222 }, 'vm.max_map_count'],
 ])(
   'where nobody can be asked, a change of %s before the Lease is taken ends the run with 4',

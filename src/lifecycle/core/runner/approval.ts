@@ -12,6 +12,7 @@ import {
   undoesSetting,
   undoesUpgrade,
   type Observations,
+  overwritesNewValue,
 } from './outside-changes.ts';
 import type { StepOutcome } from '../engine/engine.ts';
 
@@ -66,6 +67,7 @@ export class Approval {
 
   #undoesOthersWork(step: Step, seen: Observations): boolean {
     if (step.node === undefined) return !this.#hasActedAs(step) && undoesAddonChange(step, seen);
+    if (!this.#hasBegunSinceApproval && overwritesNewValue(step, seen)) return true;
     const own = this.#stepsOn(step.node);
     return (
       (!this.#installed.has(step.node) && undoesSetting(step, seen)) || (own.length === 0 && undoesUpgrade(step, seen))

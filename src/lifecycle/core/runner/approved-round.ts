@@ -120,7 +120,7 @@ async function admit(session: Session, reading: Reading, isRepeated: boolean): P
   if (needsApproval && approval !== undefined && request.approve !== undefined)
     request.onNote?.(
       undoing.length > 0
-        ? 'Somebody has changed the cluster since the approved plan was made. The new plan undoes that change.'
+        ? `Somebody has changed the cluster meanwhile. The run would undo that, and ${stepsText(undoing)}.`
         : 'The next plan has changes that the last one did not show.',
     );
   if (needsApproval || (!isRepeated && unapproved.length === 0 && steps.some((step) => traitsOf(step).isOfStage)))
@@ -145,10 +145,14 @@ function refuseStaleSavedPlan({ parts, request: { expected } }: Session, plan: P
     });
 }
 
-function outOfDate(session: Session, why: string, steps: readonly Step[]): IchorError {
+function stepsText(steps: readonly Step[]): string {
   const [first, ...others] = steps.map((step) => kindOf(step).describe(step));
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
-  return new BusyError(`the plan is out of date: ${why}, and the run would now ${first}${more}`, {
+  return `${first}${more}`;
+}
+
+function outOfDate(session: Session, why: string, steps: readonly Step[]): IchorError {
+  return new BusyError(`the plan is out of date: ${why}, and the run would now ${stepsText(steps)}`, {
     hint: `${doneSoFar(session)} Check that your files are current, and review a new plan.`,
   });
 }

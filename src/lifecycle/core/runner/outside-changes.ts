@@ -5,6 +5,7 @@ import { nodeIn, valueOf, type ConfigObservation, type Observation } from '../..
 import { isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import { SECRET } from '../../../observe/machine-config/redact.ts';
 
 export interface Observations {
   readonly approved: Observation;
@@ -41,6 +42,18 @@ export function undoesSetting(step: Step, seen: Observations): boolean {
     hasChanged(seen, (observation) => configOf(step, observation)?.digest) &&
     !configChangesByItself(step, seen) &&
     newDifferences(step, seen).length > 0
+  );
+}
+
+/** True if an approved setting has got a third value. A hidden value may have, so it counts. The caller must know that this run has sent nothing. */
+export function overwritesNewValue(step: Step, seen: Observations): boolean {
+  if (!hasChanged(seen, (observation) => configOf(step, observation)?.digest) || configChangesByItself(step, seen))
+    return false;
+  const known = configOf(step, seen.approved)?.differences ?? [];
+  return (configOf(step, seen.now)?.differences ?? []).some(
+    (one) =>
+      sends(step, one) &&
+      (one.from === SECRET || !known.some(({ place, from }) => place === one.place && from === one.from)),
   );
 }
 
