@@ -192,3 +192,13 @@ test('a change that waits for new control planes offers its consent at the start
 
   expect(plan.consents).toMatchObject([{ action: 'rename', subject: 'attic' }]);
 });
+
+test('a run that ends unhealthy names the consent that its cure lacks', async () => {
+  const quota = '{ cluster: { etcd: { extraArgs: { quota-backend-bytes: "4294967296" } } } }';
+  const world = await operatorWorld(file().replace('    role: controlplane\n', `$&    patches: [${quota}]\n`), {
+    inside: (await up())(),
+  });
+  world.simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 2.2e9, usedBytes: 2.19e9 });
+
+  expect(await world.apply()).toMatchObject({ exit: 3, hint: expect.stringContaining('--confirm reboot:cp-1') });
+});

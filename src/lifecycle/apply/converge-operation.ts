@@ -22,6 +22,7 @@ import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { awaitEffects } from './await-effects.ts';
 import { planCluster } from './planner.ts';
+import { confirmText, consentTokens } from '../core/consent/consent.ts';
 
 /** How long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -156,7 +157,7 @@ async function finishRun(run: Run, { nodes, rebuilds }: ConvergeWork, wasHealthy
   const judged = isAll ? progress.conditions : progress.conditions.filter(({ stage }) => stage !== 'parts');
   const first = judged.find((condition) => condition.state === 'failed');
   const unhealthy = isWhole ? unhealthyEnding(first, causes) : undefined;
-  if (unhealthy !== undefined) return unhealthy;
+  if (unhealthy !== undefined) return withOpenConsents(unhealthy, plan);
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan);
   if (pending !== undefined) return { ...pending, message: [...changedText(run), pending.message].join('; ') };
@@ -193,6 +194,17 @@ function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[])
   const message = check === undefined ? cause?.summary : `${check.title}: ${check.message}`;
   const hint = 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.';
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
+}
+
+/** A change that was left out for lack of a consent may be the cure, such as a larger quota for a full etcd. */
+function withOpenConsents(ending: Ending, { consents = [] }: Plan): Ending {
+  const open = consents.filter(({ need, givenAs }) => need === 'optional' && givenAs === undefined);
+  if (open.length === 0) return ending;
+  const command = confirmText(consentTokens(open), 'ichor apply');
+  return {
+    ...ending,
+    hint: `A part of the file is not applied, since it needs your consent: ${open[0]?.loss}. ${command} applies it.`,
+  };
 }
 
 /** Names what the run changed, as a prefix for the message about pending changes. Empty if nothing changed. */

@@ -8,7 +8,7 @@ import { conditional, cure, type Remedy } from '../../remedy.ts';
 export const RAISE_QUOTA: Remedy = [
   'The data itself fills the quota. Raise `quota-backend-bytes` in `cluster.etcd.extraArgs`, and run ',
   conditional('ichor apply'),
-  '.',
+  '. It needs your consent to reboot each control plane.',
 ];
 
 export const etcdFull: Rule = {
