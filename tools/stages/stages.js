@@ -20,6 +20,7 @@ const OLD_NODE_SUITES = [
     'contract',
     'talos-api-sim',
     'sim-sockets',
+    'node-connection',
     'contract/kubernetes.test',
     'contract/proxmox.test',
     'store',
