@@ -25,6 +25,7 @@ const HELM_RELEASES = {
   apiVersion: 'helm.toolkit.fluxcd.io/v2',
   kind: 'HelmRelease',
   plural: 'helmreleases',
+  short: [],
   isNamespaced: true,
 };
 const PATCHES = `patches:
