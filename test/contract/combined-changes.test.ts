@@ -91,7 +91,8 @@ test('nodes are sent to the address of kube-vip only when that may have it', asy
   const config = await activeText(unnamed, 'w-1');
   const result = await (await operatorWorld({ text }, { inside: unnamed, confirmed: ['cp-1'] })).apply();
 
-  expect(waiting.exit).toBe(2);
+  expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
+  expect(JSON.stringify(waiting.plan?.differences)).toContain('once a control plane has the VIP 10.0.4.99');
   expect(config).toContain('https://10.0.4.11:6443');
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
 });

@@ -102,11 +102,11 @@ it(
   async () => {
     const cluster = await foreignCluster(foreignSetup('2-meta'));
 
-    const { text, findings, bundle } = await importRunning(cluster);
+    const { text, findings, bundle, files = [] } = await importRunning(cluster);
 
     expect(findings).toEqual([]);
     expect(bundle).toEqual(cluster.bundle);
-    writeFiles(folder, { 'cluster.yaml': text });
+    writeFiles(folder, { 'cluster.yaml': text, ...Object.fromEntries(files) });
     const worker = {
       ip: '10.2.2.200',
       mac: 'bc:24:11:00:02:03',

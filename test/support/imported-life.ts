@@ -128,7 +128,9 @@ function worldOf(folder: CommandFolder, inside: ForeignCluster, options: WorldOp
   const read = (path: string): string | undefined =>
     existsSync(folder.path(path)) ? readFileSync(folder.path(path), 'utf8') : undefined;
   const text = read('cluster.yaml') ?? '';
-  const named = [...text.matchAll(/"@(?:\.\/)?([^"]+)"/g)].map(([, path = '']) => [path, read(path) ?? '']);
+  const named = [...text.matchAll(/"@(?:\.\/)?([^"]+)"/g), ...text.matchAll(/(imported-values\/[\w.-]+)/g)].map(
+    ([, path = '']) => [path, read(path) ?? ''],
+  );
   return operatorWorld({ text, files: Object.fromEntries(named) }, { ...options, inside });
 }
 
