@@ -12,6 +12,8 @@ import type { Traits } from '../step/traits.ts';
 import type { Violation } from './invariants.ts';
 import type { Plan } from './plan.ts';
 import { awaitingPremises, premiseOf } from './premises.ts';
+import { CLOCKS_APART } from '../../../observe/discovery/connect.ts';
+import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 
 type Input = Pick<PlanInput, 'cluster' | 'observation'>;
 
@@ -53,7 +55,9 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
 
 /** The file's findings that concern one of the steps, as warnings. A finding is left out if the observation refutes its premise. */
 export function findingsAboutSteps({ steps, path = [] }: Plan, { cluster, observation }: Input): readonly Finding[] {
-  const relevant = steps.filter((step) => Object.values(IS_OCCASION).some((is) => is(traitsOf(step), step)));
+  const relevant = steps.filter(
+    (step) => !isOnSkewedNode(step, observation) && Object.values(IS_OCCASION).some((is) => is(traitsOf(step), step)),
+  );
   // Linting renders every config, which an idle plan must not pay for.
   if (relevant.length === 0) return [];
   return fileFindings(cluster).flatMap((finding): readonly Finding[] => {
@@ -68,6 +72,12 @@ export function findingsAboutSteps({ steps, path = [] }: Plan, { cluster, observ
     if (premise === 'refuted') return [];
     return [{ ...finding, severity: 'warning', ...(premise === 'seen' && { stops: affected.map(({ id }) => id) }) }];
   });
+}
+
+/** Only a configured node fails for its clock. Its install is planned because it could not be read, and will be skipped. */
+function isOnSkewedNode({ node = '' }: Step, observation: Observation): boolean {
+  const reached = nodeIn(observation, node)?.reached;
+  return reached?.kind === 'unreachable' && reached.why === CLOCKS_APART;
 }
 
 function concerns({ node, addon }: Finding, occasion: Occasion, step: Step): boolean {
