@@ -66,14 +66,10 @@ export function createHelm(options: HelmOptions): Helm {
       const access = changesCluster(command) ? options.accessTo(target) : undefined;
       const kubeconfig = join(folder, 'kubeconfig');
       await writeFile(kubeconfig, access === undefined ? '' : kubeconfigFor(target, access), { mode: 0o600 });
-      const env: Record<string, string | undefined> = {
-        ...environmentFor(options.env, access),
-        KUBECONFIG: kubeconfig,
-      };
+      const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
       if (command.login !== undefined) {
         loginFile = writeCredentialsFile(command.login.text, options);
-        env[command.login.variable] = loginFile.path;
-        env['HELM_REPOSITORY_CACHE'] = folder;
+        Object.assign(env, { [command.login.variable]: loginFile.path, HELM_REPOSITORY_CACHE: folder });
       }
       return await run(command, { cwd: options.folder, env }, signal);
     } finally {

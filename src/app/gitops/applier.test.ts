@@ -8,6 +8,7 @@ import type { ApplyStatus, ClusterState } from '../watch/state.ts';
 import { createApplier } from './applier.ts';
 import { classifyRunResult, type Attempt } from './attempt.ts';
 import { clustersBefore } from './order.ts';
+import { createRedactor } from '../../secrets/redact.ts';
 
 const CHANGE: Step = stepOf(changeConfig, {});
 const UNCORDON = stepOf(uncordon, {});
@@ -51,7 +52,7 @@ function fleet(first: string[] = []) {
         conditions: [],
         ...more.poll,
       };
-      const host = { signal: new AbortController().signal, say() {} };
+      const host = { signal: new AbortController().signal, redactor: createRedactor(), say() {} };
       const environment = { store: { records }, clock: { now: () => world.now } };
       let told: ApplyStatus | undefined;
       await actor.act({
