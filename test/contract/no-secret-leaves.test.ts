@@ -252,6 +252,7 @@ test.each(['1', 'home', 'node', 'live', 'config', 'apply', 'reboot', '10.20.0.77
       /ichor reboot node-0 -f clusters\/home.yaml.* --confirm reboot:node-0/,
     );
     await ichor('status --out seen.json', 0);
-    if (value !== '1') await ichor('plan --offline --observation seen.json', 0);
+    // `1` and the cluster's own name are not hidden, so an offline plan compares them with a sample.
+    if (value !== '1' && value !== 'home') await ichor('plan --offline --observation seen.json', 0);
   },
 );
