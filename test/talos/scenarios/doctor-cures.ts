@@ -39,7 +39,13 @@ export const doctorCures: Scenario = {
     // The simulator has no admission, and its kubelets request no certificates.
     if (!lab.isReal) return;
 
-    await patch(lab, 'w-1', { machine: { kubelet: { extraArgs: { 'rotate-server-certificates': 'true' } } } });
+    const kubelet = { extraArgs: { 'rotate-server-certificates': 'true' } };
+    const hasDocuments = !String(lab.file['talos']).startsWith('v1.13.');
+    await patch(
+      lab,
+      'w-1',
+      hasDocuments ? { apiVersion: 'v1alpha1', kind: 'KubeletConfig', ...kubelet } : { machine: { kubelet } },
+    );
     await lab.eventually(async () => expect((await askDoctor(lab))[0]?.remedy).toContain('certificate approve csr-'));
     await expectCure(lab, 'serving-certificate-pending');
 
