@@ -1,26 +1,12 @@
 /** Questions to the witness that several scenarios have. */
 import { expect } from 'vitest';
 import { isControlPlane } from '../cluster/site.ts';
+import { at, isReady, listAt } from './fields.ts';
 import type { Lab } from './lab.ts';
 
+export { at, isReady, listAt };
+
 export const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
-
-export function at(value: unknown, ...path: readonly (string | number)[]): unknown {
-  let found = value;
-  for (const key of path) found = typeof found === 'object' && found !== null ? Reflect.get(found, key) : undefined;
-  return found;
-}
-
-export function listAt(value: unknown, ...path: readonly (string | number)[]): readonly unknown[] {
-  const found = at(value, ...path);
-  return Array.isArray(found) ? found : [];
-}
-
-export function isReady(nodeOrPod: unknown): boolean {
-  return listAt(nodeOrPod, 'status', 'conditions').some(
-    (entry) => at(entry, 'type') === 'Ready' && at(entry, 'status') === 'True',
-  );
-}
 
 export function nodeObject({ witness }: Lab, node: string): Promise<unknown> {
   return witness.get(`/api/v1/nodes/${node}`);

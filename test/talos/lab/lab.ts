@@ -1,9 +1,12 @@
 /** A cluster as a scenario sees it: a file to edit, commands to type, machines to switch, and a witness who tells the truth. */
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { isControlPlane, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
+import { Application } from './application/application.ts';
+import { ApplicationClient } from './application/client.ts';
 import type { Backend, Machines, Vm, Witness } from './backend.ts';
 import { hasEvents, startRun, type Outcome, type Run } from './run.ts';
 import { storedConfigs, unplannedChanges } from './unplanned.ts';
@@ -12,6 +15,7 @@ export class Lab {
   readonly machines: Machines;
   readonly witness: Witness;
   readonly vm: Vm;
+  readonly application: Application;
   readonly #backend: Backend;
   readonly #log: (line: string) => void;
   readonly #runs: Run[] = [];
@@ -19,11 +23,28 @@ export class Lab {
   #running = 0;
 
   constructor(backend: Backend, log: (line: string) => void) {
-    this.machines = backend.machines;
     this.witness = backend.witness;
     this.vm = backend.vm;
     this.#backend = backend;
     this.#log = log;
+    const { real, machines } = backend;
+    // Pods of a machine on disks reach no Service.
+    const hasServices = real !== undefined && isAllContainers(this.file);
+    this.application = new Application(hasServices ? new ApplicationClient(real) : undefined, log);
+    this.machines = {
+      start: (node, talos) => machines.start(node, talos),
+      stop: (node) => this.#beforeFault().then(() => machines.stop(node)),
+      erase: async (node, volumes) => {
+        await this.#beforeFault();
+        if (node === this.application.pinnedTo && volumes.includes('EPHEMERAL')) this.application.allow('lost-file');
+        await machines.erase(node, volumes);
+      },
+    };
+  }
+
+  async #beforeFault(): Promise<void> {
+    if (this.#running === 0) await this.application.checkIfDue();
+    this.application.allow('outage');
   }
 
   /** A copy of what cluster.yaml says now. */
@@ -111,7 +132,17 @@ export class Lab {
     this.#runs.push(run);
     const audit = this.#audit(run, words);
     this.#audits.push(audit);
-    return { ...run, ended: audit.then(() => run.ended) };
+    return { ...run, ended: Promise.all([audit, this.#watch(run, words)]).then(() => run.ended) };
+  }
+
+  async #watch({ ended }: Run, words: string): Promise<void> {
+    if (!this.isReal) return;
+    const [command = ''] = words.trim().split(' ');
+    if (command === 'status' && (await ended).code === 0) await this.application.confirmHealthy();
+    if (!isOperation(words)) return;
+    const entries = existsSync(join(this.#backend.folder, 'cluster.yaml')) ? Object.values(this.file.nodes) : [];
+    const addresses = entries.map(({ address }) => String(address)).filter((address) => isIPv4(address));
+    await this.application.watch(command, ended, addresses);
   }
 
   /** What the runs since the last call have changed in a config, although their plans did not show it. */
@@ -121,7 +152,7 @@ export class Lab {
 
   /** Runs that overlap are not judged, since a change may come from either. */
   async #audit(run: Run, words: string): Promise<readonly string[]> {
-    if (!hasEvents(words.trim().split(/ +/))) return [];
+    if (!isOperation(words)) return [];
     const [isAlone, count] = [this.#running === 0, this.#audits.length + 1];
     this.#running += 1;
     const nodes = existsSync(join(this.#backend.folder, 'cluster.yaml')) ? this.nodes : [];
@@ -135,6 +166,7 @@ export class Lab {
 
   /** Runs a command to its end, which must have this exit code. */
   async ichor(words: string, code = 0): Promise<Outcome> {
+    if (isOperation(words) && this.#running === 0) await this.application.checkIfDue();
     const outcome = await this.start(words).ended;
     expect(outcome.code, `exit code of ichor ${words}, which said:\n${outcome.text.slice(-4000)}\n`).toBe(code);
     return outcome;
@@ -182,4 +214,12 @@ export class Lab {
     await this.killCommands();
     await this.#backend.close();
   }
+}
+
+function isOperation(words: string): boolean {
+  return hasEvents(words.trim().split(/ +/));
+}
+
+function isAllContainers(file: ClusterFile): boolean {
+  return Object.values(file.nodes).every(({ platform = file['platform'] }) => platform === 'container');
 }

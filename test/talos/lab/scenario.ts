@@ -20,7 +20,10 @@ export interface Scenario {
   readonly on: Partial<Blueprint> & { readonly isBlank?: boolean };
   /** It breaks what the simulator does not have: packets, the kernel's tables, the kubelet's own words. */
   readonly isRealOnly?: true;
-  /** It breaks something on purpose. In every other scenario, an alarm of a run or of the doctor is false, and fails the test. */
+  /**
+   * It breaks something on purpose, so the witness application is checked only at its end. In every other scenario, an alarm of a run or of
+   * the doctor is false, and fails the test.
+   */
   readonly makesFaults?: true;
   /** After which it counts as hanging, if that is not 25. */
   readonly minutes?: number;
@@ -76,12 +79,14 @@ export function testScenarios(
         if (!isBlank) await lab.bringUp();
       }
       const own = lab;
+      await own.application.beginScenario({ isBlank, makesFaults: scenario.makesFaults === true });
 
       await scenario.run(own);
       if (scenario.makesFaults !== true) await expectNoAlarm(own, transcript);
 
       expect(await own.takeUnplanned(), 'changes that no plan showed').toEqual([]);
       await expectHealthy(own);
+      await own.application.check();
       expect((await own.ichor('plan')).text).toContain('Nothing to do');
     });
   }
