@@ -1,7 +1,8 @@
 /** Decides which facts a step polls, and how often. */
 import type { FactName } from '../../../observe/facts/observation.ts';
 import type { ObserveRequest } from '../../../observe/observer/observer.ts';
-import type { StepDefinition } from '../step/step-kind.ts';
+import { API_SERVER_FACTS } from '../step/node-back.ts';
+import { traitsOf, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 
@@ -12,12 +13,18 @@ export function observeRequestFor(engine: Engine, kind: StepDefinition, step: St
   const ofOthers = [...kind.reads.filter((fact) => HEALTH_FACTS.includes(fact)), ...(kind.readsOfOthers ?? [])];
   return {
     nodes: namesInScope(engine, kind, step),
-    facts: kind.reads,
+    facts: awaitsControlPlane(engine, kind, step) ? [...new Set([...kind.reads, ...API_SERVER_FACTS])] : kind.reads,
     kubernetes: kind.readsKubernetes === true,
     ...(kind.scope === 'node-and-control-planes' ? { others: { than: step.node ?? '', facts: ofOthers } } : {}),
     ...(kind.readsPlatform === true ? { platform: true } : {}),
     ...(kind.readsManifests === true ? { manifests: true } : {}),
   };
+}
+
+function awaitsControlPlane({ cluster }: Engine, { reads }: StepDefinition, step: Step): boolean {
+  const { takesNodeDown, leavesCluster } = traitsOf(step);
+  if (takesNodeDown !== true || leavesCluster === true || !reads.includes('kubernetesNode')) return false;
+  return cluster.nodes.some(({ name, role }) => name === step.node && role === 'controlplane');
 }
 
 /** The longest poll interval. If watch streams cover everything, polling only catches lost events. */

@@ -1,8 +1,10 @@
-/** Checks that a disrupted node has recovered: it is back in etcd and Kubernetes, and is schedulable. */
+/** Checks that a disrupted node has recovered: it is back in etcd and Kubernetes, is schedulable, and its API server serves. */
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { hasReportedInBoot } from '../../../observe/facts/kubernetes.ts';
-import { valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
+import { valueOf, type FactName, type NodeObservation } from '../../../observe/facts/observation.ts';
 import { etcdText, isVoter, readyWait } from '../../../observe/facts/node-state.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
+import { shellWord } from '../../../base/shell-word.ts';
 import type { Step } from './step.ts';
 import { pending, type Judgement } from './step-kind.ts';
 
@@ -29,12 +31,26 @@ export function checkRecovered(node: NodeObservation, place: ExpectedNodeState):
   if (bootId !== undefined && kubernetes.bootId !== undefined && !hasReportedInBoot(kubernetes, bootId))
     return pending(`the kubelet of ${node.node} to report after the reboot`);
   if (!stage.ready && !waitsForCni) return pending(`Talos on ${node.node} to be ready`);
+  const apiServer = place.isVoter ? checkApiServer(node) : undefined;
+  if (apiServer !== undefined) return apiServer;
   // Ignore Ichor's own cordon, which is removed last.
   if (kubernetes.schedulable || kubernetes.cordonedBy !== undefined || place.isCordoned) return undefined;
   return pending(
     `Node ${node.node} to be uncordoned`,
     'Talos removes its own cordon at boot. If somebody else set it, `kubectl uncordon` removes it.',
   );
+}
+
+/** The facts by which a control plane's API server is judged. The engine reads them for every step that takes one down. */
+export const API_SERVER_FACTS: readonly FactName[] = ['apiServer', 'notInEffect'];
+
+/** After a boot, Talos and the Node are ready before the API server has started. Its pod decides if `/readyz` is out of reach. */
+function checkApiServer(node: NodeObservation): Judgement | undefined {
+  if (valueOf(node.facts.apiServer)?.isReady === true) return undefined;
+  const lagging = laggingComponents(node).find(({ part }) => part === 'kube-apiserver');
+  if (lagging === undefined) return undefined;
+  const hint = `\`ichor logs ${shellWord(node.node)} kube-apiserver\` shows its log.`;
+  return pending(`the API server of ${node.node} to serve (${lagging.why})`, hint);
 }
 
 export type RecoveryArguments = { role: NodeSpec['role']; cni: string; cordoned: boolean };
