@@ -59,7 +59,14 @@ const cause = fault.extend({
   commands: z.array(z.looseObject({ role: z.enum(['cure', 'conditional', 'inspect']), argv: texts })).optional(),
   consequences: z.array(fault),
 });
-const status = z.looseObject({ observation, conditions: z.array(condition), causes: z.array(cause).optional() });
+const status = z.looseObject({
+  observation,
+  conditions: z.array(condition),
+  causes: z.array(cause).optional(),
+  unreadyWorkloads: z
+    .array(z.looseObject({ kind: text, name: text, ready: z.number(), desired: z.number(), why: text.optional() }))
+    .optional(),
+});
 const image = { node: text, schematicId: text, talos: text, platform: text, arch: text, secureboot: flag };
 const imported = z.looseObject({
   spec: text.optional(),

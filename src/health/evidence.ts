@@ -121,6 +121,8 @@ export interface NodeReadings {
   readonly resolvers: { readonly servers: readonly string[]; readonly layer: string };
   /** The error of a DNS query that the node made for the doctor; empty when a name server answered. */
   readonly dnsError: string;
+  /** The log lines in which kube-proxy, CoreDNS or a CNI's agent reports that the API server refuses its token. */
+  readonly refusedPods?: readonly { readonly pod: string; readonly lines: readonly LogLine[] }[];
   /** Addresses that do not answer the node's ARP requests. */
   readonly silentNeighbours: readonly string[];
   /** The node's ARP table: the MAC that has answered for each IP address. */
@@ -185,6 +187,20 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly workloads: readonly Omit<Workload, 'labels'>[];
   readonly ciliumReplacesKubeProxy: boolean;
   readonly unavailableApis?: readonly UnavailableApi[];
+  /** The workloads of all namespaces that lack ready pods. */
+  readonly unreadyWorkloads?: readonly UnreadyWorkload[];
+  /** Why nothing answers the DNS queries of pods. */
+  readonly whyNoDns?: string;
+}
+
+export interface UnreadyWorkload {
+  readonly kind: string;
+  /** `namespace/name` */
+  readonly name: string;
+  readonly ready: number;
+  readonly desired: number;
+  /** Why the API server refuses its pods. */
+  readonly why?: string;
 }
 
 export interface TroubledPod {

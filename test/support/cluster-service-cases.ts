@@ -42,6 +42,12 @@ const logs = (...lines: readonly (readonly [number, string])[]): Change =>
       },
     ],
   });
+const taintAll: Change = ({ nodes }) => {
+  for (const { facts } of nodes) facts.kubernetesNode.taints = ['node-role.kubernetes.io/control-plane'];
+};
+const repelledPod = kube({
+  pods: [{ name: 'app/web', reason: 'Unschedulable', messages: ['3 node(s) had untolerated taint(s)'] }],
+});
 const placed = (part: object = {}): Change =>
   kube({
     placements: ['cp-1', 'w-1'].map((name, index) => ({
@@ -138,6 +144,18 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     logs([300, WATCH], [200, WATCH]),
     all(logs([30, WATCH], [5, WATCH]), kube({ settledMs: 20_000 })),
   ],
+  'system-pod-unauthorized': each(
+    (agesS) => {
+      const lines = agesS.map((ageS) => ({ at: NOW - ageS * 1_000, text: 'failed to list *v1.Service: Unauthorized' }));
+      return node({ refusedPods: [{ pod: 'kube-system/kube-proxy-1', lines }] });
+    },
+    [70, 20],
+    [12, 5],
+    [200, 150],
+    [3_600, 5],
+  ),
+  'no-cluster-dns': each((whyNoDns) => kube({ whyNoDns }), 'no DNS server is installed', undefined),
+  'all-nodes-tainted': [all(taintAll, repelledPod), taintAll, repelledPod],
   'agent-skips-nodes': each(
     (names) => kube({ workloads: names.map((name) => ({ name, desired: 2 })) }),
     ['kube-proxy'],

@@ -146,12 +146,20 @@ export const port = (state: string, name = 'w-1'): Change =>
 
 const NODE_KEYS = {
   symptoms: ['problems'],
-  'node-state': ['links', 'addresses', 'memory', 'etcd', 'config', 'kubeSpanPeers'],
+  'node-state': [
+    'links',
+    'addresses',
+    'memory',
+    'etcd',
+    'config',
+    'kubeSpanPeers',
+    'resolvers',
+    'dnsError',
+    'refusedPods',
+  ],
   logs: ['logs', 'now'],
   connections: [
     'routes',
-    'resolvers',
-    'dnsError',
     'silentNeighbours',
     'stuckConnections',
     'checksumErrors',

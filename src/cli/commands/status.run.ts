@@ -15,6 +15,7 @@ import { renderBoots } from '../terminal/boots.ts';
 import { writeObservationFile } from '../observation-file.ts';
 import { renderDisks } from '../terminal/disks.ts';
 import { renderStatus } from '../terminal/status.ts';
+import { renderUnreadyWorkloads } from '../terminal/unready-workloads.ts';
 import { openEnvironment } from '../world.ts';
 import type { StatusFlags } from './status.ts';
 import { toPublished } from '../../observe/inventory/published.ts';
@@ -73,7 +74,10 @@ async function show(
   flags: StatusFlags,
   { cluster, lifecycle, nodes, boots }: StatusSources,
 ): Promise<number> {
-  const { observation, plan, conditions, causes } = await lifecycle.status(context.signal, { isPatient: !flags.watch });
+  const { observation, plan, conditions, causes, evidence } = await lifecycle.status(context.signal, {
+    isPatient: !flags.watch,
+  });
+  const unreadyWorkloads = evidence.kubernetes?.unreadyWorkloads ?? [];
   if (flags.out !== undefined)
     await writeObservationFile(context, flags.out, {
       v: 1,
@@ -88,7 +92,13 @@ async function show(
   const seen: Observation = { ...whole, nodes: whole.nodes.filter((node) => selected.has(node.node)) };
   const ofNodes = new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node)));
   if (flags.output === 'json') {
-    const shown = { observation: seen, conditions, causes, ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }) };
+    const shown = {
+      observation: seen,
+      conditions,
+      causes,
+      ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
+      ...(ofNodes.size > 0 && { boots: [...ofNodes.values()] }),
+    };
     // With --watch, print one JSON document per line.
     if (flags.watch) printJsonLine(context, shown);
     else printJson(context, shown);
@@ -100,6 +110,8 @@ async function show(
     const health = context.redactor.redactJson({ conditions, causes });
     printProse(context, renderStatus({ cluster, observation, ...health, selected, ...screen }));
     if (isHealthy({ conditions, causes })) printProse(context, colours.dim(DOCTOR_HINT));
+    const workloads = renderUnreadyWorkloads(context.redactor.redactJson(unreadyWorkloads), flags.evidence);
+    if (workloads !== undefined) printProse(context, `\n${workloads}`);
     const addons = renderAddons(observation);
     if (addons !== undefined) printProse(context, `\n${addons}`);
     const disks = renderDisks(nodes, { observation: seen, plan }, colours);

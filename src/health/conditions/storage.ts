@@ -7,6 +7,9 @@ import { askKubernetes } from '../ask-kubernetes.ts';
 
 const DEFAULT = 'storageclass.kubernetes.io/is-default-class';
 
+const NO_CLASS_HINT =
+  'Talos comes without storage. Add the feature `local-path` or `longhorn`, or install another provisioner.';
+
 export const storage: HealthCheck = {
   name: 'storage',
   title: 'volumes can be claimed',
@@ -30,6 +33,15 @@ export const storage: HealthCheck = {
         ...unbound.map((claim) => `PersistentVolumeClaim ${namespacedName(claim)} is not bound`),
       ];
       const [first] = unbound;
+      const classless = unbound.flatMap((claim) => whyNoClass(claim, classes, defaults) ?? []);
+      if (classless[0] !== undefined)
+        return {
+          ...waiting(`${unbound.length} of ${claims.length} claims have no volume: ${classless[0]}`, evidence),
+          hint:
+            classes.length === 0
+              ? NO_CLASS_HINT
+              : `Set the claim's \`storageClassName\` to ${classes.map(nameOf).join(' or ')}.`,
+        };
       if (first !== undefined)
         return waiting(
           `${unbound.length} of ${claims.length} claims have no volume: ${namespacedName(first)} (\`kubectl describe pvc -A\` says why)`,
@@ -46,6 +58,22 @@ export const storage: HealthCheck = {
       );
     }),
 };
+
+/** Undefined if the claim has a class, or asks for a volume that somebody creates by hand. */
+function whyNoClass(
+  claim: LiveObject,
+  classes: readonly LiveObject[],
+  defaults: readonly string[],
+): string | undefined {
+  const spec = map(claim, 'spec');
+  const wanted = text(spec, 'storageClassName');
+  if (spec['storageClassName'] === '' || text(spec, 'volumeName') !== undefined) return undefined;
+  const name = namespacedName(claim);
+  if (classes.length === 0) return `${name} needs a StorageClass, and the cluster has none`;
+  if (wanted === undefined)
+    return defaults.length === 0 ? `${name} names no StorageClass, and none is the default` : undefined;
+  return classes.map(nameOf).includes(wanted) ? undefined : `the StorageClass ${wanted} of ${name} does not exist`;
+}
 
 /** True if the claim's StorageClass waits for a first consumer, and the scheduler has not yet selected a node for the claim. */
 function awaitsPod(claim: LiveObject, classes: readonly LiveObject[]): boolean {

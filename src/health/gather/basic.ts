@@ -9,12 +9,13 @@ import { NO_ETCD_HERE, valueOf, type NodeObservation, type Observation } from '.
 import { identify } from '../../observe/inventory/inventory.ts';
 import { powerMethodReports, whyMiswired } from '../../observe/inventory/power.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import type { HealthInput } from '../check.ts';
-import type { BackupEvidence, Evidence, NodeEvidence } from '../evidence.ts';
+import type { HealthInput, HealthNode } from '../check.ts';
+import type { BackupEvidence, Evidence, NodeEvidence, NodeReadings } from '../evidence.ts';
 import type { Expiry } from '../expiry.ts';
 import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
-import { readNodeState } from './node-state.ts';
+import { readNodeState, type NodeReading } from './node-state.ts';
+import { readSpotChecks, SPOT_CHECKED_NODES } from './spot-checks.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -41,15 +42,15 @@ export async function gatherBasics(
       unread.push(`${place}: ${what}: ${messageOf(reason)}`);
     };
   const bindings = new Map(identify(cluster, observation).bindings.map((one) => [one.spec.name, one]));
+  const sampled = input.nodes.filter(({ kind }) => kind === 'open').slice(0, SPOT_CHECKED_NODES);
   const nodes = input.nodes.map(async (node): Promise<readonly NodeEvidence[]> => {
     const { spec } = node;
     const { seen, conflict } = bindings.get(spec.name) ?? {};
     if (seen === undefined) return [];
     const methods = powerMethodReports(seen).filter(({ method }) => method !== 'proxmox');
     const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
-    const state =
-      node.kind === 'open' &&
-      (await readNodeState({ session: node.session, options: { signal }, onUnread: onUnread(spec.name) }));
+    const reading = { options: { signal }, onUnread: onUnread(spec.name), now: observation.at };
+    const state = await readNode(node, reading, sampled.includes(node));
     return [
       {
         ...baseNodeEvidence(spec, seen, input.images.get(spec.name)),
@@ -87,6 +88,18 @@ export async function gatherBasics(
     certificates: upkeep?.certificates ?? [],
     unread,
   };
+}
+
+async function readNode(
+  node: HealthNode,
+  reading: Omit<NodeReading, 'session'> & { readonly now: number },
+  isSampled: boolean,
+): Promise<Partial<NodeReadings>> {
+  if (node.kind !== 'open') return {};
+  const source = { ...reading, session: node.session };
+  const state = await readNodeState(source);
+  if (!isSampled) return state;
+  return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };
 }
 
 function baseNodeEvidence(

@@ -1,11 +1,11 @@
 /** Watches a node's TCP connections for a few seconds, and reads the kernel's settings that pod traffic depends on. */
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
-import { queryDns } from '../../observe/probes/network-tests.ts';
 import type { NodeReadings } from '../evidence.ts';
 import type { NodeReading } from './node-state.ts';
 import { lossesIn, neighbours, silentNeighbours, findStuckConnections, tcpCounter } from './proc-net.ts';
+import { whyNoDnsAnswer } from './spot-checks.ts';
 
-type Source = NodeReading & { readonly clock: Clock };
+type Source = NodeReading & { readonly clock: Clock; readonly mirrors: readonly string[] };
 
 /** The initial samples span three seconds: a SYN is resent after one second, and the kernel gives up on a neighbour after three. */
 const INITIAL_SAMPLING = { count: 3, gapMs: 1_500 };
@@ -15,8 +15,8 @@ const RAPID_SAMPLING = { count: 30, gapMs: 200 };
 /** Samples the node's TCP connections and tests its DNS. The DNS query also triggers ARP for the gateway, so the ARP table is read last. */
 export async function readConnections(source: Source): Promise<Partial<NodeReadings>> {
   const before = await readProc(source, 'net/snmp');
-  const [{ failure = '' }, first] = await Promise.all([
-    queryDns(source, source.clock.now()),
+  const [dnsError, first] = await Promise.all([
+    whyNoDnsAnswer({ ...source, now: source.clock.now() }),
     sample(source, INITIAL_SAMPLING),
   ]);
   const after = await readProc(source, 'net/snmp');
@@ -25,7 +25,7 @@ export async function readConnections(source: Source): Promise<Partial<NodeReadi
   const tables = [...first, ...(isSuspect ? await sample(source, RAPID_SAMPLING) : [])];
   const arp = await readProc(source, 'net/arp');
   return {
-    dnsError: failure,
+    dnsError,
     silentNeighbours: silentNeighbours(arp),
     neighbours: neighbours(arp),
     stuckConnections: findStuckConnections(tables),

@@ -83,10 +83,11 @@ async function gatherNode(
   const session = isUp(known) || isInMaintenance ? await sessions.talos(known.name, signal) : undefined;
   if (session === undefined) return known;
   const options = { signal, timeoutMs: CALL_MS };
-  const { isContainer, name } = known;
+  const { isContainer, name, config } = known;
+  const source = { session, options, clock, isInMaintenance, isContainer, mirrors: config?.mirrors ?? [] };
   return {
     ...known,
-    ...(await readNode({ session, options, clock, isInMaintenance, isContainer, onSecrets, onUnread: onUnread(name) })),
+    ...(await readNode({ ...source, onSecrets, onUnread: onUnread(name) })),
   };
 }
 

@@ -7,6 +7,7 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import type { NodeReadings } from '../evidence.ts';
 import { notableLines, withTimestamps, withoutRecovered } from './log-lines.ts';
 import { readConnections, readSysctls } from './connections.ts';
+import { readResolvers } from './spot-checks.ts';
 import { secretsIn } from './running-config.ts';
 import { readEach, readLinks, type NodeReading, type Readers } from './node-state.ts';
 
@@ -14,6 +15,7 @@ export interface NodeSource extends NodeReading {
   readonly clock: Clock;
   readonly isInMaintenance: boolean;
   readonly isContainer: boolean;
+  readonly mirrors: readonly string[];
   /** Receives the secrets in the node's config, so that they can be redacted from logs. */
   readonly onSecrets: (values: readonly string[]) => void;
 }
@@ -69,18 +71,6 @@ async function linesOf(stream: AsyncIterable<string>): Promise<readonly string[]
   const lines: string[] = [];
   for await (const line of stream) lines.push(line);
   return lines;
-}
-
-const resolverKind = defineKind({
-  namespace: 'network',
-  type: 'ResolverSpecs.net.talos.dev',
-  id: 'resolvers',
-  schema: z.object({ dnsServers: texts, layer: text }),
-  map: ({ dnsServers, layer }) => ({ servers: dnsServers, layer }),
-});
-
-async function readResolvers({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
-  return optional('resolvers', await readOne(session, resolverKind, undefined, options));
 }
 
 const routeKind = defineKind({

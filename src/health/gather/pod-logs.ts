@@ -18,9 +18,20 @@ export async function readPodLog(
   options: CallOptions,
 ): Promise<readonly LogLine[]> {
   if (session === undefined) return [];
-  const containers = (await session.containers(options).catch(() => [])).filter(
-    (one) => one.pod === pod && one.id !== pod,
-  );
+  return readContainerLogs({ session, options }, await session.containers(options).catch(() => []), pod);
+}
+
+export function isNetworkPod(pod: string): boolean {
+  return /^kube-system\/(coredns|kube-proxy)-/.test(pod) || CNI_AGENT.test(pod);
+}
+
+/** As `readPodLog`, for a caller that has listed the node's containers. */
+export async function readContainerLogs(
+  { session, options }: { readonly session: TalosNodeSession; readonly options: CallOptions },
+  all: readonly { readonly id: string; readonly pod: string }[],
+  pod: string,
+): Promise<readonly LogLine[]> {
+  const containers = all.filter((one) => one.pod === pod && one.id !== pod);
   const source = { session, options, services: [] };
   const logs = await Promise.all(
     containers.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: TAIL_LINES })),
@@ -38,7 +49,7 @@ export async function readPodLogs({ list, podLog }: KubernetesSource): Promise<P
   const logs = (await list('pods'))
     .filter(isActive)
     .map((pod) => ({ pod: nameOf(pod), node: textAt(pod, 'spec', 'nodeName') ?? '' }))
-    .filter(({ pod }) => /^kube-system\/(coredns|kube-proxy)-/.test(pod) || CNI_AGENT.test(pod))
+    .filter(({ pod }) => isNetworkPod(pod))
     .map(async ({ pod, node }) => ({
       pod,
       node,

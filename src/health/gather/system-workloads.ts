@@ -1,9 +1,10 @@
-/** Reads the cheap Kubernetes evidence: a fixed number of small lists. */
+/** Reads the cheap Kubernetes evidence: a fixed number of lists. */
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence } from '../evidence.ts';
 import type { UnavailableApi } from '../object-evidence.ts';
 import { conditionOf, timeAt } from './object-fields.ts';
+import { readWorkloads } from './workloads.ts';
 import { readAwaitedCertificates } from '../orphans.ts';
 
 export interface KubernetesReading {
@@ -34,12 +35,13 @@ const namespace = 'kube-system';
 /** Leaves pods, events and budgets empty, since they belong to a separate source. */
 export async function readSystemWorkloads(source: KubernetesReading): Promise<KubernetesEvidence> {
   const { session, signal } = source;
-  const [nodes, requests, deployments, daemonSets, apis] = await Promise.all([
+  const [nodes, requests, deployments, daemonSets, apis, workloads] = await Promise.all([
     emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
     emptyOnFailure(source, 'certificatesigningrequests', readAwaitedCertificates(session, signal)),
     emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
     emptyOnFailure(source, 'daemonsets', session.daemonSets({ namespace }, { signal })),
     listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
+    readWorkloads(session.objects, signal).catch((reason: unknown) => void source.onUnread('workloads', reason)),
   ]);
   const cilium = daemonSets.some(({ name }) => name === 'cilium')
     ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)
@@ -51,6 +53,7 @@ export async function readSystemWorkloads(source: KubernetesReading): Promise<Ku
       allocatable,
       kubeletVersion,
     })),
+    ...workloads,
     pods: [],
     events: [],
     tightBudgets: [],

@@ -35,6 +35,9 @@ import { podTransfersStall } from './traffic/pod-transfers-stall.ts';
 import { serviceTrafficFails } from './traffic/service-traffic-fails.ts';
 import { podDnsFails } from './traffic/pod-dns-fails.ts';
 import { upstreamDnsFails } from './traffic/upstream-dns-fails.ts';
+import { allNodesTainted } from './kubernetes/all-nodes-tainted.ts';
+import { noClusterDns } from './objects/no-cluster-dns.ts';
+import { systemPodUnauthorized } from './objects/system-pod-unauthorized.ts';
 import { probeNotRun } from './traffic/probe-not-run.ts';
 import { podRangeChanged } from './traffic/pod-range-changed.ts';
 
@@ -54,6 +57,9 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   dnsPolicyBlocks,
   corefileInvalid,
   systemPodErrors,
+  systemPodUnauthorized,
+  noClusterDns,
+  allNodesTainted,
   agentSkipsNodes,
   podStuck,
   kubeletUnreachable,

@@ -78,8 +78,9 @@ const ARP_COMPLETE = 0x2;
 export async function queryDns(
   node: QueryTarget,
   now: number,
+  domain = 'invalid',
 ): Promise<Record<'asked' | 'failure', string | undefined>> {
-  const answer = await timeQueryError(node, `ichor-${Math.round(now)}.invalid.`);
+  const answer = await timeQueryError(node, `ichor-${Math.round(now)}.${domain}.`);
   const [, asked, outcome] = /lookup \S+?(?: on \[?(\S+?)\]?:53)?: (.*)/.exec(answer ?? '') ?? [];
   return { asked, failure: outcome?.includes('no such host') === true ? undefined : outcome };
 }

@@ -1,7 +1,7 @@
 import type { Rule, Detection } from '../../rule.ts';
 import { namesOf, onPods } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
-import { conditional } from '../../remedy.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const podUnschedulable: Rule = {
   id: 'pod-unschedulable',
@@ -19,9 +19,21 @@ export const podUnschedulable: Rule = {
   texts: { other: ['nodes are available'] },
   find: (evidence) =>
     onPods(({ reason, messages }) => (reason === 'Unschedulable' ? messages : []))(evidence, () => true).map(
-      (seen) => ({ ...seen, involves: namesOf(evidence.nodes), ...withTaints(seen, evidence) }),
+      (seen) => ({ ...seen, involves: namesOf(evidence.nodes), ...withCause(seen), ...withTaints(seen, evidence) }),
     ),
 };
+
+/** More nodes do not help a pod that waits for a volume or for a certain node. */
+function withCause({ evidence }: Detection): Partial<Detection> {
+  const text = evidence.join(' ');
+  if (/persistentvolumeclaim/i.test(text))
+    return { remedy: ['The pod waits for a volume. ', inspect('kubectl describe pvc -A'), ' shows why.'] };
+  if (/0\/(\d+) nodes are available: \1 node\(s\) didn't match Pod's node affinity/.test(text))
+    return {
+      remedy: 'No Node has the labels that the pod selects. Correct its `nodeSelector` or affinity, or label a node.',
+    };
+  return {};
+}
 
 /** Adds the taints' names to the evidence, since the scheduler's message gives only a count. */
 function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {

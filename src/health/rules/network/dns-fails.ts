@@ -12,7 +12,8 @@ export const dnsFails: Rule = {
   id: 'dns-fails',
   component: 'dns',
   follows: ['link', 'gateway'],
-  reads: ['connections'],
+  reads: ['node-state'],
+  fails: 'status',
   title: 'No name server answers the node',
   why: "Image pulls and time sync need DNS. CoreDNS forwards to the node's resolver, so pods cannot resolve external names either.",
   remedy: [

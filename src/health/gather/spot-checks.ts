@@ -1,0 +1,64 @@
+/** Cheap readings for faults that hit all nodes alike, so a few nodes stand for the cluster. */
+import { isIP } from 'node:net';
+import * as z from 'zod';
+import { optional } from '../../base/record.ts';
+import { queryDns } from '../../observe/probes/network-tests.ts';
+import { defineKind, readOne, text, texts } from '../../talos-api/resources/kind.ts';
+import type { NodeReadings } from '../evidence.ts';
+import { readEach, type NodeReading } from './node-state.ts';
+import { isNetworkPod, readContainerLogs } from './pod-logs.ts';
+
+export const SPOT_CHECKED_NODES = 3;
+
+interface Source extends NodeReading {
+  readonly now: number;
+  /** The URLs of the node's registry mirrors. */
+  readonly mirrors: readonly string[];
+}
+
+export function readSpotChecks(source: Source): Promise<Partial<NodeReadings>> {
+  return readEach({ 'name servers': testNameServers, 'logs of system pods': readRefusedPods }, source);
+}
+
+const resolverKind = defineKind({
+  namespace: 'network',
+  type: 'ResolverSpecs.net.talos.dev',
+  id: 'resolvers',
+  schema: z.object({ dnsServers: texts, layer: text }),
+  map: ({ dnsServers, layer }) => ({ servers: dnsServers, layer }),
+});
+
+export async function readResolvers({ session, options }: NodeReading): Promise<Partial<NodeReadings>> {
+  return optional('resolvers', await readOne(session, resolverKind, undefined, options));
+}
+
+async function testNameServers(source: Source): Promise<Partial<NodeReadings>> {
+  const { resolvers } = await readResolvers(source);
+  // A site without internet may need no DNS, and leaves Talos' public servers in place.
+  if (resolvers === undefined || resolvers.layer === 'default') return {};
+  return { resolvers, dnsError: await whyNoDnsAnswer(source) };
+}
+
+/**
+ * Empty if a name server answers. A failure takes two queries, since one may be lost. The second is below a mirror's name, which even a
+ * server without internet can answer.
+ */
+export async function whyNoDnsAnswer(source: Source): Promise<string> {
+  if ((await queryDns(source, source.now)).failure === undefined) return '';
+  const hosts = source.mirrors.flatMap((url) => /^https?:\/\/([\w.-]+)/.exec(url)?.[1] ?? []);
+  const domain = hosts.find((host) => isIP(host) === 0 && host.includes('.'));
+  return (await queryDns(source, source.now + 1, domain)).failure ?? '';
+}
+
+/** How client-go reports the status 401, with and without a body. */
+const UNAUTHORIZED = /\bUnauthorized\b|asked for the client to provide credentials/;
+
+async function readRefusedPods({ session, options }: Source): Promise<Partial<NodeReadings>> {
+  // The call fails while containerd is down, which other rules report.
+  const containers = await session.containers(options).catch(() => []);
+  const pods = [...new Set(containers.map(({ pod }) => pod))].filter(isNetworkPod).map(async (pod) => {
+    const lines = await readContainerLogs({ session, options }, containers, pod);
+    return { pod, lines: lines.filter((line) => UNAUTHORIZED.test(line.text)) };
+  });
+  return { refusedPods: (await Promise.all(pods)).filter(({ lines }) => lines.length > 0) };
+}

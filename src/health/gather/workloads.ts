@@ -1,0 +1,58 @@
+/** Reads which workloads lack ready pods, and whether anything serves the cluster's DNS. */
+import { optional } from '../../base/record.ts';
+import { isDnsServer, listWorkloads } from '../../kubernetes/addons/observe.ts';
+import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
+import type { KubernetesEvidence, UnreadyWorkload } from '../evidence.ts';
+import { DNS_SERVICE, refusalText } from '../object-facts.ts';
+import { conditionOf, nameOf } from './object-fields.ts';
+
+const DNS_SLICES = {
+  apiVersion: 'discovery.k8s.io/v1',
+  plural: 'endpointslices',
+  namespace: 'kube-system',
+  labelSelector: 'kubernetes.io/service-name=kube-dns',
+};
+
+export async function readWorkloads(
+  objects: ObjectServer,
+  signal: AbortSignal,
+): Promise<Pick<KubernetesEvidence, 'unreadyWorkloads' | 'whyNoDns'>> {
+  const [workloads, slices] = await Promise.all([
+    listWorkloads(objects, { signal }),
+    objects.list(DNS_SLICES, { signal }),
+  ]);
+  return {
+    unreadyWorkloads: workloads
+      .map(stateOf)
+      .filter(({ ready, desired }) => ready < desired)
+      .toSorted((left, right) => left.name.localeCompare(right.name, 'en')),
+    ...optional('whyNoDns', whyNoDns(workloads.filter(isDnsServer).map(stateOf), slices)),
+  };
+}
+
+function stateOf(workload: LiveObject): UnreadyWorkload {
+  const { kind, spec, status } = workload;
+  const isDaemon = kind === 'DaemonSet';
+  const desired = isDaemon ? (valueAt(status, 'desiredNumberScheduled') ?? 0) : (valueAt(spec, 'replicas') ?? 1);
+  const ready = valueAt(status, isDaemon ? 'numberReady' : 'readyReplicas') ?? 0;
+  const refusal = textAt(conditionOf(workload, 'ReplicaFailure'), 'message');
+  return {
+    kind,
+    name: nameOf(workload),
+    desired: Number(desired),
+    ready: Number(ready),
+    ...optional('why', refusal && refusalText(refusal)),
+  };
+}
+
+function whyNoDns(servers: readonly UnreadyWorkload[], slices: readonly LiveObject[]): string | undefined {
+  const endpoints = slices.flatMap((slice) => listAt(slice, 'endpoints'));
+  if (endpoints.some((endpoint) => valueAt(endpoint, 'conditions', 'ready') !== false)) return undefined;
+  if (servers.length === 0) return 'no DNS server is installed';
+  const serving = servers.filter(({ ready }) => ready > 0);
+  if (serving.length === 0) return `${servers[0]?.name} has no ready pod`;
+  // The user's own server may have another Service.
+  const needsService = slices.length > 0 && serving.every(({ name }) => name === 'kube-system/coredns');
+  return needsService ? `the Service ${DNS_SERVICE} has no ready endpoint` : undefined;
+}

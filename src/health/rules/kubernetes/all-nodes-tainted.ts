@@ -1,0 +1,28 @@
+import { conditional } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+const TAINT = 'node-role.kubernetes.io/control-plane';
+
+export const allNodesTainted: Rule = {
+  id: 'all-nodes-tainted',
+  component: 'node',
+  reads: ['observation', 'pods'],
+  normalDuring: ['boot', 'run'],
+  title: 'No node accepts ordinary pods',
+  why: 'Every Node has the control plane taint, so only pods that tolerate it can be scheduled.',
+  remedy: [
+    'Set `scheduling: true` in the file, or add a worker, and run ',
+    conditional('ichor apply'),
+    '. If the file has that setting already, run ',
+    conditional('kubectl taint nodes --all', `${TAINT}-`),
+    '.',
+  ],
+  find: onCluster(({ nodes, kubernetes }) => {
+    const isAllTainted = nodes.every(({ facts }) => facts.kubernetesNode?.taints?.some((one) => one.startsWith(TAINT)));
+    const waiting = (kubernetes?.pods ?? []).filter(
+      ({ reason, messages }) => reason === 'Unschedulable' && messages.some((line) => line.includes('taint')),
+    );
+    return isAllTainted && { evidence: waiting.map(({ name }) => `pod ${name} does not tolerate ${TAINT}`) };
+  }),
+};

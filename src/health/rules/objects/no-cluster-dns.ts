@@ -1,0 +1,28 @@
+import { conditional, inspect } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { namesOf, onCluster } from '../../search.ts';
+
+export const noClusterDns: Rule = {
+  id: 'no-cluster-dns',
+  component: 'lookups',
+  follows: ['machine', 'kubelet', 'manifests', 'controllers', 'cni', 'node', 'workloads', 'services'],
+  reads: ['system-workloads'],
+  fails: 'status',
+  restates: ['coredns'],
+  normalDuring: ['boot', 'run'],
+  title: 'The cluster has no working DNS',
+  why: 'Pods cannot resolve any name, not even those of Services.',
+  remedy: [
+    'If CoreDNS is off in the file, install your own DNS server, or turn it on and run ',
+    conditional('ichor apply'),
+    '. Otherwise ',
+    inspect('kubectl -n kube-system describe service kube-dns'),
+    ' shows which pods it selects.',
+  ],
+  find: onCluster(({ kubernetes, nodes }) => {
+    // A new cluster that waits for its CNI cannot have DNS yet.
+    const runsPods = nodes.some(({ facts }) => facts.kubernetesNode?.ready === true);
+    const why = kubernetes?.whyNoDns;
+    return runsPods && why !== undefined && { involves: namesOf(nodes), evidence: [why], mayPass: true };
+  }),
+};
