@@ -169,7 +169,7 @@ export const RECORDS = {
   },
   probe: {
     name: 'ichor.dev/probe',
-    on: 'the pods, Service, NetworkPolicy and Job of `ichor doctor --probe`',
+    on: 'the pods, Service, NetworkPolicy and Job of the pod probe',
     version: 1,
     holds: 'the probe that they belong to',
     removed: 'by that probe; if Ichor is killed, by Kubernetes five minutes later',

@@ -50,9 +50,11 @@ describe('ichor import talhelper', () => {
     const { plan } = await (await operatorWorld(patched, { inside: world })).plan();
 
     expect(plan.steps.map(({ kind, args }) => [kind, args['installer']])).toEqual([
+      ['probe-pods', undefined],
       ['save-etcd', undefined],
       ['upgrade', plain],
       ['upgrade', plain],
+      ['probe-pods', undefined],
     ]);
     const lost = plan.findings.filter(({ rule }) => rule === 'extensions-removed');
     expect(lost.map(({ node, severity }) => [node, severity])).toEqual([

@@ -8,6 +8,7 @@ import {
   type OperatorWorld,
   type WorldOptions,
 } from '../support/example-world.ts';
+import { probed } from '../support/probed.ts';
 
 interface Wish {
   readonly talos?: string;
@@ -195,7 +196,7 @@ test('an upgrade brings confirmed changes that need a reboot along: they need no
   const { plan } = await after.plan();
   const result = await after.apply();
 
-  expect(plan.steps.map(({ id }) => id)).toEqual(['save-etcd', 'upgrade/cp-1']);
+  expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', 'upgrade/cp-1']));
   expect(plan.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   // The two boots of one staged upgrade.
@@ -213,5 +214,5 @@ test('an upgrade goes on without a change that only the new version knows, and t
   const result = await after.apply();
 
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(doneSteps(after)).toEqual(['save-etcd', 'upgrade/cp-1', 'reboot-for-config/cp-1']);
+  expect(doneSteps(after)).toEqual(probed(['save-etcd', 'upgrade/cp-1', 'reboot-for-config/cp-1']));
 });

@@ -168,7 +168,7 @@ test('a resumed upgrade uncordons its node while storage is degraded', async () 
     onEvent: (event) => void (event.kind === 'step-waiting' && event.what.includes('degraded') && stop.abort()),
   });
 
-  expect((await resumed.plan()).plan.steps.map(({ kind }) => kind)).toEqual(['upgrade']);
+  expect((await resumed.plan()).plan.steps.map(({ kind }) => kind)).toEqual(['probe-pods', 'upgrade', 'probe-pods']);
   expect(await resumed.apply(stop.signal)).toMatchObject({ exit: 130 });
   expect((await running.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).not.toContain(true);
 });

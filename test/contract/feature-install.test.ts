@@ -118,7 +118,7 @@ test('GPUs, storage and the tailnet are tried by use on two nodes, and Longhorn 
   expect(asked.plan.steps).toEqual([]);
   expect(asked.plan.findings).toContainEqual(expect.objectContaining({ rule: 'leftover-addon', severity: 'warning' }));
   expect(removal.exit, removal.message).toBe(0);
-  expect(done.slice(0, 3)).toEqual(['remove-addon/longhorn', 'save-etcd', 'upgrade/cp-1']);
+  expect(done.slice(0, 4)).toEqual(['probe-pods/before', 'remove-addon/longhorn', 'save-etcd', 'upgrade/cp-1']);
   expect(written(removed)).not.toMatch(/longhorn-(manager|uninstall|driver-deployer|storageclass)/);
   expect(written(removed)).toContain('nvidia-device-plugin');
 

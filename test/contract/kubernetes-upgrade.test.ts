@@ -123,7 +123,7 @@ test('several minors go one by one, and a run that was stopped is continued by t
     { part: 'kubernetes', version: 'v1.35.4' },
   ]);
   expect(interrupted).toMatchObject({ exit: 130 });
-  expect(stepsOf(stopped)).toEqual([
+  expect(stepsOf(stopped).filter((id) => id !== 'probe-pods/before')).toEqual([
     'pull-kubernetes/cp-1',
     'upgrade-kubernetes/cp-1/kube-apiserver',
     'upgrade-kubernetes/cp-1/kube-controller-manager',
@@ -148,7 +148,7 @@ test('the next minor waits for a kubelet whose window is closed, and begins when
   const result = await open.apply();
 
   expect(waiting).toEqual(['v1.35.12', 'v1.34.1']);
-  expect(plan.steps.map(({ id, args }) => `${id} ${String(args['version'])}`)).toEqual([
+  expect(plan.steps.slice(1, -1).map(({ id, args }) => `${id} ${String(args['version'])}`)).toEqual([
     'pull-kubernetes/w-1 v1.35.12',
     'upgrade-kubernetes/w-1/kubelet v1.35.12',
     expect.stringMatching(/^sync-manifests.* v1.35.12/),
@@ -332,12 +332,14 @@ test('a way over several minors warns of etcd at once, shows each later stage, a
   const result = await after.apply();
 
   expect(plan.steps).toMatchObject([
+    { kind: 'probe-pods' },
     { kind: 'save-etcd' },
     { kind: 'upgrade', args: { talos: expect.stringContaining('v1.13.') } },
+    { kind: 'probe-pods' },
   ]);
   expect(plan.findings.map(({ rule }) => rule)).toContain('etcd-no-way-back');
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(stages).toEqual(['save-etcd', 'save-etcd', 'pull-kubernetes']);
+  expect(stages).toEqual(['probe-pods', 'save-etcd', 'pull-kubernetes']);
   expect(saved).toBe(2);
 });
 

@@ -76,7 +76,7 @@ describe.each([
 
     const snapshots = createMemorySnapshots();
     const world = await open({ snapshots });
-    expect((await preview(world, operation)).steps[0]?.kind).toBe('save-etcd');
+    expect((await preview(world, operation)).steps.find(({ kind }) => kind !== 'probe-pods')?.kind).toBe('save-etcd');
     expect(await runUntilErased(world, operation)).toMatchObject({ isErased: true });
     expect(
       await verifySnapshot(
@@ -148,7 +148,7 @@ test('kept Secrets that cannot be saved hold only the wipe of their last copy, a
 test('a plan that an earlier release saved without its backup step is still accepted', async () => {
   const { plan } = await (await three.open({}, 'image: { extensions: [iscsi-tools] }\n')).plan();
 
-  expect(plan.steps[0]?.kind).toBe('save-etcd');
+  expect(plan.steps[1]?.kind).toBe('save-etcd');
   expect(whyPlanIsStale({ ...plan, steps: withoutPrecautions(plan.steps) }, plan)).toBeUndefined();
 });
 

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { operatorWorld } from '../support/example-world.ts';
 import { edited, FILE } from '../support/edited-cluster.ts';
+import { probed } from '../support/probed.ts';
 
 const withLinks = (links: string): string => FILE.replace('serial: S21 } }', `serial: S21 } }, links: [${links}]`);
 const OWN_LINK = 'mac: "00:23:24:00:00:21"';
@@ -37,7 +38,7 @@ test('an edit of many documents is not taken for the words of an older Talos', a
 
   const { plan } = await (await operatorWorld({ text }, { inside: first })).plan();
 
-  expect(plan.steps.map(({ id }) => id)).toEqual(['change-network/w-1']);
+  expect(plan.steps.map(({ id }) => id)).toEqual(probed(['change-network/w-1']));
   expect(JSON.stringify(plan)).not.toMatch(/machine\.network\.interfaces|rbac/);
 });
 

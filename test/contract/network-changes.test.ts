@@ -2,6 +2,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { refuseDuringTry } from '../../src/lifecycle/core/step/send-config.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { probed } from '../support/probed.ts';
 
 interface Wish {
   readonly talos?: string;
@@ -67,10 +68,13 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', (talos)
     const result = await after.apply();
 
     expect(plan.steps.map(({ id, impact }) => `${id} ${impact}`)).toEqual(
-      nodes.map((name) => `change-network/${name} network`),
+      probed(
+        nodes.map((name) => `change-network/${name} network`),
+        ' none',
+      ),
     );
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
-    expect(doneSteps(after)).toEqual(nodes.map((name) => `change-network/${name}`));
+    expect(doneSteps(after)).toEqual(probed(nodes.map((name) => `change-network/${name}`)));
     // A dry run, what runs stored once more, tried, kept.
     expect(after.applyModes).toEqual(nodes.flatMap(() => [TRY, NO_REBOOT, TRY, NO_REBOOT]));
     for (const name of nodes) expect(await isStored(after, name)).toBe(true);
@@ -196,7 +200,7 @@ describe('a run that is killed while a node tries its new network', () => {
     const result = await next.apply();
 
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
-    expect(doneSteps(next)).toEqual(['change-network/cp-2', 'change-network/cp-3', 'change-network/cp-1']);
+    expect(doneSteps(next)).toEqual(probed(['change-network/cp-2', 'change-network/cp-3', 'change-network/cp-1']));
   });
 });
 

@@ -72,8 +72,8 @@ test.each([KIND, FIELD, KEY, VALUE])('%s goes to one worker first', async (patch
 
   const { steps } = (await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan()).plan;
 
-  expect(steps.map(({ node }) => node)).toEqual(['w-1', 'w-2']);
-  expect(steps[1]?.waitsFor).toContain(steps[0]?.id);
+  expect(steps.map(({ node }) => node)).toEqual([undefined, 'w-1', 'w-2', undefined]);
+  expect(steps[2]?.waitsFor).toContain(steps[1]?.id);
 });
 
 test('a volume of an unknown type is ready on one worker before the next gets it', async () => {

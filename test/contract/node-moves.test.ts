@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import type { MachineView } from '../../src/sim/machine/view.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { saveWorld, type WorldMachines } from '../support/saved-world.ts';
+import { probed } from '../support/probed.ts';
 
 interface Wish {
   readonly talos?: string;
@@ -87,10 +88,9 @@ describe('nodes of a running cluster get another address', () => {
 
     expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm move:cp-2,move:w-1') });
     expect(unnamed.applyModes).toEqual([]);
-    expect(plan.steps.map(({ id, impact }) => `${id} ${impact}`)).toEqual([
-      'move-node/cp-2 reboot',
-      'move-node/w-1 reboot',
-    ]);
+    expect(plan.steps.map(({ id, impact }) => `${id} ${impact}`)).toEqual(
+      probed(['move-node/cp-2 reboot', 'move-node/w-1 reboot'], ' none'),
+    );
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
     const [, second, , worker] = placesOf(named);
     expect(second).toEqual(['https://10.0.4.150:2380', 'https://10.0.4.150:2379', ['10.0.4.150'], (boots[1] ?? 0) + 1]);
@@ -216,7 +216,7 @@ describe('a run that moves a worker is killed', () => {
     // The network of the only control plane changes when it is named.
     expect(result, result.message).toMatchObject({ exit: 2, plan: { steps: [], differences: [{ node: 'cp-1' }] } });
     expect(next.simulation.view('w-1').node?.addresses).toEqual(['10.0.4.151']);
-    expect(plan.steps.map(({ id }) => id)).toEqual(['move-node/w-1']);
+    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['move-node/w-1']));
     expect(plan.differences.filter(({ node }) => node === 'w-1')).toMatchObject([
       {
         why: 'an earlier run has begun to change the network of w-1: this change waits until the network change is done',

@@ -5,6 +5,7 @@ import { FILE, line, patched } from '../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { saveWorld } from '../support/saved-world.ts';
 import { addSpareMachine } from '../support/spare-machine.ts';
+import { probed } from '../support/probed.ts';
 
 function world(talos: string, verbosity: string, options: WorldOptions = {}, more = ''): Promise<OperatorWorld> {
   const patches = `
@@ -45,7 +46,9 @@ test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades
   const added = await larger.apply();
   const left = (await larger.plan()).plan;
 
-  expect(plan.steps.filter(({ kind }) => kind !== 'upgrade' && kind !== 'save-etcd').map(({ id }) => id)).toEqual([]);
+  expect(plan.steps.filter(({ kind }) => kind !== 'upgrade' && kind !== 'save-etcd').map(({ id }) => id)).toEqual(
+    probed([]),
+  );
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(result.outcomes.map(({ step }) => step.id)).toEqual(['change-config/cp-1', 'change-config/w-1']);
@@ -69,7 +72,7 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   const result = await changed.apply();
   const left = (await changed.plan()).plan;
 
-  expect(plan.steps.map(({ id }) => id)).toEqual(['save-etcd', 'upgrade/cp-1', 'upgrade/w-1']);
+  expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', 'upgrade/cp-1', 'upgrade/w-1']));
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(same.steps).toEqual([]);
   expect(same.findings.map(({ rule }) => rule)).not.toContain('config-rewritten');

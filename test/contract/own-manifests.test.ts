@@ -9,6 +9,7 @@ import { generateIdentity } from '../../src/secrets/age.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound } from '../support/cluster-file.ts';
 import { operatorWorld } from '../support/example-world.ts';
+import { probed } from '../support/probed.ts';
 
 const SPEC = `
 ichor: 1
@@ -112,5 +113,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
     notCompared: expect.arrayContaining(['addon/cni']),
   });
   writeFileSync(folder.path('cni.yaml'), CNI.replace('agent:1', 'agent:2'));
-  expect((await offline(seen.addons)).plan.steps.map(({ id }) => id)).toEqual(['install-addon/cni', 'try-addon/cni']);
+  expect((await offline(seen.addons)).plan.steps.map(({ id }) => id)).toEqual(
+    probed(['install-addon/cni', 'try-addon/cni']),
+  );
 }, 600_000);

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { LiveObject } from '../../src/kubernetes/port.ts';
 import { isEmpty } from '../../src/lifecycle/core/plan/plan.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { probed } from '../support/probed.ts';
 
 function world(text: string, proxy: string, options: WorldOptions = {}): Promise<OperatorWorld> {
   const manifest = (name: string): string =>
@@ -53,7 +54,7 @@ test('settings of kube-proxy and manifests in the config reach their objects, an
   ]);
   expect(isEmpty(ofManifests)).toBe(false);
   expect(left.exit).toBe(2);
-  expect(shown.steps.map(({ id }) => id)).toEqual(['change-config/cp-1', 'sync-manifests']);
+  expect(shown.steps.map(({ id }) => id)).toEqual(probed(['change-config/cp-1', 'sync-manifests']));
   expect(result.exit, result.message).toBe(0);
   expect(JSON.stringify(proxy?.['spec'])).toContain('--v=3');
   expect([await textIn(changed, 'motd'), await textIn(changed, 'theirs')]).toEqual([{ text: 'two' }, { text: 'mine' }]);
@@ -75,7 +76,7 @@ test('a run that is stopped after the configs leaves the objects to the next, wh
   expect(await stopped.apply(stop.signal)).toMatchObject({ exit: 130 });
   expect(await textIn(next, 'motd')).toEqual({ text: 'one' });
 
-  expect((await next.plan()).plan.steps.map(({ id }) => id)).toEqual(['sync-manifests']);
+  expect((await next.plan()).plan.steps.map(({ id }) => id)).toEqual(probed(['sync-manifests']));
   expect(await next.apply()).toMatchObject({ exit: 0, plan: { steps: [] } });
   expect(await textIn(next, 'motd')).toEqual({ text: 'two' });
 });

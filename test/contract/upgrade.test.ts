@@ -6,6 +6,7 @@ import { isEmpty, pendingDifferences } from '../../src/lifecycle/core/plan/plan.
 import { readBootedImage } from '../../src/talos-api/resources/extensions.ts';
 import { callsInTurn, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
+import { probed } from '../support/probed.ts';
 
 interface Wish {
   readonly talos?: string;
@@ -100,8 +101,8 @@ describe('other extensions in the same version', () => {
       return observed === undefined ? undefined : nodeImageDrift(observed, wantedImage(imageOf(after.cluster, node)));
     });
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(['save-etcd', ...IN_TURN.map((name) => `upgrade/${name}`)]);
-    expect(plan.steps[1]).toMatchObject({
+    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', ...IN_TURN.map((name) => `upgrade/${name}`)]));
+    expect(plan.steps[2]).toMatchObject({
       args: {
         addedExtensions: ['util-linux-tools'],
         removedExtensions: [],

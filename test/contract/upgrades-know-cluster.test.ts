@@ -126,7 +126,7 @@ test('an argument that the next etcd lacks goes with the upgrade, or stops it', 
   expect(plan.steps.filter(({ node }) => node === 'cp-1')).toEqual([]);
 
   const run = await edited(text, REBOOT, saved);
-  const [, step] = (await run.plan()).plan.steps;
+  const step = (await run.plan()).plan.steps.find(({ kind }) => kind === 'upgrade');
   expect([step?.id, String(step?.args['changes'])]).toEqual(['upgrade/cp-1', expect.stringContaining('experimental-')]);
   expect(await run.apply()).toMatchObject({ exit: 0 });
   expect(await activeText(run, 'cp-1')).not.toContain('experimental-');

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Sandbox, startSimulator, type CliResult, type RunningCli, type Simulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
+import { probed } from '../support/probed.ts';
 
 const PLANES = ['cp-1', 'cp-2', 'cp-3'];
 
@@ -85,16 +86,16 @@ describe('a running cluster whose file changes', () => {
     const diff = await sandbox.run(['image', 'diff', '--world', simulator.world]);
 
     expect(code).toBe(2);
-    expect(made.steps[0]?.id).toBe('save-etcd');
-    expect(made.steps.slice(1).map(({ id }) => id)).toEqual(
+    expect(made.steps[1]?.id).toBe('save-etcd');
+    expect(made.steps.slice(2, -1).map(({ id }) => id)).toEqual(
       // The first one has the VIP.
       ['cp-2', 'cp-3', 'cp-1'].map((name) => `upgrade/${name}`),
     );
-    expect(made.steps[1]?.args).toMatchObject({ addedExtensions: ['util-linux-tools'], removedExtensions: [] });
+    expect(made.steps[2]?.args).toMatchObject({ addedExtensions: ['util-linux-tools'], removedExtensions: [] });
     expect(images.map(({ node }) => node)).toEqual(PLANES);
     expect(text.stdout).toContain('add extension util-linux-tools');
     expect(text.stdout).toMatch(/cp-2 cp-3 cp-1 +drain, install the new image, reboot +one at a time/);
-    expect(one.plan.steps.map(({ id }) => id)).toEqual(['save-etcd', 'upgrade/cp-2']);
+    expect(one.plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', 'upgrade/cp-2']));
     expect(diff.code).toBe(2);
     expect(diff.stdout.match(/needs an upgrade/g)).toHaveLength(3);
   });

@@ -174,6 +174,7 @@ export class SmallWorld implements Observer {
       case 'upgrade':
         return this.upgrade(node, String(step.args['installer']), signal);
       case 'save-etcd':
+      case 'probe-pods':
         return Promise.resolve({ kind: 'accepted' });
       default:
         return Promise.reject(new IchorError('internal', `this world knows no ${step.kind}`));

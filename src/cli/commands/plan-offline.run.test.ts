@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runInProcess, type CommandResult } from '../../../test/support/cli-in-process.ts';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
+import { probed } from '../../../test/support/probed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-offline-'));
 const ichor = (...args: readonly string[]): Promise<CommandResult> => runInProcess(args, folder);
@@ -143,7 +144,7 @@ test('a file that Talos would refuse gets no plan', async () => {
 
 test.each([
   ['nothing', ['', ''], 0, []],
-  ['the version of the CNI', ['1.19.6', '1.20.0'], 2, ['install-addon/cni', 'try-addon/cni']],
+  ['the version of the CNI', ['1.19.6', '1.20.0'], 2, probed(['install-addon/cni', 'try-addon/cni'])],
   ['the path in Git', ['path: a', 'path: b'], 2, ['install-addon/gitops']],
 ])('installed add-ons get steps only if they change: %s', async (_, [from = '', to = ''], code, steps) => {
   const more = 'gitops: { flux: { repo: "https://git.lan/ops", path: a } }\n';

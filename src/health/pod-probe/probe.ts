@@ -1,4 +1,4 @@
-/** `ichor doctor --probe`: a server pod and a client pod on each node test the pod network, Services and DNS. */
+/** The pod probe: a server pod and a client pod on each node test the pod network, Services and DNS. */
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../../kubernetes/port.ts';

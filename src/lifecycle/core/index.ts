@@ -2,6 +2,7 @@
 import type { StepDefinition } from './step/step-kind.ts';
 import { checkGates } from './precautions/check-gates.ts';
 import { passGates } from './precautions/pass-gates.ts';
+import { probePods } from './precautions/probe-pods.ts';
 import { resumeBudget } from './precautions/resume-budget.ts';
 import { resumeGitOps } from './precautions/resume-gitops.ts';
 import { saveEtcd } from './precautions/save-etcd.ts';
@@ -45,6 +46,7 @@ export type { Impact, Step } from './step/step.ts';
 export const CORE_STEPS: readonly StepDefinition[] = [
   checkGates,
   passGates,
+  probePods,
   resumeBudget,
   resumeGitOps,
   saveEtcd,

@@ -8,6 +8,7 @@ import { bench, NEW, OLD, partsOf, planOf, run } from '../../../test/support/upg
 import type { RunDeps } from '../core/runner/operation.ts';
 import { readOperation } from '../core/runner/reading.ts';
 import { converge } from '../apply/converge-operation.ts';
+import { probed } from '../../../test/support/probed.ts';
 
 function waits({ steps }: Plan): readonly (readonly [string, readonly string[]])[] {
   return steps.map(({ id, waitsFor }) => [id, waitsFor]);
@@ -19,7 +20,8 @@ describe('the plan', () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 3, workers: 4, maxUnavailable: 2 })));
 
     expect(waits(plan)).toEqual([
-      ['save-etcd', []],
+      ['probe-pods/before', []],
+      ['save-etcd', ['probe-pods/before']],
       ['upgrade/cp-1', ['save-etcd']],
       ['upgrade/cp-2', ['save-etcd', 'upgrade/cp-1']],
       ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-2']],
@@ -27,8 +29,9 @@ describe('the plan', () => {
       ['upgrade/w-2', ['upgrade/cp-3']],
       ['upgrade/w-3', ['upgrade/w-1']],
       ['upgrade/w-4', ['upgrade/w-1', 'upgrade/w-2']],
+      ['probe-pods/after', ['upgrade/w-3', 'upgrade/w-4']],
     ]);
-    expect(plan.steps[1]).toMatchObject({
+    expect(plan.steps[2]).toMatchObject({
       impact: 'upgrade',
       args: { installer: NEW.installer, fromSchematic: OLD.schematicId, schematic: NEW.schematicId },
       reason: {
@@ -64,7 +67,7 @@ describe('the plan', () => {
       readOperation({ ...parts, observer }, converge(), new AbortController().signal),
     );
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(['save-etcd', 'upgrade/cp-1']);
+    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', 'upgrade/cp-1']));
     expect(plan.findings.filter(({ node }) => node === 'w-1')).toContainEqual(
       expect.objectContaining({ severity: 'error', rule: 'install-disk-is-another' }),
     );
@@ -92,9 +95,11 @@ describe('the plan', () => {
     const plan = subplanForNodes(await planOf(bench(smallCluster({ controlPlanes: 3 }))), new Set(['cp-1', 'cp-3']));
 
     expect(waits(plan)).toEqual([
-      ['save-etcd', []],
+      ['probe-pods/before', []],
+      ['save-etcd', ['probe-pods/before']],
       ['upgrade/cp-1', ['save-etcd']],
       ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-1']],
+      ['probe-pods/after', ['upgrade/cp-3']],
     ]);
   });
 
@@ -154,7 +159,7 @@ describe('the plan', () => {
   test('with two voters, neither control plane is upgraded, but the workers are', async () => {
     const plan = await planOf(bench(smallCluster({ controlPlanes: 2, workers: 1 })));
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(['upgrade/w-1']);
+    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['upgrade/w-1']));
     expect(plan.differences.map(({ node, why }) => [node, why.includes('third control plane')])).toEqual([
       ['cp-1', true],
       ['cp-2', true],

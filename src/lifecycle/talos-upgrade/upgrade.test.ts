@@ -6,6 +6,7 @@ import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { CallTrouble } from '../../../test/support/small-world.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { bench, NEW, OLD, planOf, run, type Bench } from '../../../test/support/upgrade-bench.ts';
+import { probed } from '../../../test/support/probed.ts';
 
 describe('the run', () => {
   // @proves S1-6
@@ -118,7 +119,7 @@ describe('the run', () => {
     expect(asked).toEqual([
       ['join-etcd/cp-3', 'node-ready/cp-3'],
       ['join-etcd/cp-3', 'node-ready/cp-3'],
-      ['save-etcd', 'upgrade/cp-1', 'upgrade/cp-2', 'upgrade/cp-3'],
+      probed(['save-etcd', 'upgrade/cp-1', 'upgrade/cp-2', 'upgrade/cp-3']),
     ]);
   });
 });

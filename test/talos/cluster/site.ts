@@ -97,6 +97,8 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
     platform: 'container',
     // Ichor drains a node only if another one can take its pods.
     ...(options.hasVm === true && { scheduling: true }),
+    // With the virtual machine, whose pods reach no Service, the pod probe finds no image and ends at once.
+    ...(options.hasVm !== true && { podImages: { test: 'busybox' } }),
     ...(options.hasControllers === true && { podImages: { test: 'busybox', helm: 'helm' } }),
     network: {
       subnet: SITE.subnet,

@@ -104,8 +104,6 @@ export const doctorLayer: Scenario = {
   on: { controlPlanes: 3, workers: 0 },
   isRealOnly: true,
   async run(lab) {
-    const good = lab.file;
-    lab.edit((file) => (file['podImages'] = { test: 'busybox' }));
     await ask(lab, 'healthy', { cause: /^nothing$/, flags: '--probe' });
     for (const [name, fault] of Object.entries(FAULTS)) {
       try {
@@ -121,7 +119,6 @@ export const doctorLayer: Scenario = {
       }
     }
     expect.soft(await system(lab, 'get', 'pods,services,jobs,networkpolicies', '--selector=ichor.dev/probe')).toBe('');
-    lab.write(good);
   },
 };
 

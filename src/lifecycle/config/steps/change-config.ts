@@ -9,7 +9,7 @@ import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/ho
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
-import { missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
+import { isEndpointChange, isIssuerChange, missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
   monotonicTime,
@@ -72,6 +72,7 @@ type ChangeStep = NodeStep<
     /** Changes whose effect the node does not report. */
     unreported?: Texts;
     changesManifests?: true;
+    changesEndpoint?: true;
     mends?: true;
   }
 >;
@@ -88,6 +89,7 @@ export const changeConfig = defineStep<ChangeStep>({
     isIndependent: impact === 'live',
     mayBreakAddons: true,
     precedesManifests: args.changesManifests === true,
+    affectsTraffic: args.changesEndpoint === true,
     isRoutine: true,
     sends: args.places,
     needsComponents: args.restarts,
@@ -184,6 +186,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: PendingC
       ...(differences.some((one) => confirmingComponent(one) === 'node') && { writesNode: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' && differences.some(affectsTalosManifests) && { changesManifests: true }),
+      ...(differences.some((one) => isEndpointChange(one) || isIssuerChange(one)) && { changesEndpoint: true }),
       ...(differences.some((one) => mayRepair(observed, one)) && { mends: true }),
     },
     because: 'its running config differs from the file',

@@ -1,5 +1,5 @@
 /**
- * Puts gates, the etcd backup and the saving of kept Secrets before the steps that need them. The runner applies this to every plan. It
+ * Puts gates, the etcd backup, the saving of kept Secrets and the pod probe around the steps that need them. The runner applies this to every plan. It
  * reads traits, so a new operation cannot forget a precaution.
  */
 import { SKIP_GATES } from '../consent/consent.ts';
@@ -13,6 +13,8 @@ import { saveKept } from './save-kept.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { verifyBackup } from './verify-backup.ts';
+import { withProbes } from './with-probes.ts';
+import type { ProbeMemory } from '../step/step-context.ts';
 import { preparingSteps, type Plan } from '../plan/plan.ts';
 
 /** The copies of etcd that a plan erases. */
@@ -25,7 +27,11 @@ interface EtcdLoss {
 
 const ETCD_VOLUMES = new Set(['EPHEMERAL', 'ETCD']);
 
-export function withPrecautions(plan: Plan, input: PlanInput): Plan {
+export function withPrecautions(plan: Plan, input: PlanInput, probes?: ProbeMemory): Plan {
+  return withProbes(withGatesAndBackups(plan, input), input, probes);
+}
+
+function withGatesAndBackups(plan: Plan, input: PlanInput): Plan {
   if (!plan.steps.some(mayNeedPrecaution)) return plan;
   const draft = draftOf(input);
   const loss = etcdLoss(draft, plan.steps);

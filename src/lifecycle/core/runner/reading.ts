@@ -60,7 +60,7 @@ export async function readOperation<Facts>(
   // Only operations that apply the file stop for its warnings. A restore, rollback or shutdown must work in an emergency.
   const whole = withConsequences(reviewed, input, { canStop: operation.converges === true });
   const allowed = operation.isUnattended ? unattendedSubplan(whole, input) : whole;
-  const drafted = withConsents(withPrecautions(allowed, input), input, deps.consents);
+  const drafted = withConsents(withPrecautions(allowed, input, deps.tools.probes), input, deps.consents);
   const findings = [...drafted.findings, ...((await operation.readFindings?.(deps, drafted, signal)) ?? [])];
   const plan = await withDrainFindings(deps.tools, { observation, plan: { ...drafted, findings } }, signal);
   emit({ kind: 'plan', plan });

@@ -9,6 +9,7 @@ import type { SavedFile, VipDrill } from '../step/step-context.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { preparingSteps } from '../plan/plan.ts';
 import { fleetOf } from '../step/draft.ts';
+import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Ending, Operation, Progress, Run, RunDeps, RunRequest, RunResult } from './operation.ts';
 import { approvedRound, type Session } from './approved-round.ts';
@@ -39,7 +40,7 @@ export async function runOperation(
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
   const session = {
-    parts: { ...deps, tools: { ...deps.tools, noteSaved, onVipMoved, snapshot: operation.snapshot } },
+    parts: { ...deps, tools: { ...deps.tools, noteSaved, onVipMoved, probes: {}, snapshot: operation.snapshot } },
     operation,
     request,
     progress,
@@ -75,7 +76,7 @@ async function runRounds(session: Session): Promise<Ending> {
     progress.outcomes = [...progress.outcomes, ...outcomes];
     signal.throwIfAborted();
     const failure = worstFailure(outcomes);
-    if (failure !== undefined) return failure;
+    if (failure !== undefined) return withClosingAdvice(failure, operation, run);
     if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
       return operation.end(run);
     if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;
@@ -97,6 +98,15 @@ async function perform(operation: Operation, run: Run, preparing: readonly Step[
   const outcomes = await runSteps({ ...engine, ...optional('onCalled', measurement?.onCalled) }, steps, signal);
   await measurement?.end(outcomes);
   return outcomes;
+}
+
+/** A rotation or restore that only fails its closing test is complete, and the user still has to commit the bundle or renew credentials. */
+async function withClosingAdvice(failure: Ending, operation: Operation, run: Run): Promise<Ending> {
+  const isComplete = run.progress.outcomes.every(({ kind, step }) => kind !== 'failed' || traitsOf(step).judgesResult);
+  if (operation.converges === true || !isComplete) return failure;
+  const { message, hint, next } = await operation.end(run);
+  const hints = [failure.hint, `The rest is done (${message}).`, hint, next && `Next: ${next}`];
+  return { ...failure, hint: hints.filter(Boolean).join('\n') };
 }
 
 /** Picks the most useful failure to report: a node's failure rather than the steps that it blocked, and a refusal rather than a timeout. */

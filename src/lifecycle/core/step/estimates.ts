@@ -40,6 +40,7 @@ export const ESTIMATES_MS = {
   installAddon: 150_000,
   removeAddon: 30_000,
   tryAddon: 30_000,
+  probePods: 10_000,
   /** The time to partition, format and mount a volume. */
   volumeReady: 10_000,
   remakeVolume: 30_000,

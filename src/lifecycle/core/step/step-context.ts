@@ -1,6 +1,7 @@
 /** The tools passed to a step's action, and the action's result types. */
 import type { CniInGit } from '../../../addons/git/held-cni.ts';
 import type { AddonInstaller } from '../../../addons/installer.ts';
+import type { ProbeResult } from '../../../health/object-evidence.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { NodeMachines } from '../../../providers/proxmox/machines.ts';
 import type { Cluster, RebootMode } from '../../../spec/model.ts';
@@ -67,10 +68,20 @@ export interface StepTools {
   readonly snapshots: SnapshotStore;
   /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
+  readonly probes?: ProbeMemory;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts from. Absent unless the run restores etcd. */
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
+}
+
+/** What a run remembers between its pod probes. */
+export interface ProbeMemory {
+  baseline?: readonly ProbeResult[];
+  /** No closing probe has followed the baseline yet, as when a round was cut short. */
+  isDue?: boolean;
+  /** When the closing probe was first tried, in monotonic time. */
+  since?: number | undefined;
 }
 
 export interface SavedFile {

@@ -45,6 +45,10 @@ export interface Traits {
   readonly needsBackup?: BackupOccasion | undefined;
   /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
+  /** The step may break pod traffic, Services or DNS, so the pod probe surrounds the plan. Implied by upgrades and restores. */
+  readonly affectsTraffic?: boolean;
+  /** The step only judges finished work, so the operation's closing advice holds even if it fails. */
+  readonly judgesResult?: boolean;
   /** The rest of the plan depends on the step's result. The round is limited to the preparing steps, and the run then replans. */
   readonly preparesPlan?: boolean;
   /** The data that the step destroys. Each subject needs a consent. */

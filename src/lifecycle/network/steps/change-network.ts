@@ -43,6 +43,7 @@ export const changeNetwork = defineStep<NetworkStep>({
     sends: args.places,
     repairs: args.mends === true,
     outage: 'interrupt',
+    affectsTraffic: true,
   }),
   outcome: (step) =>
     isLeftOver(step)

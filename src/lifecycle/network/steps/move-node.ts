@@ -60,7 +60,7 @@ export const moveNode = defineStep<MoveStep>({
   // Allows for a drain, a reboot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ sends: args.places, outage: 'move' }),
+  traits: ({ args }) => ({ sends: args.places, outage: 'move', affectsTraffic: true }),
   outcome: (step) => ({
     goal: 'move NODES',
     does: ['drain', `move from ${step.args.from} to ${step.args.to || FROM_DHCP}`, 'reboot'],

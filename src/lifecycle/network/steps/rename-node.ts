@@ -49,7 +49,7 @@ export const renameNode = defineStep<RenameStep>({
   // Allows for a drain, a reboot, and waiting for another node's disruption.
   deadlineMs: 60 * 60_000,
   sendsConfig: 'other',
-  traits: ({ args }) => ({ sends: args.places }),
+  traits: ({ args }) => ({ sends: args.places, affectsTraffic: true }),
   workloadFindings: boundFindings,
   outcome: ({ node, impact, args }) => ({
     goal: `rename ${args.from} to ${node}`,

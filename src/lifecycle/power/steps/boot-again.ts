@@ -52,7 +52,7 @@ function bootAgain(
     readsKubernetes: true,
     // Allows a few minutes to stop pods, ten for server firmware, and time to wait for another node's disruption.
     deadlineMs: 45 * 60_000,
-    traits: ({ args }) => ({ drains: args.drain !== false }),
+    traits: ({ args }) => ({ drains: args.drain !== false, affectsTraffic: kind === 'roll-back' }),
     ...words,
     judge: judgeBoot,
     action: {

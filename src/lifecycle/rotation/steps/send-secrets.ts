@@ -25,6 +25,9 @@ import type { NodeStep, Texts } from '../../core/step/step.ts';
 /** `stages` has one entry per item of `secrets`. `does` is the step's description. */
 type SendStep = NodeStep<{ secrets: Texts; stages: Texts; does: string; restarts: Texts; isStaged?: true }>;
 
+/** Neither Kubernetes nor the pod network uses these. */
+const TALOS_API_SECRETS = new Set(['talos-ca', 'trustd-token']);
+
 export const sendSecrets = defineStep<SendStep>({
   kind: 'send-secrets',
   scope: 'node',
@@ -32,6 +35,7 @@ export const sendSecrets = defineStep<SendStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   sendsConfig: 'other',
+  traits: ({ args: { secrets = [] } }) => ({ affectsTraffic: secrets.some((id) => !TALOS_API_SECRETS.has(id)) }),
   describe: ({ node, args }) => `${args.does} on ${node}`,
   outcome: ({ args }) => ({ does: [args.does] }),
   judge,

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import type { ProbeResult } from '../object-evidence.ts';
+import { probeFaults } from './comparison.ts';
+
+const on = (node: string, ...failed: string[]): ProbeResult => ({ kind: 'tested', node, peers: ['a', 'b'], failed });
+const notRun = (kind: 'stuck' | 'untested'): ProbeResult => ({ kind, node: 'a', why: 'some reason' });
+
+test.each<[string, ProbeResult[], ProbeResult, string[]]>([
+  ['a repaired fault', [on('a', 'dns')], on('a'), []],
+  ['a new fault', [on('a')], on('a', 'dns'), ['broke']],
+  ['a new fault beside an old one', [on('a', 'dns')], on('a', 'dns', 'service'), ['old', 'broke']],
+  ['a fault that has spread', [on('a'), on('b', 'api')], on('a', 'api'), ['broke']],
+  ['another broken path', [on('a', 'pod:b')], on('a', 'pod:a', 'pod:b'), ['broke', 'old']],
+  ['a test that an old fault had kept from running', [on('a', 'dns')], on('a', 'upstream'), ['old']],
+  ['a Service behind a broken path', [on('a', 'pod:b')], on('a', 'service'), ['old']],
+  ['a fault of a new node', [on('a')], on('c', 'service'), ['broke']],
+  ['a path to a new node', [on('a')], on('a', 'pod:c'), ['broke']],
+  ['an old fault on a new node', [on('a', 'upstream')], on('c', 'upstream'), ['old']],
+  ['a fault without a baseline', [notRun('untested')], on('a', 'dns'), ['unknown']],
+  ['a node that no longer starts pods', [on('a')], notRun('stuck'), ['broke']],
+  ['a node that never started pods', [notRun('stuck')], notRun('stuck'), []],
+  ['a pod without its image', [on('a')], notRun('untested'), []],
+])('%s', (_, before, after, histories) => {
+  expect(probeFaults(before, [after]).map(({ history }) => history)).toEqual(histories);
+});
