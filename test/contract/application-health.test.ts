@@ -110,11 +110,11 @@ test('a rebooted control plane is back when its API server serves, and its drain
 });
 
 test.each([
-  ['a long gap', '+-----+', 5_000, 1],
-  ['a gap that outlasts the run', '+-----', 5_000, 1],
+  ['a long gap', '+-----+', 10_000, 1],
+  ['a gap that outlasts the run', '+-----', 10_000, 1],
   ['a few slow requests', '+--+', 30_000, 0],
   ['a short gap', '+-----+', 2_000, 0],
-  ['an outage from before the run', '------+', 5_000, 0],
+  ['an outage from before the run', '------+', 10_000, 0],
 ])('the witness judges %s', (_, marks, gapMs, outages) => {
   const samples = marks.split('').map((mark, index) => ({ time: index * gapMs, isServed: mark === '+' }));
 

@@ -47,6 +47,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
 
   expect(plan.steps.map(({ id }) => id)).toMatchInlineSnapshot(`
     [
+      "probe-pods/before",
       "pull-kubernetes/cp-2",
       "pull-kubernetes/cp-3",
       "pull-kubernetes/cp-1",
@@ -68,6 +69,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
       "upgrade-kubernetes/cp-1/kubelet",
       "upgrade-kubernetes/w-1/kubelet",
       "sync-manifests",
+      "probe-pods/after",
     ]
   `);
   expect(plan.findings.map(({ message }) => message)).toEqual([

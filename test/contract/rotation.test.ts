@@ -31,7 +31,7 @@ function stateOf({ simulation }: SimulatedLab): string {
   const { machines, clusters } = simulation.world();
   const objects = Object.values(clusters).flatMap(({ kubernetes }) =>
     Object.entries(kubernetes.written).flatMap(([key, object]) =>
-      / (leases|pods) /.test(key) ? [] : [key, at(object, 'metadata', 'resourceVersion')],
+      / (leases|pods) |ichor-probe/.test(key) ? [] : [key, at(object, 'metadata', 'resourceVersion')],
     ),
   );
   return [

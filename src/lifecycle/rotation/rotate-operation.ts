@@ -29,7 +29,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     withoutLease: 'runs',
     idle: 'the bundle has no old Secrets key',
     stoppedHint:
-      'No node is locked out. Keep the bundle, and run the same command again to finish. If only the final backup was left, run `ichor backup` instead.',
+      'No node is locked out. Keep the bundle, and run the same command again to finish. If only the final backup or test was left, run `ichor backup` or `ichor doctor --probe` instead.',
     read: async ({ tools }) => rotationOf(tools),
     plan(input, rotation) {
       const draft = draftOf(input);

@@ -6,10 +6,10 @@ export interface Sample {
 }
 
 /**
- * An outage has at least so many failed requests in a row, over at least this time. Busy processors make requests slow but not many, and a
- * proxy that is late makes many fail but not for long.
+ * An outage has at least so many failed requests in a row, over at least this time. Busy processors make requests slow but not many. A late
+ * proxy, or a restarted kubelet that has yet to probe CoreDNS, makes many fail but not for long.
  */
-const OUTAGE = { requests: 4, ms: 15_000 };
+const OUTAGE = { requests: 4, ms: 30_000 };
 
 /** Describes each outage. Failures before the first answer are not the command's doing. */
 export function outagesIn(samples: readonly Sample[]): readonly string[] {
