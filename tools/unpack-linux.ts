@@ -14,9 +14,12 @@ import {
 } from '../test/support/tiny-linux.ts';
 import { hasCommand, run } from './run-command.ts';
 
+const NEEDS_DEBIAN = "they come from Debian's archive, which needs apt and its keys";
+
 /** Debian's kernel for virtual machines, and the drivers of their network card. */
 export function unpackKernel(): void {
-  if ((findKernel() !== undefined && findNetworkModules() !== undefined) || !hasCommand('apt-get')) return;
+  if (findKernel() !== undefined && findNetworkModules() !== undefined) return;
+  if (!hasCommand('apt-get')) throw new Error(NEEDS_DEBIAN);
   const folder = mkdtempSync(join(tmpdir(), 'ichor-kernel-'));
   try {
     const meta = `linux-image-cloud-${process.arch === 'arm64' ? 'arm64' : 'amd64'}`;
@@ -58,7 +61,8 @@ const ARM64_RELEASE = 'trixie';
 /** What an emulated ARM64 machine boots: out of Debian's archive for that processor, which this computer's own apt does not know. */
 export function unpackArm64(): void {
   const keys = '/usr/share/keyrings/debian-archive-keyring.gpg';
-  if (findArm64() !== undefined || !hasCommand('apt-get') || !existsSync(keys)) return;
+  if (findArm64() !== undefined) return;
+  if (!hasCommand('apt-get') || !existsSync(keys)) throw new Error(NEEDS_DEBIAN);
   const folder = mkdtempSync(join(tmpdir(), 'ichor-arm64-'));
   try {
     for (const name of ['lists/partial', 'cache/archives/partial', 'packages'])
