@@ -11,6 +11,7 @@ import { Sandbox, startSimulator, type RunningCli, type Simulator } from '../sup
 import { poll } from '../support/poll.ts';
 import { parseBundle, renderBundle } from '../../src/secrets/bundle.ts';
 import { withOtherSecret } from '../support/outdated-bundle.ts';
+import { hasPrograms } from '../support/needs.ts';
 
 const spec = (name: string, lastOctet: string): string => `ichor: 1
 name: ${name}
@@ -234,26 +235,29 @@ describe('ichor serve config', () => {
   });
 
   // @proves S4-14
-  it('curl trusts it by the authority in the kernel arguments, and gets nothing without a token', () => {
-    const inline = /talos\.config\.early=(\S+)/.exec(kernelArguments)?.[1] ?? '';
-    const document = Buffer.from(inline, 'base64').toString('latin1');
-    const [authority = ''] = /-----BEGIN[^]*END CERTIFICATE-----/.exec(document) ?? [];
-    writeFileSync(sandbox.path('ca.pem'), authority.replaceAll('\n ', '\n'));
-    // Past the wire, which cannot pass anything on while this process waits.
-    const curl = (...args: readonly string[]): string =>
-      spawnSync('curl', ['-sSi', '-m', '20', ...args, `https://127.0.0.1:${wire.to}/config?uuid=1`], {
-        encoding: 'utf8',
-        cwd: sandbox.folder,
-      }).stdout;
+  it.runIf(hasPrograms('curl'))(
+    'curl trusts it by the authority in the kernel arguments, and gets nothing without a token',
+    () => {
+      const inline = /talos\.config\.early=(\S+)/.exec(kernelArguments)?.[1] ?? '';
+      const document = Buffer.from(inline, 'base64').toString('latin1');
+      const [authority = ''] = /-----BEGIN[^]*END CERTIFICATE-----/.exec(document) ?? [];
+      writeFileSync(sandbox.path('ca.pem'), authority.replaceAll('\n ', '\n'));
+      // Past the wire, which cannot pass anything on while this process waits.
+      const curl = (...args: readonly string[]): string =>
+        spawnSync('curl', ['-sSi', '-m', '20', ...args, `https://127.0.0.1:${wire.to}/config?uuid=1`], {
+          encoding: 'utf8',
+          cwd: sandbox.folder,
+        }).stdout;
 
-    const answer = curl('--cacert', 'ca.pem');
+      const answer = curl('--cacert', 'ca.pem');
 
-    expect(answer).toMatch(/^HTTP\/1.1 401 /);
-    expect(answer.toLowerCase()).toContain('cache-control: no-store');
-    expect(curl()).toBe('');
-  });
+      expect(answer).toMatch(/^HTTP\/1.1 401 /);
+      expect(answer.toLowerCase()).toContain('cache-control: no-store');
+      expect(curl()).toBe('');
+    },
+  );
 
-  it('ends at Ctrl-C although a machine has died before its TLS handshake', async () => {
+  it.runIf(hasPrograms('curl'))('ends at Ctrl-C although a machine has died before its TLS handshake', async () => {
     const dead = connect(wire.to, '127.0.0.1').on('error', () => undefined);
     await once(dead, 'connect');
     // By its answer to a later one the server has taken that connection.

@@ -2,13 +2,13 @@
  * The README and the guides do what they say: their marked commands run, in order, on simulated machines, and print what the pages show.
  * With ICHOR_UPDATE_DOCS=1 (`npm run docs:update`) the shown output is first rewritten from the real output.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { missingIn, programsOf, readGuide, renderScript, updateGuide } from '../../tools/check-docs.ts';
 import { runInGuideShell } from '../support/guide-shell.ts';
+import { hasPrograms } from '../support/needs.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const PAGES = ['README.md', ...readdirSync(`${ROOT}docs/guide`).map((name) => `docs/guide/${name}`)].filter(
@@ -19,8 +19,7 @@ describe('guides', () => {
   it.for(PAGES)('%s works as written', async (page, { skip }) => {
     const text = readFileSync(ROOT + page, 'utf8');
     const blocks = readGuide(text);
-    const absent = programsOf(blocks).filter((program) => spawnSync(program, ['--version']).error !== undefined);
-    skip(absent.length > 0 && !process.env['CI'], `${absent.join(', ')} is missing; npm run test:setup installs it`);
+    skip(!hasPrograms(...programsOf(blocks)));
 
     const { code, output } = await runInGuideShell(renderScript(blocks));
     mkdirSync(`${ROOT}tmp/guides`, { recursive: true });

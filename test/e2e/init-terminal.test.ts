@@ -6,56 +6,60 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { PROGRAM, Sandbox, startSimulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
+import { canMakeTerminal } from '../support/needs.ts';
 
 const [ENTER, DOWN, CLEAR, CTRL_C] = ['\r', '\u001B[B', '\u0015', '\u0003'];
 
-test('a person changes a node, chooses a used disk and takes the VIP; Ctrl-C writes nothing', async () => {
-  const sandbox = new Sandbox();
-  writeFileSync(sandbox.path('site.yaml'), homeCluster({ controlPlanes: 3, workers: 0 }));
-  const simulator = await startSimulator(sandbox, 'site.yaml', { speed: 60, args: ['--holds', 'cp-1=windows'] });
-  onTestFinished(() => simulator.stop().then(() => sandbox.remove()));
-  await simulator.command({ do: 'settle' });
-  /** Types each answer when its question appears. */
-  const converse = async (...turns: (readonly [question: string, keys: string])[]) => {
-    const command = `stty cols 200 rows 50; exec ${process.execPath} ${PROGRAM} init --discover --subnet 10.0.4.0/24 --world ${simulator.world}`;
-    const env = { ...sandbox.env, TERM: 'xterm', NO_COLOR: '1', SHELL: '/bin/sh' };
-    const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
-      cwd: sandbox.folder,
-      env,
-      timeout: 120_000,
+test.runIf(canMakeTerminal())(
+  'a person changes a node, chooses a used disk and takes the VIP; Ctrl-C writes nothing',
+  async () => {
+    const sandbox = new Sandbox();
+    writeFileSync(sandbox.path('site.yaml'), homeCluster({ controlPlanes: 3, workers: 0 }));
+    const simulator = await startSimulator(sandbox, 'site.yaml', { speed: 60, args: ['--holds', 'cp-1=windows'] });
+    onTestFinished(() => simulator.stop().then(() => sandbox.remove()));
+    await simulator.command({ do: 'settle' });
+    /** Types each answer when its question appears. */
+    const converse = async (...turns: (readonly [question: string, keys: string])[]) => {
+      const command = `stty cols 200 rows 50; exec ${process.execPath} ${PROGRAM} init --discover --subnet 10.0.4.0/24 --world ${simulator.world}`;
+      const env = { ...sandbox.env, TERM: 'xterm', NO_COLOR: '1', SHELL: '/bin/sh' };
+      const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
+        cwd: sandbox.folder,
+        env,
+        timeout: 120_000,
+      });
+      let [screen, read] = ['', 0];
+      child.stdout.setEncoding('utf8').on('data', (text: string) => {
+        screen += text;
+        if (turns[0] === undefined || !screen.includes(`◆  ${turns[0][0]}`, read)) return;
+        read = screen.length;
+        child.stdin.write(turns.shift()?.[1] ?? '');
+      });
+      const [code] = await once(child, 'close');
+      return { code, screen };
+    };
+
+    const stopped = await converse(['Name of the cluster', ENTER], ['cp-1', CTRL_C]);
+    expect([stopped.code, existsSync(sandbox.path('cluster.yaml'))], stopped.screen).toEqual([130, false]);
+
+    const { code, screen } = await converse(
+      ['Name of the cluster', `${CLEAR}attic${ENTER}`],
+      ['cp-1', DOWN + ENTER],
+      ['Role', ENTER],
+      ['Name', `${CLEAR}anna${ENTER}`],
+      ['Static address', `${CLEAR}10.0.4.10${ENTER}`],
+      ...['Install disk', 'Hardware', 'anna', 'cp-2'].map((question) => [question, ENTER] as const),
+      ['Choose the disk to overwrite', DOWN + ENTER],
+      ...['cp-3', 'Gateway', 'Name servers', 'VIP'].map((question) => [question, ENTER] as const),
+    );
+
+    expect(code, screen).toBe(0);
+    expect(parse(readFileSync(sandbox.path('cluster.yaml'), 'utf8'))).toMatchObject({
+      name: 'attic',
+      network: { vip: '10.0.4.9' },
+      nodes: {
+        anna: { role: 'controlplane', address: '10.0.4.10' },
+        'cp-3': { install: { disk: { serial: expect.any(String) } } },
+      },
     });
-    let [screen, read] = ['', 0];
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      screen += text;
-      if (turns[0] === undefined || !screen.includes(`◆  ${turns[0][0]}`, read)) return;
-      read = screen.length;
-      child.stdin.write(turns.shift()?.[1] ?? '');
-    });
-    const [code] = await once(child, 'close');
-    return { code, screen };
-  };
-
-  const stopped = await converse(['Name of the cluster', ENTER], ['cp-1', CTRL_C]);
-  expect([stopped.code, existsSync(sandbox.path('cluster.yaml'))], stopped.screen).toEqual([130, false]);
-
-  const { code, screen } = await converse(
-    ['Name of the cluster', `${CLEAR}attic${ENTER}`],
-    ['cp-1', DOWN + ENTER],
-    ['Role', ENTER],
-    ['Name', `${CLEAR}anna${ENTER}`],
-    ['Static address', `${CLEAR}10.0.4.10${ENTER}`],
-    ...['Install disk', 'Hardware', 'anna', 'cp-2'].map((question) => [question, ENTER] as const),
-    ['Choose the disk to overwrite', DOWN + ENTER],
-    ...['cp-3', 'Gateway', 'Name servers', 'VIP'].map((question) => [question, ENTER] as const),
-  );
-
-  expect(code, screen).toBe(0);
-  expect(parse(readFileSync(sandbox.path('cluster.yaml'), 'utf8'))).toMatchObject({
-    name: 'attic',
-    network: { vip: '10.0.4.9' },
-    nodes: {
-      anna: { role: 'controlplane', address: '10.0.4.10' },
-      'cp-3': { install: { disk: { serial: expect.any(String) } } },
-    },
-  });
-});
+  },
+);

@@ -6,7 +6,9 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Sandbox } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 import { canMakeNetwork, makeNetwork, type PrivateNetwork } from '../support/private-network.ts';
+import { needs } from '../support/needs.ts';
 
+const canRun = needs(canMakeNetwork(), 'needs a network namespace: run as root, or allow unprivileged user namespaces');
 const SCRIPT = `#!/bin/sh
 config="$TALOSCONFIG$KUBECONFIG"
 echo "arguments: $*"
@@ -22,7 +24,7 @@ let sandbox: Sandbox;
 let runtime: string;
 
 beforeAll(async () => {
-  if (!canMakeNetwork()) return;
+  if (!canRun) return;
   network = await makeNetwork('10.0.4');
   sandbox = new Sandbox(network.launcher);
   runtime = mkdtempSync('/dev/shm/ichor-e2e-');
@@ -42,7 +44,7 @@ afterAll(() => {
   rmSync(runtime ?? '', { recursive: true, force: true });
 });
 
-it.skipIf(!canMakeNetwork())(
+it.skipIf(!canRun)(
   'talosctl gets the node, its own flags and a file that is gone afterwards; its exit code is Ichor’s',
   async () => {
     const result = await sandbox.run(['talosctl', 'cp-2', '--', 'get', 'members', '-o', 'json']);
@@ -57,7 +59,7 @@ it.skipIf(!canMakeNetwork())(
   },
 );
 
-it.skipIf(!canMakeNetwork())('kubectl gets a control plane that listens where the endpoint does not', async () => {
+it.skipIf(!canRun)('kubectl gets a control plane that listens where the endpoint does not', async () => {
   const nobody = await sandbox.run(['kubectl', '--', 'get', 'pods']);
   const [program = '', ...before] = network.launcher;
   const listen = "require('net').createServer().listen(6443, '10.0.4.103', () => console.log('ready'))";
@@ -70,17 +72,14 @@ it.skipIf(!canMakeNetwork())('kubectl gets a control plane that listens where th
   expect(third.stdout).toContain('server: https://10.0.4.103:6443');
 });
 
-it.skipIf(!canMakeNetwork())(
-  'a flag that is meant for the program needs -- before it, and the error says so',
-  async () => {
-    const result = await sandbox.run(['kubectl', 'get', 'pods', '-A']);
+it.skipIf(!canRun)('a flag that is meant for the program needs -- before it, and the error says so', async () => {
+  const result = await sandbox.run(['kubectl', 'get', 'pods', '-A']);
 
-    expect(result.code).toBe(1);
-    expect(result.stderr).toContain('`ichor kubectl -- get pods -A`');
-  },
-);
+  expect(result.code).toBe(1);
+  expect(result.stderr).toContain('`ichor kubectl -- get pods -A`');
+});
 
-it.skipIf(!canMakeNetwork())('what a killed run leaves is removed by the next one', async () => {
+it.skipIf(!canRun)('what a killed run leaves is removed by the next one', async () => {
   const run = sandbox.start(['talosctl', 'cp-1', '--', 'sleep']);
   await run.waitFor('pid: ');
   const program = Number(/pid: (\d+)/.exec(run.output())?.[1]);

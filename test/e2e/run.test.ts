@@ -4,6 +4,7 @@ import { existsSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PROGRAM, Sandbox, startSimulator, type Simulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
+import { canMakeTerminal } from '../support/needs.ts';
 
 interface Line {
   readonly v: number;
@@ -28,7 +29,7 @@ function readEvents(stdout: string): readonly Line[] {
   return events;
 }
 
-describe('a run of one control plane', () => {
+describe.runIf(canMakeTerminal())('a run of one control plane', () => {
   const sandbox = new Sandbox();
   let simulator: Simulator;
   const world = (): readonly string[] => ['--world', simulator.world];

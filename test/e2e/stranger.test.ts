@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync, existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PROGRAM, Sandbox } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
+import { canMakeTerminal, needs } from '../support/needs.ts';
 
 describe('a stranger at the command line', () => {
   const sandbox = new Sandbox();
@@ -47,15 +48,18 @@ describe('a stranger at the command line', () => {
     expect(readdirSync(sandbox.folder)).toEqual(before);
   });
 
-  it('a file that cannot be written is named, and why', () => {
-    const result = shell('ichor init --print > /dev/full');
+  it.runIf(needs(existsSync('/dev/full'), 'needs /dev/full, which Linux has'))(
+    'a file that cannot be written is named, and why',
+    () => {
+      const result = shell('ichor init --print > /dev/full');
 
-    expect(result.status).toBe(1);
-    expect(result.stderr).toContain('no space');
-    expect(result.stderr).not.toContain('a defect');
-  });
+      expect(result.status).toBe(1);
+      expect(result.stderr).toContain('no space');
+      expect(result.stderr).not.toContain('a defect');
+    },
+  );
 
-  it('writes colours for a terminal only, and never with NO_COLOR', () => {
+  it.runIf(canMakeTerminal())('writes colours for a terminal only, and never with NO_COLOR', () => {
     const onTerminal = (env: Readonly<Record<string, string>>) =>
       spawnSync('script', ['-qec', `${process.execPath} ${PROGRAM} check wrong.yaml`, '/dev/null'], {
         cwd: sandbox.folder,

@@ -4,8 +4,9 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PROGRAM, Sandbox, startSimulator, type Simulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
+import { canMakeTerminal } from '../support/needs.ts';
 
-describe('on a terminal', () => {
+describe.runIf(canMakeTerminal())('on a terminal', () => {
   const sandbox = new Sandbox();
   let simulator: Simulator;
 

@@ -16,6 +16,7 @@ exec '${process.execPath}' '${PROGRAM}' "$@"
 
 const FUNCTIONS = `
 use_cluster() { cp '${CLUSTERS}'/"$1".yaml cluster.yaml; }
+edit() { sed "$@" cluster.yaml >cluster.new && mv cluster.new cluster.yaml; }
 use_secrets() {
   mkdir -p ~/.config/sops/age
   cp "$TMPDIR"/prepared/keys.txt ~/.config/sops/age/

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { createGitServer } from '../../../test/support/git-server.ts';
 import { fetchRepository, readCheckout } from './repository.ts';
+import { hasPrograms } from '../../../test/support/needs.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-test-git-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -96,25 +97,28 @@ for last; do :; done
 eval "$last"
 `;
 
-test('an SSH key is supplied by a temporary agent, and is never written to disk', async () => {
-  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'ops', '-f', join(folder, 'key')]);
-  writeFileSync(join(folder, 'ssh'), SSH, { mode: 0o755 });
-  const sshKey = readFileSync(join(folder, 'key'), 'utf8');
-  const order = {
-    repo: `ssh://git@git.example${folder}/ops`,
-    revision: 'main',
-    sshKey,
-    knownHosts: 'git.example ssh-ed25519 AAAA',
-    env: { ...env, GIT_SSH_COMMAND: join(folder, 'ssh'), TMPDIR: temporary },
-  };
-  const files = await fetchRepository(order, signal);
-  const log = readFileSync(join(folder, 'ssh.log'), 'utf8');
+test.runIf(hasPrograms('ssh-keygen', 'ssh-agent', 'ssh-add'))(
+  'an SSH key is supplied by a temporary agent, and is never written to disk',
+  async () => {
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'ops', '-f', join(folder, 'key')]);
+    writeFileSync(join(folder, 'ssh'), SSH, { mode: 0o755 });
+    const sshKey = readFileSync(join(folder, 'key'), 'utf8');
+    const order = {
+      repo: `ssh://git@git.example${folder}/ops`,
+      revision: 'main',
+      sshKey,
+      knownHosts: 'git.example ssh-ed25519 AAAA',
+      env: { ...env, GIT_SSH_COMMAND: join(folder, 'ssh'), TMPDIR: temporary },
+    };
+    const files = await fetchRepository(order, signal);
+    const log = readFileSync(join(folder, 'ssh.log'), 'utf8');
 
-  expect(files.get('apps/cilium.yaml')).toBe('version: 2\n');
-  expect(log).toContain(readFileSync(join(folder, 'key.pub'), 'utf8').trim());
-  expect(log).toMatch(/BatchMode=yes.*UserKnownHostsFile=.*StrictHostKeyChecking=yes/);
-  expect(readdirSync(temporary)).toEqual([]);
-});
+    expect(files.get('apps/cilium.yaml')).toBe('version: 2\n');
+    expect(log).toContain(readFileSync(join(folder, 'key.pub'), 'utf8').trim());
+    expect(log).toMatch(/BatchMode=yes.*UserKnownHostsFile=.*StrictHostKeyChecking=yes/);
+    expect(readdirSync(temporary)).toEqual([]);
+  },
+);
 
 test.each([
   ['Host key verification failed.\r\n', 'Host key verification failed.'],

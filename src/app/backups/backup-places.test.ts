@@ -1,11 +1,13 @@
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { SOUND } from '../../../test/support/cluster-file.ts';
+import { systemRandom } from '../../base/system.ts';
+import { issueServerCertificate } from '../../pki/issue.ts';
+import { decodePair, generateBundle } from '../../secrets/bundle.ts';
 
 const folder = new CommandFolder();
 const store = createServer((_, reply) =>
@@ -13,10 +15,19 @@ const store = createServer((_, reply) =>
 );
 
 beforeAll(async () => {
-  const request =
-    'req -x509 -newkey ed25519 -nodes -keyout key.pem -out ca.pem -subj /CN=store -addext subjectAltName=IP:127.0.0.1';
-  execFileSync('openssl', request.split(' '), { cwd: folder.path(), stdio: 'ignore' });
-  store.setSecureContext({ key: readFileSync(folder.path('key.pem')), cert: readFileSync(folder.path('ca.pem')) });
+  const issue = { now: new Date(), random: systemRandom };
+  const ca = decodePair(
+    (await generateBundle({ ...issue, talos: 'v1.13', serviceAccountKey: 'ecdsa-p256' })).certs.k8s,
+  );
+  const { key, crt } = await issueServerCertificate(ca, {
+    ...issue,
+    subject: { commonName: 'store' },
+    dnsNames: [],
+    ipAddresses: ['127.0.0.1'],
+  });
+  writeFileSync(folder.path('ca.pem'), ca.crt);
+  writeFileSync(folder.path('key.pem'), key);
+  store.setSecureContext({ key, cert: crt });
   await once(store.listen(0, '127.0.0.1'), 'listening');
 });
 
