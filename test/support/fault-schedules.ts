@@ -24,6 +24,10 @@ export function clockOfRun(clock: Clock): Clock {
   };
 }
 
+export function setLateness(factor: number): void {
+  lateness = factor;
+}
+
 /** The longest that each part of a machine's work takes on real hardware and slow lines, in seconds. */
 const SLOWEST_S: Partial<Record<keyof Latencies, number>> = {
   firmware: 720,

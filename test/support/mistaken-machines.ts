@@ -23,6 +23,7 @@ import { addSpareMachine } from './spare-machine.ts';
 import { loadSound } from './cluster-file.ts';
 import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
+import { pollSeldom } from './poll-seldom.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
 interface Row {
@@ -116,7 +117,7 @@ const CHANGING =
   / (ApplyConfiguration|Bootstrap|Reboot|Reset|Rollback|Shutdown|Upgrade|BlockDeviceWipe|EtcdLeaveCluster)$/;
 
 /** Long enough for a drain and a reboot; what still waits then is stopped. */
-const PATIENCE_MS = 4 * 60_000;
+const PATIENCE_MS = 5 * 60_000;
 
 /** One secret for each way in which a rotation changes nodes: live, with reboots in turn, with reboots at once, and with restarts. */
 const ROTATED = ['talos-ca', 'trustd-token', 'etcd-ca', 'bootstrap-token'] as const;
@@ -130,6 +131,7 @@ function hidesOutage(called: readonly string[], { outcomes, plan }: RunResult): 
 }
 
 export function testMistakesAbout(node: string, peer: string, otherRole: string): void {
+  pollSeldom();
   const cells = Object.entries(mistakesAbout(node, peer, otherRole)).flatMap(([name, mistake]) =>
     Object.keys(STATES).flatMap((state) => [true, false].map((answers) => ({ name, mistake, state, answers }))),
   );

@@ -16,6 +16,7 @@ import { createInProcessProxmoxConnector } from '../../support/proxmox-in-proces
 import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import type { Command } from './backend.ts';
 import type { Relay } from '../../../src/providers/power/relayed-transport.ts';
+import { clockOfRun } from '../../support/fault-schedules.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -99,7 +100,7 @@ function environmentOf(
     send: (request) => (isCutOff() ? Promise.reject(cutOff()) : whole.send(request)),
   };
   return {
-    clock,
+    clock: clockOfRun(clock),
     dialer: { dial: () => undefined },
     fetchImages,
     store: createFileStore(join(folder, computer)),
