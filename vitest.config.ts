@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { SAMPLE } from './test/support/sample.ts';
 import { LongestFirst } from './tools/test-order.ts';
 
 const common = {
@@ -8,9 +9,9 @@ const common = {
   hookTimeout: 900_000,
   // Files of one worker share the modules that they load, which takes longer than most of them run: so they keep what they change to themselves.
   isolate: false,
-  // Where Node.js can load TypeScript itself, tests start sooner, and calls between modules are faster than through Vite.
-  experimental: Reflect.get(process.features, 'typescript') ? { viteModuleRunner: false, nodeLoader: false } : { fsModuleCache: true },
-  setupFiles: ['test/support/seed.ts'],
+  // Node.js loads the TypeScript itself: tests start sooner, and calls between modules are faster than through Vite.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: ['tools/register-typescript.js', 'test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
 };
@@ -21,6 +22,11 @@ const inProcess = { ...common, pool: 'threads' as const };
  * there are. Vitest wants a group of their own for projects with another number of workers.
  */
 const withProcesses = { ...common, maxWorkers: 3, sequence: { groupOrder: 1 } };
+const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'];
+/** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
+const quick = {
+  test: { name: 'quick', include: [...UNIT, ...Object.keys(SAMPLE)], ...inProcess, setupFiles: [...common.setupFiles, 'test/support/take-sample.ts'] },
+};
 /** Only `npm run test:talos` starts a real cluster. */
 const realCluster = { test: { name: 'talos', include: ['test/talos/requested.test.ts'], ...withProcesses } };
 
@@ -30,10 +36,11 @@ export default defineConfig({
     maxWorkers: availableParallelism(),
     sequence: { sequencer: LongestFirst },
     projects: [
-      { test: { name: 'unit', include: ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'], ...inProcess, ...unitTimeouts } },
+      { test: { name: 'unit', include: UNIT, ...inProcess, ...unitTimeouts } },
       { test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...inProcess } },
-      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['test/support/build-cli.ts'], ...withProcesses } },
+      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['tools/register-typescript.js', 'test/support/build-cli.ts'], ...withProcesses } },
       { test: { name: 'real', include: ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'], ...withProcesses } },
+      ...(process.argv.includes('--project=quick') ? [quick] : []),
       ...(process.env['ICHOR_SCENARIOS'] === undefined ? [] : [realCluster]),
     ],
   },

@@ -2,16 +2,29 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensurePackages, root, run } from './install.js';
+import { execute } from './stages/commands.js';
 
 ensurePackages();
-const npx = (...args) => run('npx', ['--no-install', ...args]);
-npx('oxfmt', '--check', 'src', 'ui', 'test', 'tools', 'bench');
-run('node', ['tools/check-types.js', 'tsconfig.json', 'ui/tsconfig.json']);
-npx('oxlint', '--quiet', 'src', 'ui', 'test', 'tools', 'bench');
-run('node', ['tools/generated.js']);
+const bin = (name) => join(root, 'node_modules/.bin', name);
+const FOLDERS = ['src', 'ui', 'test', 'tools', 'bench'];
+
+async function check(what, command) {
+  await execute(command).catch(({ message }) => {
+    process.stderr.write(`${message}\n`);
+    process.exit(1);
+  });
+  process.stdout.write(`Checked ${what}\n`);
+}
+
+await check('the format', [bin('oxfmt'), '--check', ...FOLDERS]);
+await Promise.all([
+  check('the types', ['node', 'tools/check-types.js', 'tsconfig.json', 'ui/tsconfig.json']),
+  check('the generated files', ['node', 'tools/generated.js']),
+]);
+await check('the lint rules', [bin('oxlint'), '--quiet', ...FOLDERS]);
 if (!process.argv.includes('--static')) {
-  run('node', ['tools/test.js']);
-  npx('publint', '--strict');
-  npx('attw', '--pack', '.', '--profile', 'esm-only');
-  if (existsSync(join(root, 'knip.json'))) npx('knip');
+  run('node', ['tools/test.js', 'quick']);
+  run(bin('publint'), ['--strict']);
+  run(bin('attw'), ['--pack', '.', '--profile', 'esm-only']);
+  if (existsSync(join(root, 'knip.json'))) run(bin('knip'), []);
 }

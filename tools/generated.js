@@ -6,7 +6,6 @@ import { root } from './install.js';
 
 /** npm script → the files it writes. Generators that need Go run in their own suite (test/conformance). */
 const GENERATORS = {
-  'gen:proto': ['src/gen/proto'],
   'gen:schema': ['schema'],
   'gen:lint': ['.oxlintrc.json'],
   'gen:docs': ['docs/reference'],
@@ -17,7 +16,7 @@ const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const state = (paths) =>
   spawnSync('git', ['status', '--porcelain', '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout +
   spawnSync('git', ['diff', '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout;
-let failed = false;
+let failed = !isProtoFresh();
 for (const [script, paths] of Object.entries(GENERATORS)) {
   if (scripts[script] === undefined) continue;
   const before = state(paths);
@@ -33,3 +32,12 @@ for (const [script, paths] of Object.entries(GENERATORS)) {
   }
 }
 process.exit(failed ? 1 : 0);
+
+/** Generates into tmp/, because the type check reads src/ at the same time. */
+function isProtoFresh() {
+  const passes = (command, ...args) => spawnSync(command, args, { cwd: root, stdio: 'inherit' }).status === 0;
+  if (!passes('npm', 'run', '--silent', 'gen:proto', '--', '--output', 'tmp/proto')) return false;
+  if (passes('git', 'diff', '--no-index', '--quiet', 'src/gen/proto', 'tmp/proto/src/gen/proto')) return true;
+  process.stderr.write('src/gen/proto is stale. Run `npm run gen:proto`, and commit what it writes.\n');
+  return false;
+}

@@ -3,9 +3,14 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** `npm test` prints the slowest files at its end. */
 const SLOW = [
+  'talos/simulated',
   'real/netboot-config',
   'e2e/guides',
+  'real/helm',
+  'real/config-patch-validate',
   'e2e/package',
+  'e2e/day-two',
+  'e2e/bring-up',
   'real/talosctl-simulator',
   'real/netboot-firmware',
   'real/netboot-routers',
@@ -20,6 +25,7 @@ const SLOW = [
   'contract/mistaken-worker',
   'contract/mistaken-control-plane',
   'contract/rotation',
+  'contract/teardown',
   'conformance/render',
   'conformance/validate',
   'conformance/values',

@@ -14,7 +14,7 @@ else {
   for (const stage of request.chosen) stage.startEarly?.();
   const results = await runStages(request, say);
   const code = results.every(({ state }) => state === 'passed') ? 0 : 1;
-  process.stdout.write(`${renderSummary(results)}\n`, () => process.exit(code));
+  process.stdout.write(`${renderSummary(results, request.leftOut)}\n`, () => process.exit(code));
 }
 
 function readRequest() {

@@ -33,4 +33,4 @@ jobs:
       - name: Install as the README says
         run: npm run install:global && ichor --version
       # With CI set, a test fails instead of skipping when a real program is missing.
-      - run: env -u CI npm test -- static unit
+      - run: env -u CI npm test

@@ -12,11 +12,13 @@ export function chooseStages(stages, args) {
   const { from = names[0], all = false } = values;
   const unknown = [from, ...positionals].find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`There is no stage ${unknown}. The stages are: ${names.join(', ')}.`);
-  const chosen = stages
-    .slice(names.indexOf(from))
-    .filter(({ name, isOnRequest }) => (positionals.length > 0 ? positionals.includes(name) : all || !isOnRequest));
+  const chosen = stages.slice(names.indexOf(from)).filter(({ name, onRequest, isSample }) => {
+    if (positionals.length > 0) return positionals.includes(name);
+    return all ? !isSample : onRequest === undefined;
+  });
   if (chosen.length === 0) throw new Error(`No chosen stage is left from ${from} on. Name the stages, or add --all.`);
-  return { chosen, keepsGoing: values['keep-going'] === true };
+  const leftOut = stages.filter((stage) => stage.onRequest !== undefined && !chosen.includes(stage));
+  return { chosen, leftOut, keepsGoing: values['keep-going'] === true };
 }
 
 /** A stage fails by rejecting. Resolves with a result for each stage, including those that did not run. */

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { chooseStages, runStages } from './sequence.js';
+import { renderSummary } from './summary.js';
 
 const pass = async () => undefined;
 const STAGES = [
   { name: 'static', run: pass },
   { name: 'unit', run: () => Promise.reject(new Error('a test failed')) },
   { name: 'e2e', run: pass },
-  { name: 'talos', run: pass, isOnRequest: true },
+  { name: 'talos', run: pass, onRequest: 'real Talos' },
 ];
 const choose = (line) => chooseStages(STAGES, line.split(' ').filter(Boolean));
 
@@ -20,6 +21,15 @@ test.each([
   const results = await runStages(choose(line), () => undefined);
 
   expect(results.map(({ name, state }) => `${name} ${state}`).join(', ')).toBe(expected);
+});
+
+test('a plain run takes the sample and names the rest; --all takes the rest instead', () => {
+  const stages = [{ name: 'quick', isSample: true }, STAGES[3]];
+  const plain = chooseStages(stages, []);
+
+  expect(plain.chosen).toEqual([stages[0]]);
+  expect(renderSummary([], plain.leftOut)).toMatch(/npm test -- --all.*\n +talos +real Talos/);
+  expect(chooseStages(stages, ['--all'])).toMatchObject({ chosen: [stages[1]], leftOut: [] });
 });
 
 test.each(['src/spec/merge.test.ts', '--project unit', 'test/e2e -t static'])('`%s` is left to Vitest', (line) => {

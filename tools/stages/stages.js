@@ -2,20 +2,15 @@
 import { join } from 'node:path';
 import { root } from '../install.js';
 import { execute, executeInBackground } from './commands.js';
+import { testAsNewcomer } from './newcomer.js';
 import { REPORT_FILES } from './summary.js';
 
 export const VITEST = ['node_modules/vitest/vitest.mjs', 'run'];
-const REPORTERS = ['--reporter=default', '--reporter=./tools/file-times.js'];
+const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.js', '--reporter=./tools/file-times.js'];
 const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
 
-/** The tests that depend on Node's own modules: files, keys, sockets and the built program. Pure code behaves alike on every Node.js. */
+/** The tests that depend on Node's own modules (files, keys, sockets), beyond those that the stage `newcomer` runs on the same Node.js. */
 const OLD_NODE_SUITES = [
-  [
-    'unit',
-    '--exclude=src/{catalog,health,lifecycle,render,spec,talos}/**',
-    '--exclude=src/sim/{api,cluster,machine}/**',
-    '--exclude={src/cli/commands,tools}/**',
-  ],
   [
     'contract',
     'talos-api-sim',
@@ -26,8 +21,11 @@ const OLD_NODE_SUITES = [
     'store',
     'image-factory',
   ],
-  ['e2e', 'bring-up', 'code-cache', 'e2e/netboot'],
+  ['e2e', 'code-cache', 'e2e/netboot'],
 ];
+
+/** tools/ci.js passes on the PATH that it had before it added Node.js 24. */
+const OLD_NODE_PATH = process.env.ICHOR_OLD_NODE_PATH ?? process.env.PATH;
 
 /** If so, the real programs are set up, and a test fails when its program is missing. */
 const isRealRequired = process.env.CI === 'true' || process.env.ICHOR_TEST_REAL === '1';
@@ -40,32 +38,53 @@ const runSchedules = onlyOnce(() =>
   executeInBackground(['node', 'tools/fault-schedules.js', '300', '--from', '0'], 19),
 );
 
-/** `startEarly` begins background work before the first stage. A stage that `isOnRequest` needs its name or `--all`. */
+/**
+ * Plain `npm test` runs the stages without `onRequest`, and prints that text of the others. `--all` leaves out a stage that `isSample`, since the others
+ * include it. `startEarly` begins background work before the first stage.
+ */
 export const STAGES = [
   { name: 'static', run: inOrder(() => execute(['node', 'tools/check.js', '--static']), buildCli) },
-  { name: 'unit', run: inOrder(installPrograms, projects('unit')) },
+  { name: 'quick', isSample: true, run: inOrder(installPrograms, buildCli, projects(['quick'], { ICHOR_RUNS: '1' })) },
+  {
+    name: 'unit',
+    onRequest: 'the unit tests alone; with more random cases in CI',
+    run: inOrder(installPrograms, projects(['unit'])),
+  },
+  {
+    name: 'newcomer',
+    onRequest: 'plain `npm test` in a copy, without root, network or real programs',
+    run: inOrder(installPrograms, () => testAsNewcomer(OLD_NODE_PATH, VITEST)),
+  },
   {
     name: 'contract',
+    onRequest: "all of test/contract, with every row of the tables; the comparisons with Talos' libraries",
     startEarly: buildPrograms,
-    run: inOrder(installPrograms, buildCli, buildPrograms, projects('contract')),
+    run: inOrder(installPrograms, buildCli, buildPrograms, projects(['contract'])),
   },
   // These two projects share a stage because one keeps the processors busy while the other waits.
   {
     name: 'e2e',
+    onRequest: 'all of test/e2e, the guides, all simulated scenarios, and the tests with real programs',
     startEarly: buildPrograms,
-    run: inOrder(installPrograms, buildCli, buildPrograms, projects('e2e', 'real')),
+    run: inOrder(installPrograms, buildCli, buildPrograms, projects(['e2e', 'real'])),
   },
-  { name: 'old-node', isOnRequest: true, run: inOrder(installPrograms, buildPrograms, testOnOldNode) },
-  { name: 'faults', isOnRequest: true, startEarly: runSchedules, run: runSchedules },
+  {
+    name: 'old-node',
+    onRequest: 'the tests of files, keys and sockets on an older Node.js',
+    run: inOrder(installPrograms, buildPrograms, testOnOldNode),
+  },
   {
     name: 'talos',
-    isOnRequest: true,
+    onRequest: 'scenarios on real Talos, which need root and cgroup v1',
     run: inOrder(installPrograms, () => execute(['node', 'tools/test-talos.js', 'ci'])),
   },
+  // Last, so that the schedules also use the time in which the real cluster waits.
+  { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
 ];
 
-function projects(...names) {
+function projects(names, more = {}) {
   const env = {
+    ...more,
     ...REPORT_FILES,
     ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
     ...(isRealRequired && { ICHOR_TEST_REAL: '1' }),
@@ -73,9 +92,8 @@ function projects(...names) {
   return () => execute(['node', ...VITEST, ...names.map((name) => `--project=${name}`), ...REPORTERS], env);
 }
 
-/** tools/ci.js passes on the PATH that it had before it added Node.js 24. */
 async function testOnOldNode() {
-  const env = { ...REPORT_FILES, PATH: process.env.ICHOR_OLD_NODE_PATH ?? process.env.PATH };
+  const env = { ...REPORT_FILES, PATH: OLD_NODE_PATH };
   await execute(['node', '--version'], env);
   for (const [project, ...files] of OLD_NODE_SUITES)
     await execute(['node', ...VITEST, `--project=${project}`, ...REPORTERS, ...files], env);

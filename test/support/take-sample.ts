@@ -1,0 +1,21 @@
+/** A setup file that skips the tests which `SAMPLE` does not choose. */
+import { beforeAll, type RunnerTask } from 'vitest';
+import { SAMPLE } from './sample.ts';
+
+// oxlint-disable-next-line no-empty-pattern -- Vitest reads the names of fixtures from this pattern.
+beforeAll(({}, file) => {
+  const wanted = SAMPLE[file.name];
+  if (wanted === undefined) return;
+  const tests = file.tasks.flatMap(testsIn);
+  const chosen = new Set(
+    typeof wanted === 'number'
+      ? Array.from({ length: wanted }, (_, index) => tests[Math.floor(((index + 0.5) * tests.length) / wanted)])
+      : tests.filter(({ name }) => wanted.test(name)),
+  );
+  if (chosen.size === 0) throw new Error(`test/support/sample.ts chooses no test of ${file.name}`);
+  for (const test of tests) if (!chosen.has(test)) test.mode = 'skip';
+});
+
+function testsIn(task: RunnerTask): readonly RunnerTask[] {
+  return task.type === 'suite' ? task.tasks.flatMap(testsIn) : [task];
+}
