@@ -1,5 +1,5 @@
 /** The hardware of the virtual machine: UEFI and virtio-scsi disks, as Ichor gives its Proxmox VMs. */
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FOLDER } from '../cluster/folder.ts';
 import { macOf, VM } from '../cluster/site.ts';
@@ -19,8 +19,10 @@ const PLUG_IN = `ip link show tap0 > /dev/null 2>&1 || ip tuntap add tap0 mode t
 ip link set tap0 master bridge0 up
 exec "$@"`;
 
+/** In a virtual machine, /dev/kvm can exist although the processor offers no virtualisation. */
 export function hasKvm(): boolean {
-  return process.arch === 'x64' && existsSync('/dev/kvm');
+  if (process.arch !== 'x64' || !existsSync('/dev/kvm')) return false;
+  return /^flags\s*:.* (vmx|svm)\b/m.test(readFileSync('/proc/cpuinfo', 'utf8'));
 }
 
 /** The CD drives come after the two disks. */
