@@ -38,7 +38,7 @@ export default defineConfig({
     projects: [
       { test: { name: 'unit', include: UNIT, ...inProcess, ...unitTimeouts } },
       { test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...inProcess } },
-      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['tools/register-typescript.js', 'test/support/build-cli.ts'], ...withProcesses } },
+      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['test/support/build-cli.js'], ...withProcesses } },
       { test: { name: 'real', include: ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'], ...withProcesses } },
       ...(process.argv.includes('--project=quick') ? [quick] : []),
       ...(process.env['ICHOR_SCENARIOS'] === undefined ? [] : [realCluster]),

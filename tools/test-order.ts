@@ -10,7 +10,7 @@ const SLOW = [
   'real/config-patch-validate',
   'e2e/package',
   'e2e/day-two',
-  'e2e/bring-up',
+  'e2e/main-paths',
   'real/talosctl-simulator',
   'real/netboot-firmware',
   'real/netboot-routers',

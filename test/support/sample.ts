@@ -1,9 +1,8 @@
 /** What plain `npm test` runs of test/, beside the unit tests. Everything here must pass without root, network or real programs. */
 
-/** A number takes that many tests, spread evenly over the file. A pattern takes the tests whose titles match. */
-export const SAMPLE: Readonly<Record<string, number | RegExp>> = {
-  'test/e2e/bring-up.test.ts': /./,
-  'test/talos/simulated.test.ts': /^(live-settings|backup|vm-upgrade):/,
+/** How many tests of each file run. They are spread evenly over the file. */
+export const SAMPLE: Readonly<Record<string, number>> = {
+  'test/e2e/main-paths.test.ts': 1,
   'test/contract/mistaken-control-plane.test.ts': 4,
   'test/contract/mistaken-worker.test.ts': 5,
   'test/contract/approval.test.ts': 1,

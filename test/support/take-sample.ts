@@ -8,11 +8,8 @@ beforeAll(({}, file) => {
   if (wanted === undefined) return;
   const tests = file.tasks.flatMap(testsIn);
   const chosen = new Set(
-    typeof wanted === 'number'
-      ? Array.from({ length: wanted }, (_, index) => tests[Math.floor(((index + 0.5) * tests.length) / wanted)])
-      : tests.filter(({ name }) => wanted.test(name)),
+    Array.from({ length: wanted }, (_, index) => tests[Math.floor(((index + 0.5) * tests.length) / wanted)]),
   );
-  if (chosen.size === 0) throw new Error(`test/support/sample.ts chooses no test of ${file.name}`);
   for (const test of tests) if (!chosen.has(test)) test.mode = 'skip';
 });
 

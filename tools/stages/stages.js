@@ -5,7 +5,8 @@ import { execute, executeInBackground } from './commands.js';
 import { testAsNewcomer } from './newcomer.js';
 import { REPORT_FILES } from './summary.js';
 
-export const VITEST = ['node_modules/vitest/vitest.mjs', 'run'];
+/** Simulated runs make many short-lived objects, and a larger young generation collects them less often. */
+export const VITEST = ['--max-semi-space-size=64', 'node_modules/vitest/vitest.mjs', 'run'];
 const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.js', '--reporter=./tools/file-times.js'];
 const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
 

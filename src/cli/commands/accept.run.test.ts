@@ -1,6 +1,6 @@
 /** `accept` in the cluster file, and which commands print the file's warnings. */
 import { chmodSync, writeFileSync } from 'node:fs';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, beforeAll } from 'vitest';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { SOUND } from '../../../test/support/cluster-file.ts';
 
@@ -131,7 +131,7 @@ describe('an entry of `accept`', () => {
 
 describe("the file's warnings", () => {
   const file = `${NAMELESS}secrets: secrets.yaml\n`;
-  const secrets = run(file, 'secrets', 'generate', '--plaintext', '--talos-version', 'v1.6.0');
+  beforeAll(() => run(file, 'secrets', 'generate', '--plaintext', '--talos-version', 'v1.6.0'));
 
   it.each([
     'kubeconfig --print',
@@ -140,7 +140,6 @@ describe("the file's warnings", () => {
     'export reservations',
     'explain cp-1 machine.type',
   ])('are not repeated by `ichor %s`', async (line) => {
-    await secrets;
     const { code, stdout, stderr } = await run(file, ...line.split(' '));
 
     expect(code, stderr).toBe(0);
@@ -148,8 +147,6 @@ describe("the file's warnings", () => {
   });
 
   it('are printed by `ichor render` until they are accepted', async () => {
-    await secrets;
-
     expect((await run(file, 'render')).stderr).toContain('[no-identity]');
     expect((await run(file + accept('no-identity'), 'render')).stderr).not.toContain('no-identity');
   });

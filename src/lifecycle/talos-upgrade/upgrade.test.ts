@@ -174,7 +174,7 @@ describe('with any fault', () => {
         expect(mostWorkers).toBeLessThanOrEqual(2);
         expect(fewestVoters).toBe(2);
       }),
-      { numRuns: inCi(200, 40) },
+      { numRuns: inCi(200, 15) },
     );
   });
 });

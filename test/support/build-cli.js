@@ -1,6 +1,6 @@
 /**
  * Builds the command line once before the end-to-end tests, into a folder of their own: they never run yesterday's program, and a
- * build for something else does not pull it from under them. `npm test` has just built it, and says where.
+ * build for something else does not pull it from under them. `npm test` has just built it, and says where. This is JavaScript, because Vitest's main process has no module hooks.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
-export default function buildCli(): () => void {
+export default function buildCli() {
   if (process.env['ICHOR_E2E_CLI'] !== undefined) return () => undefined;
   const out = `e2e-${process.pid}`;
   const result = spawnSync(process.execPath, ['tools/build.js', '--cli', '--out', out], {
