@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { runInProcess } from '../../test/support/cli-in-process.ts';
+import { runInProcess, GENERATE_QUICKLY } from '../../test/support/cli-in-process.ts';
 import { SOUND } from '../../test/support/cluster-file.ts';
 import { outputSchemaText } from './output-schemas.ts';
 
@@ -46,7 +46,7 @@ test.each([
   ['diff', ['diff', 'cluster.yaml', 'other.yaml']],
   ['config validate', ['config', 'validate', 'patch.yaml']],
   ['config migrate', ['config', 'migrate', 'patch.yaml']],
-  ['secrets generate', ['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']],
+  ['secrets generate', [...GENERATE_QUICKLY, '--to', 'secrets.yaml']],
   ['secrets check', ['secrets', 'check', 'secrets.yaml']],
   ['image list', ['image', 'list']],
   ['image explain', ['image', 'explain']],

@@ -73,3 +73,6 @@ export function silentContext(
   };
   return { context, written };
 }
+
+/** For tests of other things: an old Talos' bundle has no RSA key, which takes seconds to make. */
+export const GENERATE_QUICKLY: readonly string[] = ['secrets', 'generate', '--plaintext', '--talos-version', 'v1.6.0'];

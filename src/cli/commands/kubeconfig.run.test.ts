@@ -9,7 +9,12 @@ const folder = new CommandFolder();
 afterAll(() => folder.remove());
 
 async function writeSecrets(): Promise<void> {
-  const bundle = await generateBundle({ talos: 'v1.13.9', now: new Date(), random: systemRandom });
+  const bundle = await generateBundle({
+    talos: 'v1.13.9',
+    now: new Date(),
+    random: systemRandom,
+    serviceAccountKey: 'ecdsa-p256',
+  });
   writeFileSync(folder.path('secrets.yaml'), renderBundle(bundle));
 }
 

@@ -1,7 +1,7 @@
 /** Tests cluster file errors that stop a command before it contacts a machine, and the resolution of secret references. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+import { CommandFolder, GENERATE_QUICKLY } from '../../../test/support/cli-in-process.ts';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
 import { generateIdentity } from '../../secrets/age.ts';
 
@@ -9,7 +9,7 @@ const one = (more: string): string => homeCluster({ controlPlanes: 1, more });
 
 describe('mistakes in a cluster file', () => {
   const folder = new CommandFolder();
-  beforeAll(() => folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']));
+  beforeAll(() => folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']));
   afterAll(() => folder.remove());
 
   const write = (name: string, text: string): string => {

@@ -1,13 +1,13 @@
 /** Tests operators' requirements through the commands that need no machine. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+import { CommandFolder, GENERATE_QUICKLY } from '../../../test/support/cli-in-process.ts';
 import { fileOf, type Shape } from '../../../test/support/cluster-shape.ts';
 
 const folder = new CommandFolder();
 afterAll(() => folder.remove());
 
-beforeAll(() => folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']));
+beforeAll(() => folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']));
 
 async function ichor(words: string, more = '', shape: Partial<Shape> = {}): Promise<string> {
   writeFileSync(folder.path('cluster.yaml'), fileOf({ controlPlanes: 1, ...shape }) + more);

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runInProcess } from '../../../test/support/cli-in-process.ts';
+import { runInProcess, GENERATE_QUICKLY } from '../../../test/support/cli-in-process.ts';
 import { SOUND } from '../../../test/support/cluster-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-stdout-'));
@@ -14,7 +14,7 @@ beforeAll(async () => {
     join(folder, 'nodes.json'),
     '[{"name":"a","role":"controlplane","ip":"10.0.4.9","mac":"00:23:24:00:00:09"}]',
   );
-  await ichor('secrets', 'generate', '--plaintext', '--to', 'secrets.yaml');
+  await ichor(...GENERATE_QUICKLY, '--to', 'secrets.yaml');
   await ichor('config', 'generate', 'a', 'https://10.0.4.9:6443', '--output-dir', 'configs');
 });
 

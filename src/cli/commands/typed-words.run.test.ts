@@ -1,7 +1,7 @@
 /** Tests command lines that need only files: errors say what to do, and valid commands work in every form. */
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+import { CommandFolder, GENERATE_QUICKLY } from '../../../test/support/cli-in-process.ts';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
 
 /** The arguments that a new user might type, the expected exit code, and texts that the output must contain. */
@@ -104,7 +104,7 @@ describe('the command line', () => {
   // @proves S2-32
   it('writes the configs of control planes and workers into folders of their own', async () => {
     writeFileSync(folder.path('roles.yaml'), homeCluster({ controlPlanes: 3, workers: 2, secrets: 'secrets.yaml' }));
-    await folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
+    await folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']);
 
     const result = await folder.run(['render', '--file', 'roles.yaml', '--to', 'roles', '--by-role']);
 
@@ -139,9 +139,9 @@ describe('the command line', () => {
       ['kubeconfig', '--print'],
       ['talosconfig'],
       ['talosconfig', '--print'],
-      ['secrets', 'generate', '--plaintext', '--to', 'others.yaml'],
+      [...GENERATE_QUICKLY, '--to', 'others.yaml'],
     ];
-    await folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
+    await folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']);
     for (const words of commands) {
       const result = await folder.run([...words, '--output', 'json']);
       expect(JSON.parse(result.stdout), words.join(' ')).toMatchObject({ v: 1 });

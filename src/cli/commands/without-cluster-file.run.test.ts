@@ -1,7 +1,7 @@
 /** Configs, patches and client configs from bundles and flags alone. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, it } from 'vitest';
-import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+import { CommandFolder, GENERATE_QUICKLY } from '../../../test/support/cli-in-process.ts';
 import { homeCluster } from '../../../test/support/home-cluster.ts';
 import { parseBundle } from '../../secrets/bundle.ts';
 
@@ -80,7 +80,7 @@ describe('the commands without a cluster file', () => {
   // @proves F0-10
   it("another cluster's context with the same name is not overwritten, and the error says why", async () => {
     for (const name of ['first', 'second']) {
-      await folder.run(['secrets', 'generate', '--plaintext', '--to', `${name}.secrets.yaml`]);
+      await folder.run([...GENERATE_QUICKLY, '--to', `${name}.secrets.yaml`]);
       writeFileSync(folder.path(`${name}.yaml`), homeCluster({ controlPlanes: 1, secrets: `${name}.secrets.yaml` }));
     }
     await folder.run(['talosconfig', '--file', 'first.yaml']);

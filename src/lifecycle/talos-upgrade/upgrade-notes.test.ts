@@ -9,7 +9,9 @@ import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
 import { upgradeNoteFindings } from './upgrade-notes.ts';
 
-const bundle = once(() => generateBundle({ talos: 'v1.13.9', now: new Date(0), random: systemRandom }));
+const bundle = once(() =>
+  generateBundle({ talos: 'v1.13.9', now: new Date(0), random: systemRandom, serviceAccountKey: 'ecdsa-p256' }),
+);
 
 async function notes(way: string, edits: readonly Edit[], extensions: readonly string[] = []): Promise<string> {
   const [from = '', to = ''] = way.split(' → ').map((version) => `v${version}`);

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { serve, type ServerType } from '@hono/node-server';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CommandFolder } from '../../../../test/support/cli-in-process.ts';
+import { CommandFolder, GENERATE_QUICKLY } from '../../../../test/support/cli-in-process.ts';
 import { createSimFactory, type SimFactory } from '../../../sim/factory/factory.ts';
 import { wallClock } from '../../../base/system.ts';
 
@@ -162,7 +162,7 @@ describe('ichor image and ichor explain', () => {
 
   // @proves S1-13 S1-15
   it('a Tailscale key that is a placeholder or of the wrong kind ends the run, and is not printed', async () => {
-    await folder.run(['secrets', 'generate', '--plaintext', '--to', 'secrets.yaml']);
+    await folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']);
     writeFileSync(folder.path('keyed.yaml'), `${spec(base)}secrets: secrets.yaml\n`);
     const render = (key: string) =>
       folder.run(['render', '--file', 'keyed.yaml', '--node', 'w-1', '--annotate'], { TS_AUTHKEY: key });
