@@ -23,6 +23,8 @@ export function observeRequestFor(engine: Engine, kind: StepDefinition, step: St
 
 function awaitsControlPlane({ cluster }: Engine, { reads }: StepDefinition, step: Step): boolean {
   const { takesNodeDown, leavesCluster } = traitsOf(step);
+  // A network trial restarts no API server, and tests its port itself.
+  if (step.impact === 'network') return false;
   if (takesNodeDown !== true || leavesCluster === true || !reads.includes('kubernetesNode')) return false;
   return cluster.nodes.some(({ name, role }) => name === step.node && role === 'controlplane');
 }

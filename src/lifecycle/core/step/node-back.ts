@@ -41,7 +41,7 @@ export function checkRecovered(node: NodeObservation, place: ExpectedNodeState):
   );
 }
 
-/** The facts by which a control plane's API server is judged. The engine reads them for every step that takes one down. */
+/** The facts by which a control plane's API server is judged. The engine reads them for every step that reboots one. */
 export const API_SERVER_FACTS: readonly FactName[] = ['apiServer', 'notInEffect'];
 
 /** After a boot, Talos and the Node are ready before the API server has started. Its pod decides if `/readyz` is out of reach. */
