@@ -52,6 +52,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'The state that `ichor watch` keeps across restarts.',
     '`ichor watch` may send an alert again, or retry a commit that has failed.',
   ],
+  'STATE/CLUSTER/pod-probe.json': [
+    'What the pod probe found before a change whose closing test has not passed.',
+    'Safe. The next run then compares with its own start.',
+  ],
   'STATE/CLUSTER/sent-settings.json': [
     'Keyed digests of the settings that this computer has sent.',
     'Safe while the cluster has the ConfigMap `ichor-applied`.',

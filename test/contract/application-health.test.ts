@@ -34,7 +34,7 @@ test('an upgrade from a plan without probes is probed, and leaves no pod; a labe
   expect(await lab.witness.get('/api/v1/pods?labelSelector=ichor.dev/probe')).toMatchObject({ items: [] });
 });
 
-test('DNS that breaks during a run fails that run with its closing advice, but not the next run', async () => {
+test('DNS that breaks during a run fails that run with its closing advice, and each apply until it works again', async () => {
   const { lab } = await simulatedLab();
   const run = lab.start(ROTATE);
   await run.says(/Services and DNS work on cp-1/);
@@ -44,6 +44,16 @@ test('DNS that breaks during a run fails that run with its closing advice, but n
 
   expect(text).toMatch(/pods on cp-1 cannot resolve the names of Services. That worked before[^]*Commit /);
   expect(code).toBe(3);
+  expect((await lab.ichor('apply --yes', 3)).text).toContain('That worked before');
+  await scaleDns(lab, 2);
+  expect(probesOf(await lab.ichor('apply --yes'))).toEqual(BOTH);
+  expect(probesOf(await lab.ichor('apply --yes'))).toEqual([]);
+});
+
+test('DNS that was broken before does not fail a run', async () => {
+  const { lab } = await simulatedLab();
+  await scaleDns(lab, 0);
+
   expect((await lab.ichor(ROTATE)).text).toContain('The test also failed before this run');
 });
 

@@ -37,15 +37,17 @@ export const probePods = defineStep<ProbeStep>({
 
 /** Never stops the run, which may be the repair. */
 async function probeBefore(context: StepContext, memory: ProbeMemory): Promise<ActionOutcome> {
-  const results = await probe(context);
+  const results = memory.inherited ?? (await probe(context));
   memory.baseline = results;
   memory.isDue = true;
+  if (memory.inherited !== undefined) return { kind: 'accepted', evidence: 'the test of the unfinished run counts' };
+  await memory.keep?.(results);
   return { kind: 'accepted', evidence: summaryOf(results, probeFaults([], results)) };
 }
 
 async function probeAfter(context: StepContext, memory: ProbeMemory): Promise<ActionOutcome> {
   const { clock, signal, report } = context;
-  const { baseline = [] } = memory;
+  const { baseline = memory.inherited ?? [] } = memory;
   memory.since ??= monotonic(clock);
   const isLastTry = monotonic(clock) - memory.since >= PATIENCE_MS;
   const results = await probe(context);
@@ -64,9 +66,10 @@ async function probeAfter(context: StepContext, memory: ProbeMemory): Promise<Ac
   memory.isDue = false;
   const broken = faults.filter(({ history }) => history === 'broke');
   if (broken.length > 0)
-    throw new IchorError('failed', `${faultsText(broken)}. That worked before this run`, {
+    throw new IchorError('failed', `${faultsText(broken)}. That worked before the change`, {
       hint: 'The changes stay in place. `ichor doctor --probe` repeats the test and looks for the cause.',
     });
+  await memory.keep?.([]);
   if (faults.length > 0 || results.length === 0 || testedNodes(results).length < results.length)
     report(`${evidence}. ${adviceOn(faults)}`, 'notice');
   return { kind: 'accepted', evidence };

@@ -13,6 +13,7 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Ending, Operation, Progress, Run, RunDeps, RunRequest, RunResult } from './operation.ts';
 import { approvedRound, type Session } from './approved-round.ts';
+import { openProbeMemory } from '../precautions/probe-note.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
@@ -39,8 +40,9 @@ export async function runOperation(
   const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
+  const probes = await openProbeMemory(deps.notes, deps.clock, operation.converges === true);
   const session = {
-    parts: { ...deps, tools: { ...deps.tools, noteSaved, onVipMoved, probes: {}, snapshot: operation.snapshot } },
+    parts: { ...deps, tools: { ...deps.tools, noteSaved, onVipMoved, probes, snapshot: operation.snapshot } },
     operation,
     request,
     progress,

@@ -78,6 +78,10 @@ export interface StepTools {
 /** What a run remembers between its pod probes. */
 export interface ProbeMemory {
   baseline?: readonly ProbeResult[];
+  /** The baseline of an earlier run whose closing probe has not passed. */
+  readonly inherited?: readonly ProbeResult[];
+  /** Stores the baseline for later runs. An empty list ends that. */
+  readonly keep?: (baseline: readonly ProbeResult[]) => Promise<void>;
   /** No closing probe has followed the baseline yet, as when a round was cut short. */
   isDue?: boolean;
   /** When the closing probe was first tried, in monotonic time. */
