@@ -27,7 +27,8 @@ export interface DiskDefinition {
 
 /** Content that another system left on a disk. */
 export type DiskHolding =
-  | { readonly kind: 'lvm' | 'ceph' | 'zfs' | 'windows' | 'linux' | 'mbr' }
+  /** `lvm` is a bare physical volume. `lvm-active` has a logical volume, which an installed Talos activates. */
+  | { readonly kind: 'lvm' | 'lvm-active' | 'ceph' | 'zfs' | 'windows' | 'linux' | 'mbr' }
   /** A bootable Talos installation with `config` in STATE. Without a config, it boots into maintenance mode. */
   | { readonly kind: 'talos'; readonly talos?: string; readonly config?: string };
 

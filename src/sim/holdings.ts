@@ -2,7 +2,7 @@
 import { IchorError } from '../base/errors.ts';
 import type { DiskHolding, MachineDefinition } from './definition.ts';
 
-const DISK_CONTENT_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr'] as const;
+const DISK_CONTENT_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr', 'lvm-active'] as const;
 
 /** An entry without a disk name applies to the first disk. `talosConfig` supplies the config in STATE for `talos` entries. */
 export function withInitialDiskContents(

@@ -25,7 +25,7 @@ import { startInstaller, installerExitCode, logUnstartedInstaller } from '../mac
 import type { InstallerRequest, Machine } from '../machine/state.ts';
 import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
-import { contentOf } from '../machine/volumes.ts';
+import { contentOf, mappedDevices } from '../machine/volumes.ts';
 import { wipeDisk, wipePartition } from '../machine/wipe.ts';
 import { singleNodeUnary, streaming, unary, type Call, type ServedNode } from './call.ts';
 import { requireControlPlane } from './etcd-methods.ts';
@@ -73,7 +73,7 @@ function encodeDisk(disk: DiskDefinition, isSystemDisk: boolean): MessageInitSha
   };
 }
 
-/** The checks and error texts follow internal/app/storaged/server.go (1.13.9). Secondary devices are not simulated. */
+/** The checks and error texts follow internal/app/storaged/server.go (1.13.9). */
 function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
   const { machine } = call.view();
   const { device } = request;
@@ -83,6 +83,9 @@ function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
     throw new ConnectError(`blockdevice "${device}" is read-only`, Code.FailedPrecondition);
   if (target.disk.cdrom === true)
     throw new ConnectError(`blockdevice "${device}" is a CD-ROM`, Code.FailedPrecondition);
+  const holder = mappedDevices(machine).find(({ disk }) => disk.name === device);
+  if (holder !== undefined && !request.skipSecondaryCheck)
+    throw new ConnectError(`blockdevice "${device}" is in use by disk "${holder.name}"`, Code.FailedPrecondition);
   // In maintenance mode, Talos knows only the STATE and META volumes (GetEphemeralVolumeTransformer).
   const known = volumeViews(machine).filter(
     ({ id }) => machine.run?.stage !== 'maintenance' || id === 'STATE' || id === 'META',
@@ -95,7 +98,7 @@ function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
   );
   if (user !== undefined && !request.skipVolumeCheck)
     throw new ConnectError(`blockdevice "${device}" is in use by volume "${user.id}"`, Code.FailedPrecondition);
-  if (user?.phase === 'ready' && user.target !== undefined)
+  if (holder !== undefined || (user?.phase === 'ready' && user.target !== undefined))
     throw new ConnectError(`block device "${device}" is mounted or in use`, Code.FailedPrecondition);
   call.act((turn) => {
     if (target.partition === undefined) wipeDisk(turn, device);

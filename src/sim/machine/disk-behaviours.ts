@@ -23,15 +23,15 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'volumes-in-use',
-    what: 'A volume is released as soon as its document is removed, because no simulated pod uses it. A fault rule on BlockDeviceWipe simulates a volume in use. LVM, RAID and the promotable volumes of 1.14 are not simulated.',
+    what: 'A volume is released as soon as its document is removed, because no simulated pod uses it. A fault rule on BlockDeviceWipe simulates a volume in use. The LVM, RAID and promotable volumes of 1.14 are not simulated.',
     mark: 'assumed',
     source: 'a simplification of the simulator',
   },
   {
     name: 'block-device-wipe',
-    what: 'BlockDeviceWipe rejects a device that a volume uses, and drops the partition on request.',
+    what: 'BlockDeviceWipe rejects a device that a volume or an active logical volume uses, and drops the partition on request.',
     mark: 'read in source',
-    source: 'siderolabs/talos 1.13.9 internal/app/storaged/server.go; secondaries are not simulated',
+    source: 'siderolabs/talos 1.13.9 internal/app/storaged/server.go',
   },
   {
     name: 'locked-volume',

@@ -27,6 +27,7 @@ export interface DiskContent {
   readonly partitions: readonly Partition[];
   /** Number of partitions in an MBR: the kernel knows them, but Talos does not and treats the disk as blank. */
   readonly mbrPartitions?: number;
+  readonly hasLogicalVolume?: true;
 }
 
 export const BLANK: DiskContent = { format: '', partitions: [] };

@@ -9,6 +9,8 @@ export function foreignContent(disk: DiskDefinition, holding: DiskHolding, seed:
   switch (holding.kind) {
     case 'lvm':
       return { format: 'lvm2-pv', partitions: [] };
+    case 'lvm-active':
+      return { format: 'lvm2-pv', partitions: [], hasLogicalVolume: true };
     case 'ceph':
       return { format: 'bluestore', partitions: [] };
     case 'zfs':

@@ -32,6 +32,14 @@ export function contentOf({ contents }: DiskContents, disk: string): DiskContent
   return contents[disk] ?? BLANK;
 }
 
+/** The logical volumes that Talos has activated, each with the disk below it. Talos does so once it finds META. */
+export function mappedDevices(machine: Machine): readonly { readonly name: string; readonly disk: DiskDefinition }[] {
+  if (machine.installation === undefined) return [];
+  return presentDisks(machine)
+    .filter(({ name }) => contentOf(machine, name).hasLogicalVolume)
+    .map((disk, index) => ({ name: `dm-${index}`, disk }));
+}
+
 export interface FoundPartition {
   readonly disk: DiskDefinition;
   readonly partition: Partition;

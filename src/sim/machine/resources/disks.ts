@@ -5,13 +5,19 @@ import { partitionName, type Partition } from '../disk-content.ts';
 import { diskLinks, reportedSerial } from '../disk-links.ts';
 import { presentDisks } from '../disk-selector.ts';
 import { locationOf, volumeViews, type VolumeView } from '../volume-views.ts';
-import { contentOf } from '../volumes.ts';
+import { contentOf, mappedDevices } from '../volumes.ts';
 import { volumeProto } from './health-protos.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
-  'Disks.block.talos.dev': ({ machine }) =>
-    presentDisks(machine).map((disk) => ({ id: disk.name, owner: 'block.DisksController', spec: diskSpec(disk) })),
+  'Disks.block.talos.dev': ({ machine }) => [
+    ...presentDisks(machine).map((disk) => ({ id: disk.name, owner: 'block.DisksController', spec: diskSpec(disk) })),
+    ...mappedDevices(machine).map(({ name, disk }) => ({
+      id: name,
+      owner: 'block.DisksController',
+      spec: { dev_path: `/dev/${name}`, size: disk.sizeBytes, secondary_disks: [disk.name] },
+    })),
+  ],
   'SystemDisks.block.talos.dev': (view) => {
     const disk = systemDisk(view);
     return disk === undefined
