@@ -7,7 +7,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'NODE',
   ],
   'erase:NODE/DISK': [
-    'Wiping that disk, installing over the data on it, or deleting it with its VM (`scsi1`).',
+    'Wiping that disk, installing Talos or creating a volume over the data on it, or deleting it with its VM (`scsi1`).',
     'NODE/DISK',
   ],
   'erase:NODE/VOLUME': ['Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.', 'NODE/VOLUME'],

@@ -73,7 +73,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief:
-          'Existing data on a disk: NODE=KIND or NODE/DISK=KIND, where KIND is talos, lvm, ceph, zfs, windows, linux or mbr',
+          'Existing data on a disk: NODE=KIND or NODE/DISK=KIND, where KIND is talos, lvm, lvm-active, ceph, zfs, windows, linux or mbr',
         optional: true,
         variadic: ',',
         placeholder: 'NODE=KIND',

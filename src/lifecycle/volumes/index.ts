@@ -1,6 +1,7 @@
 /** Checks disks, and creates, recreates and wipes volumes. Other folders import only this entry. */
 import type { StepDefinition } from '../core/step/step-kind.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
+import { eraseDisk, eraseHeldDisk } from './steps/erase-disk.ts';
 import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
 import { volumeReady } from './steps/volume-ready.ts';
 import { wipeSystemVolumes } from './steps/wipe-system-volumes.ts';
@@ -18,6 +19,8 @@ export { wipe } from './wipe-operation.ts';
 
 export const VOLUMES_STEPS: readonly StepDefinition[] = [
   applyVolumes,
+  eraseDisk,
+  eraseHeldDisk,
   remakeVolume,
   relayoutNode,
   volumeReady,

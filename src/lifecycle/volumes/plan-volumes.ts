@@ -18,7 +18,7 @@ import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { defaultsKeptOff } from '../config/index.ts';
-import { factDigests, plannedStepIds, type Draft } from '../core/step/draft.ts';
+import { factDigests, plannedStepIds, wasPlanned, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import {
@@ -29,11 +29,12 @@ import {
   unencryptedFinding,
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
-import { ownerOf, planVolumeRecreation, type VolumeWork } from './recreate-volume.ts';
+import { ownerOf, planVolumeRecreation } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { volumeReady } from './steps/volume-ready.ts';
 import { undeclaredVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
-import { whyNoRoom } from './volume-room.ts';
+import { ambiguousDiskFinding, noRoomFinding, placeVolumes, planErasures } from './new-volumes.ts';
+import { freeingSteps, volumeWork, type VolumeWork } from './volume-work.ts';
 
 /** Adds the volume steps, and returns findings for anything that gets no step. */
 export function planVolumes(draft: Draft): readonly Finding[] {
@@ -42,7 +43,7 @@ export function planVolumes(draft: Draft): readonly Finding[] {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || node.platform === 'container') return [];
     const declared = declaredVolumes(rendered.get(node.name)?.config ?? '');
-    const work: VolumeWork = { draft, node, observed };
+    const work = volumeWork(draft, node, observed);
     if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planNewNodeVolumes(work, declared);
     // A node that must wait still gets its findings, but its steps are discarded.
     const isHeld = whyChangeMustWait(cluster, observation, node.name) !== undefined;
@@ -64,12 +65,14 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const due = declared.filter(({ document }) => !later.includes(document));
   const needs = volumeNeeds(ownerOf(work, talos), observed, due);
   const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
-  const lackingSpace = needs.flatMap((need) => findSpaceShortage(need, observed));
+  const missing = needs.filter(({ present }) => present?.location === undefined);
+  const ambiguous = planErasures(work, missing);
+  const postponed = [...placeVolumes(work, missing.filter((need) => !ambiguous.has(need))).keys()];
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
   const foreign = foreignDocuments(volumes);
   const withheldDocuments = [
     ...foreign,
-    ...[...recreated, ...lackingSpace.map(({ need }) => need)].map(({ volume }) => volume.document),
+    ...[...recreated, ...ambiguous.keys(), ...postponed].map(({ volume }) => volume.document),
   ];
   const isNotCreated = (document: string): boolean =>
     needs.some(({ volume, present }) => volume.document === document && present?.location === undefined);
@@ -90,24 +93,18 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const safe = [...new Set(volumes.map(({ document }) => document))].filter((document) => !keeps.includes(document));
   if (safe.length > 0) planDocuments(work, safe);
   for (const need of recreated) planVolumeRecreation(work, need, { talos });
-  const locked: Finding[] = [];
-  for (const need of needs) {
-    const { volume, present } = need;
-    if (recreated.includes(need) || lackingSpace.some((one) => one.need === need) || isReadyAsDeclared(need)) continue;
-    // Report a locked volume only if its document is not being sent, since the new document may supply the key.
-    if (present !== undefined && isLocked(present) && !safe.includes(volume.document))
-      locked.push(lockedFinding(node, present));
-    else planReady(work, need);
-  }
+  // The recreated volumes may have left room for those that did not fit before.
+  const lackingSpace = placeVolumes(work, postponed);
+  const rest = postponed
+    .filter((need) => !lackingSpace.has(need))
+    .map(({ volume }) => volume.document)
+    .filter((document) => volumes.some((difference) => difference.document === document));
+  if (rest.length > 0) planDocuments(work, rest);
+  const awaited = needs.filter((need) => !recreated.includes(need) && !lackingSpace.has(need) && !ambiguous.has(need));
   return [
-    ...locked,
-    ...lackingSpace.map(({ need, why }) =>
-      findingAboutNode(node, {
-        ...byRule('volume-without-room'),
-        message: `${node.name}: ${need.volume.id} cannot be created: ${why}`,
-        hint: 'Make the volume smaller, or use another disk.',
-      }),
-    ),
+    ...planWaits(work, awaited, safe),
+    ...[...ambiguous].map(([need, why]) => ambiguousDiskFinding(work, need, why)),
+    ...[...lackingSpace].map(([need, why]) => noRoomFinding(work, need, why)),
     ...keys.map((risk) => keyFinding(node, risk)),
     ...unencrypted.map((id) => unencryptedFinding(node, id)),
     ...needs.flatMap((need) => (recreated.includes(need) ? [] : otherDiskFindings(work, need))),
@@ -125,13 +122,16 @@ function foreignDocuments(differences: readonly ConfigDifference[]): readonly st
   return [...new Set(differences.map(({ document }) => document))].filter((document) => !asked.has(document));
 }
 
-/** Detects a new volume that does not fit, so that its document is not sent. */
-function findSpaceShortage(
-  need: VolumeNeed,
-  observed: NodeObservation,
-): readonly { readonly need: VolumeNeed; readonly why: string }[] {
-  const why = need.present?.location === undefined ? whyNoRoom(need, observed) : undefined;
-  return why === undefined ? [] : [{ need, why }];
+/** A locked volume is reported instead, unless its document is `sent`, which may supply the key. */
+function planWaits(work: VolumeWork, needs: readonly VolumeNeed[], sent: readonly string[]): readonly Finding[] {
+  const locked: Finding[] = [];
+  for (const need of needs.filter((one) => !isReadyAsDeclared(one))) {
+    const { volume, present } = need;
+    if (present !== undefined && isLocked(present) && !sent.includes(volume.document))
+      locked.push(lockedFinding(work.node, present));
+    else planReady(work, need);
+  }
+  return locked;
 }
 
 /** True if the volume is ready and matches its declaration, or will grow to match at the next boot. */
@@ -140,39 +140,43 @@ function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
   return present.mountedAt !== undefined || volume.kind !== 'user' || volume.type === 'directory';
 }
 
-export function planDocuments({ draft, node, observed }: VolumeWork, documents: readonly string[]): void {
+export function planDocuments(work: VolumeWork, documents: readonly string[]): void {
+  const { draft, node, observed } = work;
   const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap(({ document, path, change }) =>
     change === 'removed' && path === '' && documents.includes(document) ? document : [],
   );
   applyVolumes.add(draft, {
     node: node.name,
+    ...(wasPlanned(draft, `apply-volumes/${node.name}`) && { item: 'rest' }),
     args: { volumes: documents, ...(removed.length > 0 && { removed }), ...defaultsKeptOff(draft.input, observed) },
     because: `the running config differs in ${documents.join(', ')}`,
     impact: 'live',
     preconditions: ['the node accepts the config in a dry run'],
     facts: factDigests(draft, observed, ['config', 'volumes']),
+    waitsFor: freeingSteps(work),
     waitingFor: `the config of ${node.name} to declare ${documents.join(', ')}`,
     estimateMs: ESTIMATES_MS.apply,
   });
 }
 
-export function planReady({ draft, node, observed }: VolumeWork, need: VolumeNeed): void {
+export function planReady(work: VolumeWork, need: VolumeNeed): void {
+  const { draft, node, observed } = work;
   const { volume, present } = need;
+  const freeing = freeingSteps(work);
   volumeReady.add(draft, {
     node: node.name,
     item: volume.id,
-    args: volumeArguments(need),
+    args: { ...volumeArguments(need), ...(present !== undefined && freeing.length > 0 && { getsRoom: true }) },
     because: volumeWaitReason(need, observed),
     facts: observed.facts.volumes.kind === 'read' ? factDigests(draft, observed, ['volumes']) : [],
     waitsFor: plannedStepIds(draft, [
       `wait-configured/${node.name}`,
       `apply-volumes/${node.name}`,
+      `apply-volumes/${node.name}/rest`,
       // Wait for the upgrade, since some volumes need the new image. Encrypted volumes are slow to create, so `volumesAroundReboots` orders
       // them instead.
       ...(volume.isEncrypted ? [] : [`upgrade/${node.name}`]),
-      ...draft.steps
-        .filter(({ kind, node: owner }) => kind === 'remake-volume' && owner === node.name)
-        .map(({ id }) => id),
+      ...freeing,
     ]),
     waitingFor: `${volume.id} on ${node.name} to be ready${present === undefined ? '' : ` (${phaseText(present)})`}`,
     estimateMs: ESTIMATES_MS.volumeReady,

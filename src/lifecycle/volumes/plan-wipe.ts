@@ -9,7 +9,8 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { draftOf, type PlanInput } from '../core/step/draft.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import type { Plan } from '../core/plan/plan.ts';
-import { ownerOf, planVolumeRecreation, type VolumeWork } from './recreate-volume.ts';
+import { makeRoom, ownerOf, planVolumeRecreation } from './recreate-volume.ts';
+import { volumeWork, type VolumeWork } from './volume-work.ts';
 import { planDocuments, planReady } from './plan-volumes.ts';
 import { volumeNeeds, volumeText } from './volume-needs.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -56,7 +57,7 @@ export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean)
   const [need] = volumeNeeds(target.node, target.observed, target.declared === undefined ? [] : [target.declared]);
   // Recreate even an empty volume if it is on the wrong disk, which moves it to the disk that its selector matches.
   if (!isEmpty || need?.isOnOtherDisk === true)
-    addSteps({ draft, node: target.node, observed: target.observed }, target);
+    addSteps(volumeWork(draft, target.node, target.observed), target);
   return planOf(draft);
 }
 
@@ -64,16 +65,21 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
   const talos = valueOf(observed.facts.talos) ?? node.talos;
   const volume = declared ?? undeclaredVolume(id);
   const differing = (valueOf(observed.facts.config)?.differences ?? []).map(({ document }) => document);
+  const [need = { volume }] = volumeNeeds(ownerOf(work, talos), observed, [volume]);
   if (present?.partition === undefined) {
-    // An interrupted run has already dropped the partition.
+    // The volume was never created, or an interrupted run has already dropped the partition.
+    const why = present?.location === undefined ? makeRoom(work, need) : undefined;
+    if (why !== undefined)
+      throw new IchorError('refused', `${id} cannot be created on ${node.name}: ${why}`, {
+        hint: 'Nothing was changed. Correct its size or its `disk` in the cluster file.',
+      });
     if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
     planReady(work, { volume, ...(present === undefined ? {} : { present }) });
     return;
   }
-  const [need] = volumeNeeds(ownerOf(work, talos), observed, [volume]);
   const reasons = [
     `${volumeText(present)} is to be wiped`,
-    ...(need?.change?.kind === 'destroys' ? need.change.reasons : []),
+    ...(need.change?.kind === 'destroys' ? need.change.reasons : []),
   ];
   const procedure = wipeProcedure(id, ownerOf(work, talos));
   const change = { kind: 'destroys', id, text: `destroys ${id}`, reasons, procedure } as const;

@@ -2,20 +2,15 @@
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
 import { whyClusterNotReady } from '../../observe/facts/holds.ts';
 import type { NodeObservation, ObservedVolume } from '../../observe/facts/observation.ts';
-import { controlPlanes, type NodeSpec } from '../../spec/model.ts';
+import { controlPlanes } from '../../spec/model.ts';
 import { defaultsKeptOff } from '../config/index.ts';
-import { factDigests, type Draft } from '../core/step/draft.ts';
+import { factDigests } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { diskSlotFindings } from './disk-slots.ts';
 import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
 import { volumeArguments, volumeText, type VolumeNeed } from './volume-needs.ts';
-import { whyNoRoom } from './volume-room.ts';
-
-export interface VolumeWork {
-  readonly draft: Draft;
-  readonly node: NodeSpec;
-  readonly observed: NodeObservation;
-}
+import { planDiskErasure } from './used-disk.ts';
+import { freeingSteps, type VolumeWork } from './volume-work.ts';
 
 /** Describes the node that has the volumes; `talos` is its running version. */
 export function ownerOf({ draft, node }: VolumeWork, talos: string): VolumeOwner {
@@ -41,11 +36,10 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
     whyClusterNotReady(draft.input.cluster, draft.input.observation) !== undefined
   )
     return;
-  const noRoom =
-    wipes === 'left'
-      ? undefined
-      : (whyWrongSlot(work, volume.id) ?? whyNoRoom(need, observed, remakeVolume.among(draft.steps)));
-  const blocked = noRoom ?? whyByHand(work, need, { talos, wipes });
+  const byHand = whyByHand(work, need, { talos, wipes });
+  const noRoom = wipes === 'left' ? undefined : makeRoom(work, need, { mayErase: byHand === undefined });
+  const blocked = noRoom ?? byHand;
+  if (blocked === undefined) work.space.create(need);
   const before = draft.steps.filter(
     (step) => step.node === node.name && ['apply-volumes', 'remake-volume', 'relayout-node'].includes(step.kind),
   );
@@ -75,10 +69,15 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
       ...(isNode ? ['its Node is Ready'] : [`no pod uses ${volume.id}`]),
     ],
     facts: factDigests(draft, observed, ['volumes', 'config']),
-    waitsFor: before.map((step) => step.id),
+    waitsFor: [...new Set([...before.map((step) => step.id), ...freeingSteps(work)])],
     waitingFor: `${volume.id} on ${node.name} to be recreated`,
     estimateMs: isNode ? ESTIMATES_MS.relayout : ESTIMATES_MS.remakeVolume,
   });
+}
+
+/** Plans the erasure of a used disk that the volume goes to. Returns the reason if the volume has no place even so. */
+export function makeRoom(work: VolumeWork, need: VolumeNeed, { mayErase = true } = {}): string | undefined {
+  return whyWrongSlot(work, need.volume.id) ?? (mayErase ? planDiskErasure(work, need) : undefined) ?? work.space.whyNoRoom(need);
 }
 
 function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {

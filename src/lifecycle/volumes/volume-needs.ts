@@ -71,6 +71,8 @@ export type VolumeArguments = {
   filesystem?: string;
   /** The device name at the time of the plan. Only the planner may compare it: a reboot can change it. */
   disk?: string;
+  /** An earlier step frees the space for which this volume has failed so far. */
+  getsRoom?: true;
 };
 
 export function volumeArguments({ volume, disk }: VolumeNeed): VolumeArguments {
@@ -115,7 +117,7 @@ function requiredChange(present: ObservedVolume, wanted: WantedVolume, node: Vol
 }
 
 /** The disks that match a volume's selector on this machine; undefined if unknown. Talos uses the first matching disk with enough space. */
-function matchingDisks({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
+export function matchingDisks({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);
   if (kind === 'system' && match === undefined) return system == null ? undefined : [system.devPath];

@@ -1,39 +1,79 @@
 /**
- * Checks in advance that a new or recreated volume fits, since Talos checks only after the old data is deleted. The check passes if the node
- * does not report its free space.
+ * A node's free space as it will be after the steps planned so far. It is checked in advance, since Talos checks only after the old data is
+ * deleted. A volume counts as fitting if the node does not report its free space.
  */
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { VOLUME_DEFAULT_MIN_BYTES } from '../../catalog/disks.ts';
-import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import type { Step } from '../core/step/step.ts';
-import { wantedIn, type VolumeArguments, type VolumeNeed } from './volume-needs.ts';
+import { gapsBetween, type Gap } from '../../observe/facts/free-space.ts';
+import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
+import type { VolumeNeed } from './volume-needs.ts';
 
-/** `earlier` holds the plan's steps that recreate other volumes, which may use up free space. */
-export function whyNoRoom(
-  { volume, present, disk }: VolumeNeed,
-  observed: NodeObservation,
-  earlier: readonly Step<VolumeArguments>[] = [],
-): string | undefined {
-  if (volume.type !== 'partition' || volume.kind === 'existing') return undefined;
-  const target = disk ?? present?.disk;
-  const isInPlace = target !== undefined && target === present?.disk;
-  const free = isInPlace
-    ? present?.roomBytes
-    : valueOf(observed.facts.disks)?.find(({ devPath }) => devPath === target)?.freeBytes;
-  if (target === undefined || free === undefined) return undefined;
-  const room = BigInt(free) - earlier.reduce((sum, step) => sum + growthOf(step, target, observed), 0n);
-  const needed = volume.minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES;
-  if (needed <= room) return undefined;
-  const without = isInPlace ? ` without ${volume.id}` : '';
-  return `it needs at least ${decimalAndBinarySize(needed)}, and ${target} has ${decimalAndBinarySize(room > 0n ? room : 0n)} of contiguous free space${without}`;
+export class DiskSpace {
+  readonly #disks: Map<string, ObservedDisk>;
+
+  constructor({ facts }: NodeObservation) {
+    this.#disks = new Map(valueOf(facts.disks)?.map((disk) => [disk.devPath, disk]));
+  }
+
+  /** The volume's present partition counts as free. */
+  whyNoRoom(need: VolumeNeed): string | undefined {
+    const { volume, present } = need;
+    const disk = this.#targetOf(need);
+    if (disk === undefined) return undefined;
+    const isInPlace = disk.devPath === present?.disk;
+    const sizes = gapsOf(withoutVolume(disk, need))?.map(({ bytes }) => bytes);
+    // Observations that Ichor 0.3 saved have only the largest gaps.
+    const reported = isInPlace ? present.roomBytes : disk.freeBytes;
+    const room = sizes === undefined ? reported : Math.max(0, ...sizes);
+    if (room === undefined || neededBytes(need) <= room) return undefined;
+    const without = isInPlace ? ` without ${volume.id}` : '';
+    return `it needs at least ${decimalAndBinarySize(BigInt(neededBytes(need)))}, and ${disk.devPath} has ${decimalAndBinarySize(BigInt(room))} of contiguous free space${without}`;
+  }
+
+  erase(disk: ObservedDisk): void {
+    this.#disks.set(disk.devPath, { ...disk, partitions: [] });
+  }
+
+  /** Drops the volume's present partition, and puts the new one into the smallest gap that takes it. */
+  create(need: VolumeNeed): void {
+    for (const [path, disk] of this.#disks) this.#disks.set(path, withoutVolume(disk, need));
+    const disk = this.#targetOf(need);
+    if (disk?.partitions === undefined) return;
+    const gaps = gapsBetween(disk.partitions, disk.sizeBytes).toSorted((left, right) => left.bytes - right.bytes);
+    const wanted = expectedBytes(need);
+    const gap = gaps.find(({ bytes }) => bytes >= wanted) ?? gaps.at(-1);
+    if (gap === undefined) return;
+    const partition = { devPath: need.volume.id, offsetBytes: gap.from, sizeBytes: Math.min(wanted, gap.bytes) };
+    this.#disks.set(disk.devPath, { ...disk, partitions: [...disk.partitions, partition] });
+  }
+
+  #targetOf({ volume, present, disk }: VolumeNeed): ObservedDisk | undefined {
+    if (volume.type !== 'partition' || volume.kind === 'existing') return undefined;
+    return this.#disks.get(disk ?? present?.disk ?? '');
+  }
 }
 
-/** The additional bytes that another step's volume will occupy on the disk. */
-function growthOf(step: Step<VolumeArguments>, disk: string, observed: NodeObservation): bigint {
-  if (step.node !== observed.node || 'blockedBy' in step.args) return 0n;
-  const { id, minSizeBytes = 0n } = wantedIn(step);
-  const present = valueOf(observed.facts.volumes)?.find((volume) => volume.id === id);
-  if ((step.args.disk ?? present?.disk) !== disk) return 0n;
-  const had = present?.disk === disk ? BigInt(present.sizeBytes ?? 0) : 0n;
-  return minSizeBytes > had ? minSizeBytes - had : 0n;
+/** True if the volume would fit on the disk once that is erased. */
+export function fitsWhenErased(need: VolumeNeed, { sizeBytes }: ObservedDisk): boolean {
+  return gapsBetween([], sizeBytes).some(({ bytes }) => bytes >= neededBytes(need));
+}
+
+function neededBytes({ volume }: VolumeNeed): number {
+  return Number(volume.minSizeBytes ?? VOLUME_DEFAULT_MIN_BYTES);
+}
+
+/** New volumes count with their minimum, because Talos decides their order. A recreated one is made alone, and takes what it may. */
+function expectedBytes(need: VolumeNeed): number {
+  const { volume, present } = need;
+  if (present?.location === undefined) return neededBytes(need);
+  return Math.max(neededBytes(need), Number(volume.maxSizeBytes ?? present.sizeBytes ?? 0));
+}
+
+function gapsOf({ partitions, sizeBytes }: ObservedDisk): readonly Gap[] | undefined {
+  return partitions && gapsBetween(partitions, sizeBytes);
+}
+
+function withoutVolume(disk: ObservedDisk, { present }: VolumeNeed): ObservedDisk {
+  if (disk.partitions === undefined) return disk;
+  return { ...disk, partitions: disk.partitions.filter(({ devPath }) => devPath !== present?.location) };
 }

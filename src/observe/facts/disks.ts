@@ -12,8 +12,9 @@ import {
 import { readAll, readOne } from '../../talos-api/resources/kind.ts';
 import { discoveredVolumeKind, type DiscoveredVolume } from '../../talos-api/resources/volumes.ts';
 import { nonEmptyField } from './filled.ts';
-import { largestGapBytes } from './free-space.ts';
+import { extentsOn, largestGapBytes } from './free-space.ts';
 import type { ObservedDisk, SystemDisk } from './observation.ts';
+import { optional } from '../../base/record.ts';
 
 /** Partitions that every install recreates. They hold no user data. */
 const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
@@ -28,7 +29,10 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   const disks = all.filter(({ name }) => !NOT_A_DISK.test(name));
   const hasGpt = (disk: Disk): boolean => volumes.some(({ name, content }) => name === disk.name && content === 'gpt');
   const devices = disks.every(hasGpt) ? [] : await readAll(session, blockDeviceKind, options);
-  return disks.map((disk) => diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)));
+  return disks.map((disk) => {
+    const heldBy = all.filter(({ secondaryDisks }) => secondaryDisks.includes(disk.name)).map(({ name }) => name);
+    return { ...diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)), ...(heldBy.length > 0 && { heldBy }) };
+  });
 }
 
 /** Reads which disk Talos is installed on. Null when Talos runs from memory. */
@@ -89,6 +93,7 @@ function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: reado
     ],
     ...(volumes.some((volume) => volume.name === name) ? {} : { isUnread: true }),
     ...(free === undefined ? {} : { freeBytes: free }),
+    ...optional('partitions', extentsOn(devPath, volumes)),
   };
 }
 
@@ -115,4 +120,9 @@ function contentOf(disk: string, { name, parent, content, partitionLabel }: Disc
 /** True if Talos recognizes nothing on the disk. It may still hold data: Talos has no probe for NTFS, exFAT, bcache or a RAID member. */
 export function hasNoKnownContent({ contents, foreign, isUnread }: ObservedDisk): boolean {
   return contents.length === 0 && foreign === undefined && isUnread !== true;
+}
+
+/** True if only the kernel knows the disk's partitions, as with an MBR. Talos takes such a disk for blank, and overwrites it. */
+export function hasOnlyUnknownPartitions({ name, contents, partitions }: ObservedDisk): boolean {
+  return partitions?.length === 0 && contents.length > 0 && contents.every((content) => content.startsWith(name));
 }

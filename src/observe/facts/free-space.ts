@@ -1,5 +1,6 @@
 /** Finds the gaps between a disk's partitions. A Talos volume must be contiguous, so total free space says little. */
 import type { DiscoveredVolume } from '../../talos-api/resources/volumes.ts';
+import type { PartitionExtent } from './observation.ts';
 
 export interface PartitionTable {
   readonly partitions: readonly DiscoveredVolume[];
@@ -25,28 +26,33 @@ export function largestGapBytes(disk: string, table: PartitionTable, without?: s
   return pieces === undefined ? undefined : Math.max(0, ...pieces.map(({ bytes }) => bytes));
 }
 
-interface Gap {
+export interface Gap {
   readonly from: number;
   readonly bytes: number;
 }
 
-function freeGaps(
-  disk: string,
-  { partitions, diskSizes }: PartitionTable,
-  without?: string,
-): readonly Gap[] | undefined {
-  const size = diskSizes.get(disk);
-  const taken = partitions.filter(({ parentDevPath }) => parentDevPath === disk);
+/** Undefined if the node reports no partition offsets. */
+export function extentsOn(disk: string, partitions: readonly DiscoveredVolume[]): readonly PartitionExtent[] | undefined {
+  const extents = partitions
+    .filter(({ parentDevPath }) => parentDevPath === disk)
+    .map(({ devPath, offsetBytes = 0, sizeBytes }) => ({ devPath, offsetBytes, sizeBytes }));
   // Talos sometimes reports the offset 0, where no partition can begin.
-  if (!size || taken.some(({ offsetBytes }) => !offsetBytes)) return undefined;
+  return extents.some(({ offsetBytes }) => offsetBytes === 0) ? undefined : extents;
+}
+
+function freeGaps(disk: string, { partitions, diskSizes }: PartitionTable, without?: string): readonly Gap[] | undefined {
+  const size = diskSizes.get(disk);
+  const taken = extentsOn(disk, partitions)?.filter(({ devPath }) => devPath !== without);
+  return !size || taken === undefined ? undefined : gapsBetween(taken, size);
+}
+
+export function gapsBetween(taken: readonly PartitionExtent[], diskBytes: number): readonly Gap[] {
   const pieces: Gap[] = [];
   let at = EDGE_BYTES;
-  for (const { offsetBytes: from = 0, sizeBytes } of taken
-    .filter(({ devPath }) => devPath !== without)
-    .toSorted((left, right) => (left.offsetBytes ?? 0) - (right.offsetBytes ?? 0))) {
+  for (const { offsetBytes: from, sizeBytes } of taken.toSorted((left, right) => left.offsetBytes - right.offsetBytes)) {
     if (from > at) pieces.push({ from: at, bytes: from - at });
     at = Math.max(at, from + sizeBytes);
   }
-  const end = size - EDGE_BYTES;
+  const end = diskBytes - EDGE_BYTES;
   return end > at ? [...pieces, { from: at, bytes: end - at }] : pieces;
 }

@@ -280,6 +280,16 @@ export interface ObservedDisk {
   readonly isUnread?: true;
   /** The largest contiguous free space. Absent if the node reports no partition offsets. */
   readonly freeBytes?: number;
+  /** The partitions of its GPT. Absent if the node reports no partition offsets. */
+  readonly partitions?: readonly PartitionExtent[];
+  /** The active devices on top of it, such as LVM's `dm-0` or the RAID `md127`. */
+  readonly heldBy?: readonly string[];
+}
+
+export interface PartitionExtent {
+  readonly devPath: string;
+  readonly offsetBytes: number;
+  readonly sizeBytes: number;
 }
 
 export interface SystemDisk {

@@ -8,12 +8,16 @@ export const volumeWithoutRoom: Rule = {
   reads: ['observation'],
   restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk has room for a volume',
-  why: 'EPHEMERAL takes the whole system disk unless it is limited before the install. Other data on a disk can also block the volume.',
+  why: 'The disk holds data of another system, or other volumes fill it. EPHEMERAL takes the whole system disk unless it is limited.',
   remedy: [
-    'Make the volume smaller, or limit EPHEMERAL in the file: ',
     inspect('ichor plan'),
-    ' shows what that erases.',
+    ' names old data that is in the way, with the consent that erases it. Otherwise make the volumes of that disk smaller, or use another disk.',
   ],
   texts: { talos: ['have not enough space'] },
-  find: inVolumes,
+  find: (evidence, matches) =>
+    inVolumes(evidence, matches).map((detection) => {
+      const disks = evidence.nodes.find(({ name }) => name === detection.node)?.facts.disks ?? [];
+      const foreign = disks.flatMap((disk) => disk.foreign ?? []).map((text) => `the node has ${text}`);
+      return { ...detection, evidence: [...detection.evidence, ...foreign] };
+    }),
 };

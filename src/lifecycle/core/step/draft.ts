@@ -121,8 +121,14 @@ export function factDigests(
 ): readonly FactDigest[] {
   return names.map((name) => ({
     path: `nodes/${observed.node}/${name}`,
-    digest: draft.input.digest(canonicalJson(valueOf<unknown>(observed.facts[name]) ?? null)),
+    digest: draft.input.digest(canonicalJson(digestedValue(observed, name) ?? null)),
   }));
+}
+
+/** Leaves out the fields that Ichor 0.3 did not observe, so that its saved plans stay valid. */
+function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
+  if (name === 'disks') return valueOf(facts.disks)?.map(({ partitions: _, heldBy: __, ...disk }) => disk);
+  return valueOf<unknown>(facts[name]);
 }
 
 export interface PlanInput {

@@ -30,8 +30,14 @@ function judge(step: VolumeStep, observation: Observation): Judgement {
   const volume = volumes.value.find(({ id }) => id === step.args.volume);
   if (volume === undefined || volume.phase === 'undeclared')
     return pending(`${step.node} to know ${step.args.volume}`, 'The running config does not declare that volume.');
-  return judgeVolume(step, volume, volumes.value);
+  const judgement = judgeVolume(step, volume, volumes.value);
+  if (judgement.kind !== 'failed' || step.args.getsRoom !== true) return judgement;
+  const waitingFor = `Talos to try again (${judgement.message})`;
+  return { kind: 'pending', waitingFor, patienceMs: RETRY_PATIENCE_MS, isFault: true };
 }
+
+/** Talos retries a failed volume every 30 seconds, and shows the old error until then. */
+const RETRY_PATIENCE_MS = 75_000;
 
 /** Judges from a volume's phase whether it is ready. The steps that recreate a volume use this too. */
 export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: readonly ObservedVolume[]): Judgement {
@@ -85,7 +91,7 @@ function remedyOf(error: string): string | undefined {
   if (error.includes('no disks matched selector'))
     return 'The disk selector matches no disk of this machine; `ichor status` and `ichor plan` show the disks. A virtio-scsi disk has the transport virtio, not scsi.';
   if (error.includes('not enough space') || error.includes('wrong format'))
-    return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. Talos touches no other data: wipe the disk by name if you want that (`talosctl wipe disk`).';
+    return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. If other data is in the way, `ichor plan` names it and offers to erase it.';
   if (error.includes('type mismatch') || error.includes('no encryption config'))
     return 'A partition of that name already exists. Restore the previous settings of the volume, or confirm that it is recreated.';
   return undefined;
