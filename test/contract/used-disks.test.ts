@@ -126,3 +126,13 @@ test('two new volumes that fit only one at a time are reported before Talos fail
 
   expect(plan.findings.filter(({ rule }) => rule === 'volume-without-room')).toHaveLength(1);
 });
+
+test('the only control plane keeps its cluster through the reset of a data disk', async () => {
+  const run = await withVolumes('', { confirmed: ['erase:cp-1/nvme1n1', 'reboot:cp-1'] });
+
+  const result = await run.work({ verb: 'reset', node: 'cp-1', what: ['/dev/nvme1n1'] });
+
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  expect(machineOf(run).contents['nvme1n1']?.partitions).toEqual([]);
+  expect((await run.plan()).plan.steps).toEqual([]);
+});

@@ -13,7 +13,7 @@ import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { captureBootState } from '../power/index.ts';
-import { findTarget, type Target } from './reset-target.ts';
+import { findTarget, SYSTEM_VOLUMES, type Target } from './reset-target.ts';
 import { resetNode, type ResetEnd } from './steps/reset-node.ts';
 
 export interface ResetWork {
@@ -37,10 +37,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   const found = draft.inventory.target(name);
   const { spec: node, seen } = found;
   const isPlane = node.role === 'controlplane';
-  if (isContainer(node) && what.some((targetName) => targetName !== 'STATE' && targetName !== 'EPHEMERAL'))
-    throw new IchorError('not-found', `${name} is a container: it has only STATE and EPHEMERAL, and no disks`, {
-      hint: `\`ichor reset ${name}\` wipes both.`,
-    });
+  if (isContainer(node)) refuseContainerTargets(work);
   const target = findTarget(
     seen,
     what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
@@ -48,7 +45,9 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   // Check for Proxmox HA, which would restart the wiped VM after it powers off.
   const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
   if (underHa !== undefined) throw underHa;
-  if (graceful && isPlane) refuseStuckMember(draft, seen, isForGood === true);
+  const staysInEtcd = graceful && isPlane && hasOnlyCopy(draft, seen) && wipesOnlyUserData(target);
+  const leavesEtcd = graceful && isPlane && !staysInEtcd;
+  if (leavesEtcd) refuseStuckMember(draft, seen, isForGood === true);
   const losesEtcd = work.endsCluster !== true && target.lostVolumes.includes(etcdVolumes(seen).at(-1) ?? '');
   const endsEtcd = losesEtcd && hasOnlyCopy(draft, seen);
   const mayEndEtcd = losesEtcd && !endsEtcd && lacksQuorum(draft, seen);
@@ -61,7 +60,8 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
       ...captureBootState(draft, found),
       end,
       graceful,
-      leavesEtcd: graceful && isPlane,
+      leavesEtcd,
+      ...(staysInEtcd && { staysInEtcd }),
       volumes: target.volumes,
       partitions: droppedPartitions(seen, target),
       disks: target.disks,
@@ -78,7 +78,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     },
     because: endsEtcd
       ? 'you requested it; it has the only copy of etcd, so all Kubernetes data is lost'
-      : resetReason(draft, seen, { graceful, isPlane, comesBack: end === 'back', isForGood: isForGood === true }),
+      : resetReason(draft, seen, { graceful, isPlane: isPlane && !staysInEtcd, comesBack: end === 'back', isForGood: isForGood === true }),
     impact: 'destroys',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),
@@ -140,6 +140,17 @@ function isWiped({ facts }: NodeObservation, targetName: string): boolean {
   return (
     targetName === 'system-disk' && valueOf(facts.systemDisk) === null && valueOf(facts.disks)?.some(hasTalos) === false
   );
+}
+
+function wipesOnlyUserData({ systemDisk, lostVolumes }: Target): boolean {
+  return !systemDisk && !lostVolumes.some((id) => SYSTEM_VOLUMES.includes(id));
+}
+
+function refuseContainerTargets({ node, what }: ResetWork): void {
+  if (what.every((name) => name === 'STATE' || name === 'EPHEMERAL')) return;
+  throw new IchorError('not-found', `${node} is a container: it has only STATE and EPHEMERAL, and no disks`, {
+    hint: `\`ichor reset ${node}\` wipes both.`,
+  });
 }
 
 function hasOnlyCopy({ inventory: { etcd } }: Draft, { node }: NodeObservation): boolean {

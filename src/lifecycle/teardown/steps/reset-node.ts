@@ -27,6 +27,8 @@ export type ResetStep = NodeStep<
       end: ResetEnd;
       graceful: boolean;
       leavesEtcd: boolean;
+      /** The only member of etcd keeps its data. Talos must not reset it gracefully, which would try to leave etcd. */
+      staysInEtcd?: true;
       /** The node has the only copy of etcd. */
       endsEtcd?: true;
       /** The machine must answer after the wipe, even without a system disk. */
@@ -115,7 +117,7 @@ export function requestOf(step: Pick<ResetStep, 'args'>): ResetRequest {
   const isSystemDisk = step.args.systemDisk;
   const mode = partitions.length === 0 && !isSystemDisk ? 'user-disks' : userDisks.length === 0 ? 'system-disk' : 'all';
   return {
-    graceful: step.args.graceful,
+    graceful: step.args.graceful && step.args.staysInEtcd !== true,
     reboot: step.args.end !== 'off',
     partitions,
     userDisks,
