@@ -20,7 +20,7 @@ export async function listPersistentVolumes(
   return (await objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options)).map(volumeOf);
 }
 
-function volumeOf(volume: LiveObject): PersistentVolume {
+export function volumeOf(volume: LiveObject): PersistentVolume {
   const spec = map(volume, 'spec');
   const [claim, csi, nfs, iscsi] = [map(spec, 'claimRef'), map(spec, 'csi'), map(spec, 'nfs'), map(spec, 'iscsi')];
   const { name } = volume.metadata;

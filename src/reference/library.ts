@@ -37,7 +37,7 @@ export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, c
   reboot: ['{ node }', 'reboot'],
   rollback: ['{ node }', 'rollback'],
   shutdown: ['{ node, force? }', 'shutdown'],
-  shutdownAll: ['', 'shutdown --all'],
+  shutdownAll: ['{ force? }', 'shutdown --all'],
   powerOn: ['{ node }', 'power on'],
   powerOff: ['{ node, soft?, force? }', 'power off'],
   powerCycle: ['{ node, force? }', 'power cycle'],

@@ -21,6 +21,7 @@ export function anyOperation(
   const args = {
     node,
     nodes: undefined,
+    force: false,
     volume: 'EPHEMERAL',
     secret,
     snapshot: createMemoryDatabaseFile('saved.db', snapshot),

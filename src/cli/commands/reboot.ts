@@ -52,7 +52,7 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
           hint: 'Specify one node, or --all for the whole cluster.',
         },
       );
-    return node === undefined ? shutdownAll() : shutdown({ node, force });
+    return node === undefined ? shutdownAll({ force }) : shutdown({ node, force });
   }),
   parameters: {
     flags: {
@@ -70,7 +70,7 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
   docs: docsOf(
     BRIEFS.shutdown,
     GATES,
-    'The node is drained first; --all skips draining. The command ends when the node no longer answers.',
+    'The node is drained first; --all only gives pods 30 seconds to release their network volumes. The command ends when the node no longer answers.',
     CODES,
   ),
 });

@@ -31,14 +31,30 @@ export async function cordonNode(
 export async function uncordonNode(
   objects: ObjectServer,
   name: string,
-  { isOff = false, ...options }: KubernetesCallOptions & { readonly isOff?: boolean },
+  { isOff = false, wasLeftToTalos = false, ...options }: KubernetesCallOptions & { readonly isOff?: boolean; readonly wasLeftToTalos?: boolean },
+): Promise<void> {
+  const annotations = (await objects.get(nodeAddress(name), options))?.metadata.annotations ?? {};
+  const isOwn = CORDONED_BY in annotations || (wasLeftToTalos && CORDONED_BY_TALOS in annotations);
+  if (!isOwn) return;
+  const patch = isOff
+    ? { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: 'true' } } }
+    : { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: null } }, spec: { unschedulable: null } };
+  await objects.merge(nodeAddress(name), patch, options);
+}
+
+/**
+ * Has Talos lift Ichor's cordon at the next boot, for a node that may take the API or this process down with it. If the node `staysOff`, the
+ * cordon is no longer Ichor's.
+ */
+export async function uncordonAtBoot(
+  objects: ObjectServer,
+  name: string,
+  { staysOff, ...options }: KubernetesCallOptions & { readonly staysOff: boolean },
 ): Promise<void> {
   const node = await objects.get(nodeAddress(name), options);
   if (node?.metadata.annotations?.[CORDONED_BY] === undefined) return;
-  const patch = isOff
-    ? { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: 'true' } } }
-    : { metadata: { annotations: { [CORDONED_BY]: null } }, spec: { unschedulable: null } };
-  await objects.merge(nodeAddress(name), patch, options);
+  const annotations = { [CORDONED_BY_TALOS]: 'true', ...(staysOff && { [CORDONED_BY]: null }) };
+  await objects.merge(nodeAddress(name), { metadata: { annotations } }, options);
 }
 
 /** True if the user set the cordon, so neither Ichor nor Talos will remove it. */

@@ -5,6 +5,7 @@ import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
 import { powerCycleStep } from './steps/power-cycle.ts';
 import { powerOffStep } from './steps/power-off.ts';
 import { powerOnStep } from './steps/power-on.ts';
+import { releaseAllVolumes } from './steps/release-volumes.ts';
 import { shutDown } from './steps/shut-down.ts';
 
 export { planNetworkWipe, whyNoNetworkWipe } from './plan-power-control.ts';
@@ -24,5 +25,6 @@ export const POWER_STEPS: readonly StepDefinition[] = [
   powerCycleStep,
   powerOffStep,
   powerOnStep,
+  releaseAllVolumes,
   shutDown,
 ];

@@ -24,6 +24,7 @@ import {
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { rollbackFindings } from '../talos-upgrade/index.ts';
 import { captureBootState, restartNode, rollBack } from './steps/boot-again.ts';
+import { RELEASE_MS, releaseAllVolumes } from './steps/release-volumes.ts';
 import { shutDown } from './steps/shut-down.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
@@ -51,7 +52,7 @@ export function planShutdown(draft: Draft, name: string, force: boolean): readon
 }
 
 /** Stops workers first, since their pods may still need the API and storage, then all control planes at once. Name conflicts are ignored. */
-export function planShutdownAll(input: PlanInput): Plan {
+export function planShutdownAll(input: PlanInput, releasesVolumes = false): Plan {
   const draft = draftOf(input);
   const answering = draft.inventory.bindings
     .filter(isTarget)
@@ -60,13 +61,27 @@ export function planShutdownAll(input: PlanInput): Plan {
     ...answering.flatMap(({ spec }) => planUnstaging(draft, spec.name)),
     ...staysOnFindings(draft, answering),
   );
+  if (releasesVolumes) addVolumeRelease(draft, answering);
   const isPlane = ({ spec, seen }: Target): boolean => spec.role === 'controlplane' || hasEtcd(seen);
   for (const target of answering.filter((one) => !isPlane(one)))
-    addShutdown(draft, target, { force: true, isWhole: true });
+    addShutdown(draft, target, { force: true, isWhole: true, waitsFor: plannedStepIds(draft, [releaseAllVolumes.kind]) });
   const waitsFor = draft.steps.map(({ id }) => id);
   for (const target of answering.filter(isPlane))
     addShutdown(draft, target, { force: true, isWhole: true, isLast: true, waitsFor });
   return planOf(draft);
+}
+
+function addVolumeRelease(draft: Draft, stopped: readonly Target[]): void {
+  const registered = stopped.flatMap(({ seen }) => valueOf(seen.facts.kubernetesNode) ?? []);
+  const nodes = registered.filter(({ ready }) => ready).map(({ name }) => name);
+  if (nodes.length === 0) return;
+  releaseAllVolumes.add(draft, {
+    args: { nodes },
+    because: 'a volume that is mounted when its storage stops can hang the shutdown',
+    impact: 'live',
+    waitingFor: 'network volumes to be released',
+    estimateMs: RELEASE_MS,
+  });
 }
 
 function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]): readonly Finding[] {

@@ -6,6 +6,7 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import { planBoot, planRollback, planShutdown, planShutdownAll, restartInstructions } from './plan-power.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
+import { usesNetworkVolumes } from './steps/release-volumes.ts';
 import { rollBack } from './steps/boot-again.ts';
 
 const ACCEPTED_WORK_CONTINUES = 'A node finishes any request that it has accepted; `ichor status` shows its state.';
@@ -75,13 +76,15 @@ export function shutdown({ node, force = false }: { readonly node: string; reado
   };
 }
 
-export function shutdownAll(): Operation {
+/** `force` gives pods no time to release their network volumes. */
+export function shutdownAll({ force = false }: { readonly force?: boolean } = {}): Operation {
   return {
     command: 'ichor shutdown',
     sends: 'none',
     withoutLease: 'runs',
     stoppedHint: RUN_AGAIN,
-    plan: planShutdownAll,
+    read: async ({ tools }, { observation }, signal) => !force && usesNetworkVolumes(tools, observation, signal),
+    plan: (input, releasesVolumes) => planShutdownAll(input, releasesVolumes === true),
     note: ({ cluster }) => restartInstructions(cluster),
     end({ input: { cluster }, plan: { steps, findings } }) {
       if (steps.length === 0)

@@ -1,11 +1,11 @@
 /**
  * Drains a node before a disruption and uncordons it afterwards, even if the run fails or is stopped. If no other node can take the pods,
- * Talos stops them with the node.
+ * only those with network volumes are stopped first, and Talos stops the rest with the node.
  */
 import { messageOf } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
 import { sleep, withDeadline } from '../../../base/system.ts';
-import { cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
+import { uncordonAtBoot, cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { drainNode } from '../../../kubernetes/drain/drain.ts';
 import { barrierText } from '../../../kubernetes/drain/taints.ts';
 import {
@@ -30,18 +30,23 @@ import type { BudgetHolds } from './budget-holds.ts';
 import type { DisruptionLog } from './disrupted-nodes.ts';
 import type { Engine } from './engine.ts';
 import { NodeCommands } from './node-commands.ts';
+import { DETACH_TIMEOUT_MS, readVolumeUse, releaseVolumes } from '../../../kubernetes/drain/network-volumes.ts';
+import type { Report } from '../../../base/report.ts';
+import type { PlacedPod } from '../../../kubernetes/drain/pods.ts';
 
 export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
   /** Name of the node in the file. */
   readonly node: string;
   readonly budgets: BudgetHolds;
   readonly disruptions: DisruptionLog;
-  report(message: string): void;
+  readonly report: Report;
 }
 
 /** How long a stopped or failed run keeps trying to uncordon the node. */
 const UNCORDON_RETRY_MS = 20_000;
 const PAUSE_MS = 1_000;
+/** Limits the wait for a pod without a drain. Some databases have a grace period of half an hour or more. */
+const MAX_GRACE_MS = 5 * 60_000;
 
 export class NodeClearing {
   readonly #deps: ClearingDeps;
@@ -54,6 +59,9 @@ export class NodeClearing {
   /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
+  #hasWaitedForVolumes = false;
+  /** True if the node was cordoned only to release its volumes. Talos lifts that cordon at boot. */
+  #isCordonedUntilBoot = false;
   /** The node's Talos volumes before the disruption; undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
 
@@ -152,6 +160,7 @@ export class NodeClearing {
     if (drains !== true) return false;
     if (!hasNodeForPodsOf(registered, observation)) {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
+      if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);
       return false;
     }
     const isRetry = this.#cordonedNode !== undefined;
@@ -163,11 +172,50 @@ export class NodeClearing {
     if (suspended.length > 0) report(`suspended until ${node} is back: ${suspended.join(', ')}`);
     const count = await drainNode(registered.name, { clock, objects: () => this.#objects(), signal, report });
     if (!isRetry || count > 0) report(`${node} is cordoned and drained (${counted(count, 'pod')})`);
+    if (registered.ready) await this.#awaitVolumes(registered.name, [], signal);
     return true;
   }
 
-  /** Marks the node as possibly down, regardless of the last observation. */
-  markPossiblyDown(): void {
+  /** A failure only warns, since the reboot may be the repair of a cluster that takes no writes. */
+  async #stopVolumeUsers(objects: ObjectServer, name: string, signal: AbortSignal): Promise<void> {
+    const { lease, report } = this.#deps;
+    try {
+      const { pods, attached } = await readVolumeUse(objects, [name], { signal });
+      if (pods.length + attached.length === 0) return;
+      this.#cordonedNode = name;
+      this.#isCordonedUntilBoot = true;
+      await cordonNode(objects, name, lease?.holder ?? 'ichor', { signal });
+      await this.#awaitVolumes(name, pods, signal);
+    } catch (reason) {
+      signal.throwIfAborted();
+      report(`going on, although network volumes may still be in use: ${messageOf(reason)}`, 'notice');
+    }
+  }
+
+  /** Waits only once, however often the step's call is tried. */
+  async #awaitVolumes(name: string, pods: readonly PlacedPod[], signal: AbortSignal): Promise<void> {
+    if (this.#hasWaitedForVolumes) return;
+    this.#hasWaitedForVolumes = true;
+    const { clock, report } = this.#deps;
+    const graceMs = Math.min(MAX_GRACE_MS, Math.max(0, ...pods.map((pod) => pod.graceMs)));
+    const release = { nodes: [name], pods, withinMs: graceMs + DETACH_TIMEOUT_MS };
+    const warning = await releaseVolumes(release, { clock, objects: () => this.#objects(), signal, report });
+    if (warning !== undefined) report(warning, 'notice');
+  }
+
+  /** True if this step has stopped pods of the node, which can take minutes. */
+  get hasCordoned(): boolean {
+    return this.#cordonedNode !== undefined;
+  }
+
+  /** Call last before the node goes down. From then on it counts as possibly down, regardless of the last observation. */
+  async markPossiblyDown({ outage, leavesCluster }: Traits, signal: AbortSignal): Promise<void> {
+    const [name, objects] = [this.#cordonedNode, this.#objects()];
+    if (this.#isCordonedUntilBoot && name !== undefined && objects !== undefined) {
+      const staysOff = outage === 'stop' || leavesCluster === true;
+      // If this fails, the cordon keeps Ichor's record, so this run or the next lifts it.
+      await uncordonAtBoot(objects, name, { staysOff, signal }).catch(() => signal.throwIfAborted());
+    }
     this.#mayBeDown = true;
   }
 
@@ -175,10 +223,11 @@ export class NodeClearing {
   async restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
     const name = this.#cordonedNode;
     if (name === undefined) return undefined;
+    if (isOff && this.#isCordonedUntilBoot && this.#mayBeDown) return undefined;
     const objects = this.#objects();
     if (objects === undefined) return `an API server that uncordons ${name}`;
     try {
-      await uncordonNode(objects, name, { isOff, signal });
+      await uncordonNode(objects, name, { isOff, wasLeftToTalos: this.#isCordonedUntilBoot, signal });
       this.#deps.tools.expireNodes?.();
       await this.#deps.budgets.release(objects, name, signal);
       this.#cordonedNode = undefined;

@@ -93,7 +93,7 @@ export class StepRun {
     this.#changedAt = this.#startedAt;
     this.#report = new StepReport(deps.engine, deps.step, deps.kind);
     this.#causes = new WaitCauses(deps.engine.tools, deps.step);
-    const report = (message: string): void => this.#report.progress(message);
+    const report = (message: string, kind?: 'notice'): void => this.#report.progress(message, kind);
     const { engine, budgets, disruptions, step } = deps;
     this.#clearing = new NodeClearing({ ...engine, budgets, disruptions, node: step.node ?? '', report });
   }
@@ -293,9 +293,9 @@ export class StepRun {
     const isDrained = await this.#clearing.clear(observation, signal, traitsOf(this.#deps.step));
     if (this.#missesWindow(observation)) return { kind: 'retry', why: 'another window' };
     await whenEmpty?.();
-    const after = isDrained || whenEmpty !== undefined ? await whyNotNow() : undefined;
+    const after = this.#clearing.hasCordoned || whenEmpty !== undefined ? await whyNotNow() : undefined;
     if (after !== undefined) return { kind: 'retry', why: after };
-    this.#clearing.markPossiblyDown();
+    await this.#clearing.markPossiblyDown(traitsOf(this.#deps.step), signal);
     return { kind: 'cleared', isDrained };
   }
 
