@@ -53,6 +53,7 @@ import { bindPlan } from './subjects.ts';
 import type { Redactor } from '../secrets/redact.ts';
 import { formerSecretsPass } from '../observe/observer/former-secrets.ts';
 import { retiredVariablesPass, type VariableDeps } from '../observe/observer/retired-variables.ts';
+import { withObjectGates } from './core/precautions/object-gates.ts';
 
 export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'> {
   readonly runId: string;
@@ -78,6 +79,8 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
   readonly rotation?: NonNullable<StepTools['rotation']>;
   readonly gates?: AskGates;
+  /** On simulated machines, a gate passes if its Kubernetes object is missing. */
+  readonly isSimulated?: boolean;
   readonly gateCommands?: readonly GateCommands[];
   /** The `--confirm` values, as typed. */
   readonly confirmed?: Iterable<string>;
@@ -282,6 +285,7 @@ async function runWithLock(
 
 function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, consents: GivenConsents): RunDeps {
   const status = new StatusReader(deps, observer, emit);
+  const gates = withObjectGates(deps, () => observer.kubernetes.session()?.objects);
   const openApi: StepTools['openApi'] = (target) => deps.kubernetes.connect(target, deps.kubernetesCredentials);
   return {
     cluster: deps.cluster,
@@ -302,7 +306,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       powerOf: deps.powerOf,
       kubernetes: () => observer.kubernetes.session(),
       expireNodes: () => observer.kubernetes.expire(),
-      ...(deps.gates === undefined ? {} : { gates: deps.gates }),
+      ...(gates === undefined ? {} : { gates }),
       gateCommands: deps.gateCommands ?? [],
       snapshots: deps.snapshots,
       saveKept: async (signal) =>

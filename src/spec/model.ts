@@ -299,7 +299,18 @@ export interface MaintenanceWindow {
  */
 export type Gate =
   | GateCommands
-  | (GateCommands & ({ readonly http: string } | { readonly command: readonly string[] }));
+  | (GateCommands & ({ readonly http: string } | { readonly command: readonly string[] } | { readonly object: ObjectGate }));
+
+/** Selects Kubernetes objects that must all meet a condition. */
+export interface ObjectGate {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly namespace?: string | undefined;
+  readonly name?: string | undefined;
+  readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** `Ready`, `Synchronizing=False` or `status.phase!=InProgress`. */
+  readonly condition: string;
+}
 
 interface GateCommands {
   readonly name: string;

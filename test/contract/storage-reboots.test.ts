@@ -135,3 +135,42 @@ test('a refused shutdown gives the only node its pods back', async () => {
   expect(await world.work({ verb: 'shutdown', node: 'cp-1' })).toMatchObject({ exit: 3 });
   await expectServingAfterPowerOn(world);
 });
+
+describe('a gate on an object', () => {
+  const gate = (fields: string) => `gates: { backup: { object: { apiVersion: batch/v1, ${fields} } } }\n`;
+  const putBackup = (world: OperatorWorld, status: string) =>
+    world.put('/apis/batch/v1/namespaces/default/cronjobs/photos', {
+      metadata: { labels: { app: 'photos' } },
+      status: { phase: 'Copying', conditions: [{ type: 'Busy', status }] },
+    });
+
+  test.each([
+    ['kind: CronJob, condition: Busy=False', 'gate backup: CronJob default/photos has Busy=True'],
+    ['kind: CronJob, condition: busy!=true, labels: { app: photos }', 'has busy=True'],
+    ['kind: CronJob, condition: Ready', 'has no Ready'],
+    ['kind: CronJob, condition: status.phase!=Copying', 'has status.phase=Copying'],
+    ['kind: CronJob, condition: Busy, name: music', 'there is no CronJob music'],
+    ['kind: CronJobs, condition: Busy', 'the cluster has no kind CronJobs'],
+  ])('with %s holds the only node', async (fields, why) => {
+    const world = await CLUSTERS.one({}, gate(fields));
+    putBackup(world, 'True');
+
+    expect(await lastingWait(world, REBOOT)).toContain(why);
+    expect(powerCalls(world)).toEqual([]);
+  });
+
+  test.each(['Busy, name: photos', 'Failed!=True', 'status.phase=Copying', 'Ready, namespace: other', 'Ready, labels: { app: music }'])('with the condition %s passes', async (fields) => {
+    const world = await CLUSTERS.one({}, gate(`kind: CronJob, condition: ${fields}`));
+    putBackup(world, 'True');
+
+    expect(await world.work(REBOOT)).toMatchObject({ exit: 0 });
+  });
+
+  test('can be skipped, and never holds the shutdown of the cluster', async () => {
+    const closed = gate('kind: Missing, condition: Ready');
+    const skipping = await CLUSTERS.one({ confirmed: ['reboot:cp-1', 'skip:gate/backup'] }, closed);
+
+    expect(await skipping.work(REBOOT)).toMatchObject({ exit: 0 });
+    expect(await (await CLUSTERS.one({}, closed)).work({ verb: 'shutdown-all' })).toMatchObject({ exit: 0 });
+  });
+});

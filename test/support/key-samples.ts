@@ -8,6 +8,7 @@ const FILES = '[one.yaml, two.yaml]';
 /** YAML lists of two, by the end of the path; the first that fits counts. Other keys get their first two choices, or `one` and `two`. */
 export const SAMPLES: readonly (readonly [RegExp, string])[] = [
   [/\.dnsName$/, '[one.lan, two.lan]'],
+  [/object\.apiVersion$/, '[v1, apps/v1]'],
   [/^ichor$/, '[1, 2]'],
   [/edgeIpVersion$/, '["4", "6"]'],
   [/\.routes$/, '[10.1.0.0/16, 10.2.0.0/16]'],
@@ -104,7 +105,8 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/^limits\.windows/, `limits: { ${WINDOWS} }`],
   [/^limits\.waves\.0\.windows/, `limits: { waves: [{ nodes: [w-1], ${WINDOWS} }] }`],
   [/^limits\.waves\.0\.labels/, 'nodes: { cp-1: { labels: { data: two } }, w-1: { labels: { data: one } } }'],
-  [/^gates\.\*(?!\.http)/, 'gates: { data: { command: [check] } }'],
+  [/^gates\.\*\.object/, 'gates: { data: { object: { apiVersion: v1, kind: Node, condition: Ready } } }'],
+  [/^gates\.\*(?!\.http|\.object)/, 'gates: { data: { command: [check] } }'],
   [/\.install\.(disk|device)/, node('install: { disk: null }')],
   [/\.install\.disk\.match/, node('talos: v1.14.1')],
   [/\.overlay/, node('image: { arch: arm64, overlay: { name: rpi_generic, image: siderolabs/sbc-raspberrypi } }')],

@@ -88,7 +88,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   // Skip gates in a simulation: they query real services, which know nothing about simulated machines.
   const gates = environment.simulated === undefined ? declaredGates(host, cluster) : undefined;
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
-    host.say('The checks and commands under `gates:` are not run for simulated machines.');
+    host.say('The HTTP checks and commands under `gates:` are not run for simulated machines.');
   const kubernetes = environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment);
   const connections = {
     talos: way.connector,
@@ -118,7 +118,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
     ...eventDeps(host, request),
     notes: store.notes(cluster.name),
-    ...(gates === undefined ? {} : { gates, gateCommands: declaredCommands(host, cluster) }),
+    ...(gates === undefined ? { isSimulated: environment.simulated !== undefined } : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
     listBackups: (signal) => listBackupsWithTimeout({ ...host, signal }, cluster, environment),

@@ -20,7 +20,7 @@ import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
+import { type ObjectGate, controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
@@ -249,7 +249,18 @@ function gateTexts(gate: Gate): readonly string[] {
   return [
     ...(url === undefined ? [] : [`check: GET ${url.origin}${url.pathname}`]),
     ...('command' in gate ? [`check: ${command(gate.command)}`] : []),
+    ...('object' in gate ? [`check: ${objectGateText(gate.object)}`] : []),
     ...(gate.before === undefined ? [] : [`before: ${command(gate.before)}`]),
     ...(gate.after === undefined ? [] : [`after: ${command(gate.after)}`]),
   ];
+}
+
+function objectGateText({ kind, namespace, name, labels = {}, condition }: ObjectGate): string {
+  const selector = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+  return [
+    name === undefined ? `every ${kind}` : `${kind} ${name}`,
+    ...(namespace === undefined ? [] : [`in ${namespace}`]),
+    ...(selector.length === 0 ? [] : [`with ${selector.join(',')}`]),
+    `has ${condition}`,
+  ].join(' ');
 }

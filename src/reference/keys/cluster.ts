@@ -136,6 +136,13 @@ export const CLUSTER_KEYS: KeyEntries = {
   ],
   'gates.NAME.http': ['A URL that must answer with a 2xx status.', 'none', 'https://app.example/healthz', 'none'],
   'gates.NAME.command': ['A program and its arguments. It must exit with 0.', 'none', '[./check-replicas.sh]', 'none'],
+  'gates.NAME.object': ['Kubernetes objects that must all meet a condition.', 'none', '{ apiVersion: volsync.backube/v1alpha1, kind: ReplicationSource, condition: Synchronizing=False }', 'none'],
+  'gates.NAME.object.apiVersion': ["The objects' group and version.", 'required', 'velero.io/v1', 'none'],
+  'gates.NAME.object.kind': ["The objects' kind. The gate is closed while the cluster lacks it.", 'required', 'Backup', 'none'],
+  'gates.NAME.object.namespace': ['Selects the objects of this namespace.', 'all namespaces', 'media', 'none'],
+  'gates.NAME.object.name': ['Selects the object of this name, which must exist.', 'all objects', 'photos', 'none'],
+  'gates.NAME.object.labels': ['Selects the objects that have all these labels.', 'none', '{ tier: database }', 'none'],
+  'gates.NAME.object.condition': ['A condition type that must be `True`, or a type or `status.` field compared by `=` or `!=`.', 'required', 'status.phase!=InProgress', 'none'],
   'gates.NAME.before': [
     'A program that runs before a node goes down, once all checks have passed.',
     'none',

@@ -143,11 +143,22 @@ const gateCommands = {
   before: program.optional(),
   after: program.optional(),
 };
-const NO_GATE = 'expected { http: URL }, { command: [PROGRAM, …] }, or { before: [PROGRAM, …], after: [PROGRAM, …] }';
+const NO_API_VERSION = 'expected an API version, such as volsync.backube/v1alpha1';
+const NO_CONDITION = 'expected a condition, such as Ready, Synchronizing=False or status.phase!=InProgress';
+const objectGate = z.strictObject({
+  apiVersion: z.string(NO_API_VERSION).regex(/^([a-z0-9][a-z0-9.-]*\/)?v\d[a-z0-9]*$/, NO_API_VERSION),
+  kind: z.string('expected a kind, such as ReplicationSource').min(1),
+  namespace: dnsLabel.optional(),
+  name: z.string().min(1).optional(),
+  labels: z.record(z.string(), z.string()).optional(),
+  condition: z.string(NO_CONDITION).regex(/^(status(\.[\w-]+)+!?=[^=\s].*|(?!status\.)\w[\w./-]*(!?=([Tt]rue|[Ff]alse|[Uu]nknown))?)$/, NO_CONDITION),
+});
+const NO_GATE = 'expected { http: URL }, { command: [PROGRAM, …] }, { object: { apiVersion, kind, condition } }, or { before: [PROGRAM, …], after: [PROGRAM, …] }';
 const gate = z.union(
   [
     z.strictObject({ http: z.url({ protocol: /^https?$/ }), ...gateCommands }),
     z.strictObject({ command: program, ...gateCommands }),
+    z.strictObject({ object: objectGate, ...gateCommands }),
     z.strictObject(gateCommands).refine(({ before, after }) => (before ?? after) !== undefined, NO_GATE),
   ],
   NO_GATE,
