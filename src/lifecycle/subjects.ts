@@ -20,6 +20,7 @@ import {
   powerOff,
   powerOn,
   reboot,
+  rebootAll,
   rollback,
   shutdown,
   shutdownAll,
@@ -58,6 +59,7 @@ export const SUBJECTS: Readonly<Record<string, readonly StepDefinition[]>> = {
 export const operations = {
   apply: converge,
   reboot,
+  rebootAll,
   rollback,
   shutdown,
   shutdownAll,

@@ -35,6 +35,7 @@ export const EXPORTS: Readonly<Record<string, string>> = {
 export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, command: string]>> = {
   apply: ['{ nodes? }', 'apply'],
   reboot: ['{ node }', 'reboot'],
+  rebootAll: ['', 'reboot --all'],
   rollback: ['{ node }', 'rollback'],
   shutdown: ['{ node, force? }', 'shutdown'],
   shutdownAll: ['{ force? }', 'shutdown --all'],

@@ -174,3 +174,26 @@ describe('a gate on an object', () => {
     expect(await (await CLUSTERS.one({}, closed)).work({ verb: 'shutdown-all' })).toMatchObject({ exit: 0 });
   });
 });
+
+describe('reboot --all', () => {
+  const rebootAll = (world: OperatorWorld) => runConsenting(world, operations.rebootAll(), new AbortController().signal);
+
+  test('reboots each node once, the canary first, with the gates around each', async () => {
+    const log: string[] = [];
+    const world = await CLUSTERS.four({ gates: async ({ node, when }) => void log.push(`${when} ${node}`) }, 'limits: { canary: w-1 }\n');
+    const boots = () => world.simulation.inspect().map((machine) => machine.boots);
+    const before = boots();
+
+    expect(await rebootAll(world)).toMatchObject({ exit: 0 });
+    expect(boots()).toEqual(before.map((count) => count + 1));
+    expect(log).toEqual(['w-1', 'cp-2', 'cp-3', 'cp-1'].flatMap((node) => [`before ${node}`, `after ${node}`]));
+  });
+
+  test('does not begin while a node is off', async () => {
+    const world = await CLUSTERS.four();
+    world.simulation.power('w-1', 'off');
+
+    expect(await rebootAll(world)).toMatchObject({ exit: 5, message: expect.stringContaining('w-1') });
+    expect(powerCalls(world)).toEqual([]);
+  });
+});

@@ -15,9 +15,20 @@ const GATES =
 const CODES =
   'Exit code 0: done. 1: invalid input. 2: --dry-run found work. 3: failed on the node. 4: refused. 5: unreachable or timed out. 130: interrupted.';
 
-export const rebootCommand = buildCommand<RebootingFlags, [string], IchorContext>({
-  loader: runs(({ reboot }, _, node) => reboot({ node })),
-  parameters: { flags: rebootingFlags, aliases, positional },
+interface RebootFlags extends RebootingFlags {
+  readonly all: boolean;
+}
+
+export const rebootCommand = buildCommand<RebootFlags, [string?], IchorContext>({
+  loader: runs(({ reboot, rebootAll }, { all }: RebootFlags, node) => {
+    requireNodeOrAll(node, all);
+    return node === undefined ? rebootAll() : reboot({ node });
+  }),
+  parameters: {
+    flags: { ...rebootingFlags, all: { kind: 'boolean', brief: 'Reboot all nodes in turn, in the order of an upgrade', default: false } },
+    aliases,
+    positional: { kind: 'tuple', parameters: [{ ...nodeParameter, optional: true }] },
+  },
   docs: docsOf(
     BRIEFS.reboot,
     GATES,
@@ -44,14 +55,7 @@ export interface ShutdownFlags extends OperationFlags {
 
 export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorContext>({
   loader: runs(({ shutdown, shutdownAll }, { all, force }: ShutdownFlags, node) => {
-    if (all === (node !== undefined))
-      throw new IchorError(
-        'invalid-input',
-        all ? `${node} and --all cannot be used together` : 'no node was specified',
-        {
-          hint: 'Specify one node, or --all for the whole cluster.',
-        },
-      );
+    requireNodeOrAll(node, all);
     return node === undefined ? shutdownAll({ force }) : shutdown({ node, force });
   }),
   parameters: {
@@ -74,3 +78,10 @@ export const shutdownCommand = buildCommand<ShutdownFlags, [string?], IchorConte
     CODES,
   ),
 });
+
+function requireNodeOrAll(node: string | undefined, all: boolean): void {
+  if (all === (node === undefined)) return;
+  throw new IchorError('invalid-input', all ? `${node} and --all cannot be used together` : 'no node was specified', {
+    hint: 'Specify one node, or --all for the whole cluster.',
+  });
+}

@@ -12,7 +12,7 @@ export { planNetworkWipe, whyNoNetworkWipe } from './plan-power-control.ts';
 export { planBoot } from './plan-power.ts';
 export { powerBoot, powerCycle, powerOff, powerOn } from './power-control-operation.ts';
 export { planPowerForInstalls, planStartIfOff } from './power-for-install.ts';
-export { wouldRepeatHint, reboot, rollback, RUN_AGAIN, shutdown, shutdownAll } from './power-operation.ts';
+export { wouldRepeatHint, reboot, rebootAll, rollback, RUN_AGAIN, shutdown, shutdownAll } from './power-operation.ts';
 export { admitInSameBoot, captureBootState, judgeBoot, restartNode, type BootArguments } from './steps/boot-again.ts';
 export { powerOnStep } from './steps/power-on.ts';
 export { judgeSilence, shutDown } from './steps/shut-down.ts';

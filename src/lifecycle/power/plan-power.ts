@@ -26,9 +26,27 @@ import { rollbackFindings } from '../talos-upgrade/index.ts';
 import { captureBootState, restartNode, rollBack } from './steps/boot-again.ts';
 import { RELEASE_MS, releaseAllVolumes } from './steps/release-volumes.ts';
 import { shutDown } from './steps/shut-down.ts';
+import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
+import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
+import { orderDisruptions } from '../core/plan/disruption-order.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);
+}
+
+/** Reboots every node of the file, in the order and within the limits of an upgrade. Throws if one of them cannot be called. */
+export function planRebootAll(input: PlanInput): Plan {
+  const { cluster, observation } = input;
+  const draft = draftOf(input);
+  const nodes = nodesInRolloutOrder(cluster, observation);
+  planLeftovers(draft);
+  for (const { name } of nodes) draft.findings.push(...planBoot(draft, name));
+  const steps = orderDisruptions(afterLeftovers(draft), cluster, {
+    isDisruptive: ({ kind }) => kind === restartNode.kind,
+    nodes,
+    groupOf: rolloutGroupsOf(cluster, observation),
+  });
+  return planOf({ ...draft, steps: [...steps] });
 }
 
 /** Plans a reboot into the previous image. `command` is recorded with the cordon, which lets a later run detect an interrupted rollback. */

@@ -4,7 +4,7 @@ import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
-import { planBoot, planRollback, planShutdown, planShutdownAll, restartInstructions } from './plan-power.ts';
+import { planBoot, planRebootAll, planRollback, planShutdown, planShutdownAll, restartInstructions } from './plan-power.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { usesNetworkVolumes } from './steps/release-volumes.ts';
 import { rollBack } from './steps/boot-again.ts';
@@ -28,6 +28,17 @@ export function reboot({ node }: { readonly node: string }): Operation {
     stoppedHint: wouldRepeatHint('reboot'),
     plan: (input) => planOnNode(input, node, (draft) => planBoot(draft, node)),
     end: () => ({ exit: 0, message: `${node} has rebooted and is back` }),
+  };
+}
+
+export function rebootAll(): Operation {
+  return {
+    command: 'ichor reboot',
+    sends: 'none',
+    withoutLease: 'runs',
+    stoppedHint: `${ACCEPTED_WORK_CONTINUES} The same command would reboot every node again; \`ichor reboot NODE\` takes one that is left.`,
+    plan: planRebootAll,
+    end: ({ input }) => ({ exit: 0, message: `every node of ${input.cluster.name} has rebooted and is back` }),
   };
 }
 

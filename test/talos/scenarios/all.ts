@@ -26,6 +26,7 @@ import {
   manifestSetting,
   rebootSetting,
 } from './settings.ts';
+import { storageReboots } from './storage-reboots.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
 import { vmInstall, vmDestroy, vmNetboot, vmRebuild } from './vm-installs.ts';
@@ -56,6 +57,7 @@ export const SCENARIOS: readonly Scenario[] = [
   kubeletSetting,
   controlPlaneSettings,
   rebootSetting,
+  storageReboots,
   manifestSetting,
   impossibleSettings,
   badKubeletArgument,
