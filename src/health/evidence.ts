@@ -81,6 +81,8 @@ export interface NodeEvidence extends Partial<NodeReadings> {
     readonly platform: string;
     readonly address?: string;
     readonly extensions?: readonly string[];
+    /** The ids of the volumes with `encryption`. */
+    readonly encrypted?: readonly string[];
     readonly kernelArgs?: readonly string[];
   };
   readonly reached: Reached;

@@ -1,5 +1,5 @@
 /** Every configured volume is ready, and user volumes are also mounted. */
-import type { NodeSpec } from '../../spec/model.ts';
+import type { NodeSpec, Volume } from '../../spec/model.ts';
 import { skipped, type HealthCheck, type OpenNode } from '../check.ts';
 import { checkEveryNode } from '../every-node.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -44,5 +44,9 @@ async function problemOf(node: OpenNode, signal: AbortSignal): Promise<string | 
 function declaredIds({ volumes }: NodeSpec): readonly string[] {
   return volumes
     .filter(({ kind, name }) => kind !== 'system' || name === 'EPHEMERAL')
-    .map(({ kind, name }) => `${PREFIXES[kind]}${name}`);
+    .map(volumeId);
+}
+
+export function volumeId({ kind, name }: Volume): string {
+  return `${PREFIXES[kind]}${name}`;
 }

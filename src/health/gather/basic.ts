@@ -16,6 +16,7 @@ import { CHEAP_SOURCES } from '../sources.ts';
 import { readSystemWorkloads } from './system-workloads.ts';
 import { readNodeState, type NodeReading } from './node-state.ts';
 import { readSpotChecks, SPOT_CHECKED_NODES } from './spot-checks.ts';
+import { volumeId } from '../conditions/volumes-ready.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -107,6 +108,7 @@ function baseNodeEvidence(
   { reached, facts }: NodeObservation,
   image: WantedImage | undefined,
 ): NodeEvidence {
+  const encrypted = spec.volumes.filter(({ encryption }) => encryption !== undefined).map(volumeId);
   return {
     name: spec.name,
     isControlPlane: spec.role === 'controlplane',
@@ -117,6 +119,7 @@ function baseNodeEvidence(
       platform: spec.platform,
       ...optional('address', wantedIp(spec)),
       ...optional('extensions', image?.extensions),
+      ...(encrypted.length > 0 && { encrypted }),
       ...optional('kernelArgs', image?.kernelArgs),
     },
     reached,

@@ -139,6 +139,7 @@ import { volumeFails } from './storage/volume-fails.ts';
 import { volumeLocked } from './storage/volume-locked.ts';
 import { volumeInUse } from './storage/volume-in-use.ts';
 import { volumeMismatch } from './storage/volume-mismatch.ts';
+import { volumeNotEncrypted } from './storage/volume-not-encrypted.ts';
 import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
 import { volumeWithoutRoom } from './storage/volume-without-room.ts';
 import { runActive } from './upkeep/run-active.ts';
@@ -299,6 +300,7 @@ export const RULES: readonly Rule[] = [
   diskLocked,
   volumeFails,
   volumeInUse,
+  volumeNotEncrypted,
   diskFull,
   proxmoxContentType,
   proxmoxRootOnly,

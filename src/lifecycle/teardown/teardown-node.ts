@@ -22,6 +22,7 @@ import {
 } from './plan-teardown.ts';
 import { isSettled } from './steps/await-machine.ts';
 import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
+import { shellWord } from '../../base/shell-word.ts';
 
 /** Always backs up etcd before the wipe, even for a worker. */
 export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
@@ -92,11 +93,13 @@ function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
 function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }: NodeSpec, verb: string): void {
   if (role === 'worker' || inventory.etcd.voters.some(({ node, healthy }) => healthy && node !== name)) return;
   const isOnly = controlPlanes(cluster).length === 1;
+  const reinstall = `To reinstall it and keep the cluster, run \`ichor backup\`, \`ichor reset ${shellWord(name)} --no-graceful\` and \`ichor restore FILE\`. `;
+  const alone = verb === 'rebuild' ? reinstall : '';
   throw new IchorError(
     'refused',
     `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,
     {
-      hint: `Nothing was changed. ${isOnly ? '' : 'Bring the other control planes back first. '}To wipe the whole cluster, run \`ichor ${verb}\` without --node.`,
+      hint: `Nothing was changed. ${isOnly ? alone : 'Bring the other control planes back first. '}To wipe the whole cluster, run \`ichor ${verb}\` without --node.`,
     },
   );
 }

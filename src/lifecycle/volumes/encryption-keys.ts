@@ -73,16 +73,21 @@ export function unencryptedSystemVolumes(observed: NodeObservation, wanted: stri
     .map(({ name }) => name);
 }
 
-export function unencryptedFinding(node: NodeSpec, id: string): Finding {
+/** `isAlone` means the only control plane, whose cluster survives only through a backup. */
+export function unencryptedFinding(node: NodeSpec, id: string, isAlone: boolean): Finding {
   const name = shellWord(node.name);
   const command =
     id === 'STATE'
       ? `ichor rebuild --node ${name}`
       : `ichor reset ${name} STATE EPHEMERAL ${shellWord(id)} && ichor apply`;
+  const targets = id === 'STATE' ? name : `${name} STATE EPHEMERAL ${shellWord(id)}`;
+  const way = isAlone
+    ? `Run \`ichor backup\`, \`ichor reset ${targets} --no-graceful\` and \`ichor restore FILE\`. That keeps the cluster and the user volumes, and erases EPHEMERAL`
+    : `\`${command}\` recreates it, and also erases EPHEMERAL`;
   return findingAboutNode(node, {
     ...byRule('volume-not-encrypted'),
     message: `${id} on ${node.name} is not encrypted: Talos encrypts a volume only when it creates it`,
-    hint: `\`${command}\` recreates it, and also erases EPHEMERAL. Or remove its \`encryption\` from the file.`,
+    hint: `${way}. Or remove its \`encryption\` from the file.`,
   });
 }
 

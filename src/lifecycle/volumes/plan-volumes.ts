@@ -106,7 +106,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
     ...[...ambiguous].map(([need, why]) => ambiguousDiskFinding(work, need, why)),
     ...[...lackingSpace].map(([need, why]) => noRoomFinding(work, need, why)),
     ...keys.map((risk) => keyFinding(node, risk)),
-    ...unencrypted.map((id) => unencryptedFinding(node, id)),
+    ...unencrypted.map((id) => unencryptedFinding(node, id, ownerOf(work, talos).isAlone === true)),
     ...needs.flatMap((need) => (recreated.includes(need) ? [] : otherDiskFindings(work, need))),
     ...formatFindings(node, observed),
     ...growingVolumeFindings(work, needs),

@@ -299,7 +299,7 @@ export const MACHINE_RULES = {
   'volume-not-encrypted': [
     'error',
     'The cluster file enables encryption for a system volume, such as STATE, that already exists unencrypted.',
-    'Run `ichor rebuild --node`.',
+    'Run `ichor rebuild --node`. Back up, reset and restore the only control plane instead.',
   ],
   'image-not-booted': [
     'warning',
