@@ -35,8 +35,13 @@ export function renderDisks(
         const { bar, legend } = renderDiskBar(budget, WIDTH);
         const paint = budget.fits ? colours.green : colours.red;
         const findings = budget.findings.map(({ severity, message }) => `  ${severity}: ${message}`);
+        // The bar always shows the file's sizes.
+        const present = (valueOf(facts.volumes) ?? [])
+          .filter(({ disk, phase }) => disk === devPath && phase === 'ready')
+          .map(({ id }) => id.replace(/^[rs]-/, 'u-'));
+        const isPlanned = budget.partitions.some(({ kind, label }) => kind !== 'system' && !present.includes(label));
         return [
-          `${node.name} ${devPath}: ${sumText(budget)}`,
+          `${node.name} ${devPath}${isPlanned ? ' (planned)' : ''}: ${sumText(budget)}`,
           `  [${paint(bar)}]`,
           `  ${legend.join('  ')}`,
           ...findings,

@@ -23,6 +23,7 @@ import type { PlanInput } from '../core/step/draft.ts';
 import { checkBackupFits, type ControlPlaneSetup } from './backup-fit.ts';
 import { planRestore, type RestoreSource } from './plan-restore.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
+import { volumesAfterInstall } from '../volumes/index.ts';
 
 export interface RestoreFacts {
   /** The result of verifying the etcd database that will be restored. */
@@ -163,12 +164,16 @@ function sourceText({ takenAt, modifiedAt }: WholeDatabase): string {
   return takenAt === undefined ? `from ${timeText(modifiedAt)} or earlier` : `from ${timeText(takenAt)}`;
 }
 
-function lossText({ now }: PlanInput, database: WholeDatabase): string {
+function lossText({ now, cluster, observation, rendered }: PlanInput, database: WholeDatabase): string {
   const age = database.takenAt === undefined ? 'exact age unknown' : `${ageText(now - database.takenAt)} old`;
   return [
     `The data is ${sourceText(database)} (${age}, revision ${database.revision}).`,
     'Objects that were created or changed since are lost; deleted ones come back, and their Jobs may run again.',
     'The backup holds no files of pods, so it brings back none that are erased. GitOps will apply its repository again.',
+    ...cluster.nodes.flatMap((node) => {
+      const seen = nodeIn(observation, node.name);
+      return (seen && volumesAfterInstall(node, seen, rendered.get(node.name)?.config ?? '')) ?? [];
+    }),
   ].join(' ');
 }
 

@@ -2,6 +2,7 @@
 import type { NodeSpec } from '../../spec/model.ts';
 import { resolveInstallDisk } from './install-disk.ts';
 import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
+import { declaredVolumes } from '../../images/disks/volume-documents.ts';
 
 export interface InstallLosses {
   /** Descriptions of the data that is lost, such as `EPHEMERAL on /dev/sda`. */
@@ -30,6 +31,19 @@ export function installLosses(node: NodeSpec, observed: NodeObservation, config:
     names: [...new Set(names)],
     unread: overwritten.filter(({ isUnread }) => isUnread === true).map(({ devPath }) => `the contents of ${devPath}`),
   };
+}
+
+/** Says which user volumes a machine in maintenance mode finds again with `config`, and which start empty. Undefined if there are none, or that is unknown. */
+export function volumesAfterInstall(node: NodeSpec, observed: NodeObservation, config: string): string | undefined {
+  const disks = valueOf(observed.facts.disks)?.filter(({ cdrom, readonly }) => !cdrom && !readonly);
+  if (observed.reached.kind !== 'maintenance' || !installsToDisk(node)) return undefined;
+  if (disks === undefined || disks.some(({ isUnread }) => isUnread)) return undefined;
+  const overwritten = willInstall(node, observed) ? overwrittenDisks(resolveInstallDisk(config, disks), disks) : [];
+  const kept = disks.filter((disk) => !overwritten.includes(disk)).flatMap(({ contents }) => contents);
+  const fates = declaredVolumes(config)
+    .filter(({ kind, type }) => (kind === 'user' || kind === 'raw') && type === 'partition')
+    .map(({ id }) => `${id} ${kept.includes(id) ? 'is found again' : 'starts empty'}`);
+  return fates.length === 0 ? undefined : `On ${node.name}, ${fates.join(', ')}.`;
 }
 
 /** An installed Talos does not reinstall; it just boots with the new config. */
