@@ -31,7 +31,7 @@ export async function listBackups(
   return (await Promise.all(lists)).flat().toSorted(newestFirst);
 }
 
-const LIST_TIMEOUT_MS = 10_000;
+export const LIST_TIMEOUT_MS = 10_000;
 
 /** As `listBackups`, with a timeout: a store that does not answer must not hold up a plan or a status. */
 export function listBackupsWithTimeout(

@@ -18,6 +18,7 @@ import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
 import { durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
+import { rememberPlace } from './last-place.ts';
 
 export interface BackupRequest {
   /** A folder or `s3://BUCKET/PREFIX`. Defaults to `backup.to`. */
@@ -73,6 +74,7 @@ export async function takeBackup(
   const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
     host.say(`warning: ${text}`),
   ).finally(() => reach.close());
+  if (to !== undefined) await rememberPlace(host, cluster, environment, to);
   if (taken === undefined) throw new IchorError('internal', 'no backup was written');
   if (taken.manifest.missingKey === undefined) return taken;
   throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);

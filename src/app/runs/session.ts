@@ -19,7 +19,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, RebootMode } from '../../spec/model.ts';
 import type { SnapshotStore } from '../../store/snapshots.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { listBackupsWithTimeout } from '../backups/backup-places.ts';
+import { listKnownBackups } from '../backups/last-place.ts';
 import { withSimulatedKept, writeKeptSecrets } from '../backups/kept-secrets.ts';
 import { newestBundleCopy } from '../credentials/bundle-copies.ts';
 import type { PreparedRotation } from '../credentials/rotation.ts';
@@ -121,7 +121,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     ...(gates === undefined ? { isSimulated: environment.simulated !== undefined } : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
-    listBackups: (signal) => listBackupsWithTimeout({ ...host, signal }, cluster, environment),
+    listBackups: (signal) => listKnownBackups({ ...host, signal }, cluster, environment),
     locks: store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],

@@ -24,7 +24,7 @@ export async function findUnusedBackup(
     const caveat = newest.isMissingKey
       ? ' That backup holds an outdated bundle, so pull the current bundle first.'
       : '';
-    const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows all backups.`;
+    const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows the backups in the usual places, and with \`--from\` those elsewhere.`;
     return [{ ...byRule('backup-exists'), message, hint }];
   } catch (reason) {
     signal.throwIfAborted();
