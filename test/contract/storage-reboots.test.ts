@@ -54,7 +54,7 @@ const powerCalls = (world: OperatorWorld) => world.changes().filter((call) => /R
 function placedPods({ simulation }: OperatorWorld): readonly unknown[] {
   return Object.values(simulation.world().clusters)
     .flatMap(({ kubernetes }) => Object.entries(kubernetes.written))
-    .filter(([key, pod]) => key.startsWith('v1 pods default') && textAt(pod, 'spec', 'nodeName') !== undefined);
+    .filter(([key, pod]) => key.startsWith('v1 pods default') && textAt(pod, 'spec', 'nodeName') !== undefined).map(([, pod]) => pod);
 }
 
 async function expectServingAfterPowerOn(world: OperatorWorld): Promise<void> {
@@ -196,4 +196,21 @@ describe('reboot --all', () => {
     expect(await rebootAll(world)).toMatchObject({ exit: 5, message: expect.stringContaining('w-1') });
     expect(powerCalls(world)).toEqual([]);
   });
+});
+
+test('a pod that the shutdown of the only node has left as Completed is deleted', async () => {
+  const world = await CLUSTERS.one({
+    async gates({ when }) {
+      const [pod] = placedPods(world);
+      const path = `/api/v1/namespaces/default/pods/${textAt(pod, 'metadata', 'name')}`;
+      if (when === 'after') world.put(path, { status: { phase: 'Succeeded' } });
+      return undefined;
+    },
+  });
+  await deploy(world);
+  const [old] = await podsOf(world);
+
+  expect(await world.work(REBOOT)).toMatchObject({ exit: 0 });
+  await world.clock.advance(10_000);
+  expect(await podsOf(world)).toMatchObject([{ phase: 'Running', name: expect.not.stringMatching(old?.name ?? '') }]);
 });

@@ -1,12 +1,13 @@
 /** Summarises a plan as a headline, plus one row per group of nodes with the same outcome. */
 import { groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
-import { applyConfig } from '../../lifecycle/bring-up/index.ts';
+import { applyConfig, kubernetesApi } from '../../lifecycle/bring-up/index.ts';
 import { changeText, notInEffectText } from '../../lifecycle/config/index.ts';
 import {
   barringFindings,
   outcomeOf,
   sends,
+  shownActions,
   countsTowardDisruptionLimit,
   traitsOf,
   type Outcome,
@@ -55,7 +56,7 @@ export function planHeadline(input: PlanViewInput): string {
     ...withNodes(input, goals),
     ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
   ];
-  const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap((step) => outcomeOf(step).does))];
+  const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap(shownActions))];
   if (all.length === 0) return 'wait until the cluster is ready';
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
 }
@@ -67,7 +68,13 @@ export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
     ...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(input, false)),
     ...clusterRows(input),
   ];
-  return rows.length > 0 ? rows : waitRows(input);
+  return rows.length > 0 ? [...rows, ...resumedBringUpRows(input)] : waitRows(input);
+}
+
+/** The waits are most of a bring-up that is resumed after the bootstrap. */
+function resumedBringUpRows({ plan: { steps } }: PlanViewInput): readonly OutcomeRow[] {
+  if (kubernetesApi.among(steps).length === 0 || steps.some((step) => traitsOf(step).startsEtcd)) return [];
+  return [{ names: 'cluster', text: 'wait for the Kubernetes API and the Nodes' }];
 }
 
 function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRow[] {
@@ -121,7 +128,7 @@ function mergeOutcomes(
   steps: readonly Step[],
   hasDetails: boolean,
 ): { readonly change: Change; readonly text: string } {
-  const outcomes = steps.map(outcomeOf);
+  const outcomes = steps.map((step) => ({ ...outcomeOf(step), does: shownActions(step) }));
   const texts = outcomes.map(
     ({ does, detail }) => `${does.join(', ')}${hasDetails && detail !== undefined ? ` (${detail})` : ''}`,
   );

@@ -1,6 +1,6 @@
 /** Builds the progress board: one row per node, with its activity and elapsed time. */
 import { groupBy, nodeNames, replaceNodeName } from '../../base/node-names.ts';
-import { outcomeOf } from '../../lifecycle/core/index.ts';
+import { shownActions } from '../../lifecycle/core/index.ts';
 import { conditionText } from './conditions.ts';
 import { CLUSTER_ROW, type Progress, type StepProgress } from './progress.ts';
 
@@ -50,7 +50,7 @@ function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRo
   );
   if (current === undefined || current.state === 'done') {
     // List the actions instead of the last step's evidence, which may be stale (for example, "waits for its CNI").
-    const did = new Set(steps.flatMap(({ step }) => (step === undefined ? [] : outcomeOf(step).does)));
+    const did = new Set(steps.flatMap(({ step }) => (step === undefined ? [] : shownActions(step))));
     return { state: 'done', text: did.size === 0 ? 'done' : `done: ${[...did].join(', ')}` };
   }
   if (current.state !== 'waiting') return current;

@@ -40,7 +40,7 @@ export { withoutNodeName, type Outcome } from './step/outcome.ts';
 export type { Rotation } from './step/rotation-tools.ts';
 export { refuseDuringTry } from './step/send-config.ts';
 export type { AskGates, GateCommands } from './step/step-context.ts';
-export { kindOf, outcomeOf, sends, traitsOf } from './step/step-kind.ts';
+export { kindOf, outcomeOf, shownActions, sends, traitsOf } from './step/step-kind.ts';
 export type { Impact, Step } from './step/step.ts';
 
 export const CORE_STEPS: readonly StepDefinition[] = [

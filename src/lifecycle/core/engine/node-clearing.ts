@@ -33,6 +33,7 @@ import { NodeCommands } from './node-commands.ts';
 import { DETACH_TIMEOUT_MS, readVolumeUse, releaseVolumes } from '../../../kubernetes/drain/network-volumes.ts';
 import type { Report } from '../../../base/report.ts';
 import type { PlacedPod } from '../../../kubernetes/drain/pods.ts';
+import { removeEndedReplicas, runningReplicas } from '../../../kubernetes/drain/stopped-pods.ts';
 
 export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
   /** Name of the node in the file. */
@@ -60,6 +61,8 @@ export class NodeClearing {
   #wasCordoned = false;
   #mayBeDown = false;
   #hasWaitedForVolumes = false;
+  /** The uids of the Deployments' pods that stop with the undrained node. */
+  #undrainedPods: readonly string[] = [];
   /** True if the node was cordoned only to release its volumes. Talos lifts that cordon at boot. */
   #isCordonedUntilBoot = false;
   /** The node's Talos volumes before the disruption; undefined if they could not be read. */
@@ -114,6 +117,9 @@ export class NodeClearing {
       if (open !== undefined) return open;
       const why = await this.#whyGatesWait(session.objects, observation, 'after', signal);
       if (why !== undefined) return `${why} ${WITHOUT_GATES}`;
+      // Leftover pods are harmless, so a failure to delete them does not hold the run.
+      if (this.#undrainedPods.length > 0)
+        await removeEndedReplicas(session.objects, registered.name, this.#undrainedPods, { signal }).catch(() => signal.throwIfAborted());
       for (const [name, { by }] of snapshot.barred ?? [])
         this.#deps.report(`${node} is back, but ${barrierText(by)} keeps pods of ${name} Pending`);
       return undefined;
@@ -160,6 +166,7 @@ export class NodeClearing {
     if (drains !== true) return false;
     if (!hasNodeForPodsOf(registered, observation)) {
       report(`no other node can take the pods of ${node}: they stop with it, and start again when it is back`);
+      this.#undrainedPods = await runningReplicas(objects, registered.name, { signal }).catch(() => []);
       if (registered.ready) await this.#stopVolumeUsers(objects, registered.name, signal);
       return false;
     }

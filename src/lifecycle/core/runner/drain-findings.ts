@@ -78,6 +78,7 @@ export async function withDrainFindings(
   const lost = lostDataFindings({ wiping, deleting }, load, observation);
   return {
     ...plan,
+    steps: plan.steps.map((step) => markIfUndrained(step, uncordoned.observation)),
     findings: [
       ...plan.findings,
       ...unknownBudgets(without, load),
@@ -88,6 +89,13 @@ export async function withDrainFindings(
       ...bound,
     ],
   };
+}
+
+/** The mark is only for `shownActions`. The engine decides again when the node's turn comes. */
+function markIfUndrained(step: Step, observation: Observation): Step {
+  const node = registeredNode(step.node ?? '', observation);
+  if (node === undefined || !isDrained(step, observation) || hasNodeForPodsOf(node, observation)) return step;
+  return { ...step, args: { ...step.args, isUndrained: true } };
 }
 
 /** Simulates the plan's uncordons, which run before any drain. */

@@ -169,6 +169,11 @@ export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' |
   };
 }
 
+/** What the step does, without a drain for which there is no other node. */
+export function shownActions(step: Step): readonly string[] {
+  return outcomeOf(step).does.filter((action) => action !== 'drain' || step.args['isUndrained'] !== true);
+}
+
 /** True if a planned step already sends this change. */
 export function isPlannedChange({ steps }: Draft, node: string, difference: ConfigDifference): boolean {
   return steps.some((step) => step.node === node && sends(step, difference));
