@@ -64,7 +64,7 @@ test('a legacy patch that conflicts with the 1.14 documents is reported at its p
     'v1.14.1',
   );
 
-  expect(new Set(found.map(({ where }) => where?.line))).toEqual(new Set([LINES + 1, LINES + 2]));
+  expect(new Set(found.map(({ where }) => where?.line))).toEqual(new Set([LINES + 1]));
   expect(found.map(({ hint }) => hint).join()).toContain('ichor config migrate - --to v1.14.1');
 });
 

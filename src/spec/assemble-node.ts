@@ -33,6 +33,7 @@ import { resolveRelativeToFile, SECRET_HINT } from './secret-reference.ts';
 import { isRelativeSize, parseSize } from './size.ts';
 import { treeAt, type Path } from './tree.ts';
 import { SYSTEM_DISK_LINK, type VirtualMachine } from './virtual-machine.ts';
+import { withLegacyKubelet } from './kubelet-mounts.ts';
 
 export interface NodeAssembly extends AssembleInput {
   readonly name: string;
@@ -94,7 +95,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     }),
     ...(node.power && { power: powerOf(node.power, assembly.file) }),
     ...(node.notes && { notes: notesOf(node.notes) }),
-    patches: patchesOf(assembly),
+    patches: withLegacyKubelet(patchesOf(assembly), withVPrefix(node.talos ?? assembly.document.talos)),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
   return withMeta(withNodeValues(spec), node.image ?? {}, assembly.network, (problem) =>

@@ -292,3 +292,16 @@ test('`--confirm manifests` for the control plane alone comes to an end', async 
 
   expect(result).toMatchObject({ exit: 0, message: 'nothing is left to do on cp-1' });
 });
+
+test('a cluster with extra mounts goes to 1.14 without a new patch, and keeps its seccomp default', async () => {
+  const before = await operatorWorld({ text: `${OLDER}patches: [${MOUNT}]\n` });
+  expect(await before.apply()).toMatchObject({ exit: 0 });
+
+  const run = await applied(newer(OLDER, MOUNT), before);
+
+  for (const config of [await activeText(run, 'w-1'), run.rendered.get('w-1')?.config]) {
+    expect(config).toContain('/var/a');
+    expect(config).toContain('defaultRuntimeSeccompProfileEnabled: true');
+    expect(config).not.toContain('kind: KubeletConfig');
+  }
+});
