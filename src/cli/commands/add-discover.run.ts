@@ -41,7 +41,7 @@ export async function nodeFromMachine(
   { flags, name, mac, given }: Request,
 ): Promise<NewNode> {
   const all = await newMachines(context, cluster, flags);
-  const machines = all.filter(({ identity }) => mac === undefined || identity.macs.includes(mac));
+  const machines = all.filter(({ identity, link }) => mac === undefined || [link.mac, ...identity.macs].includes(mac));
   if (all.length > 0) say(context, `${renderSurveys(machines.length > 0 ? machines : all)}\n`);
   const prompts = !flags.yes && canAsk(context) ? terminalPrompts(context.signal) : undefined;
   const machine = await chooseMachine(machines, prompts);
@@ -63,7 +63,10 @@ export async function nodeFromMachine(
   const note = needsReview || flags.disk !== undefined ? undefined : overwriteNote(node);
   if (note !== undefined) say(context, note);
   const fields = { ...(flags.class === undefined && { role }), ...markListsForAppend(found) };
-  return { name: node.name, fields: needsReview ? fields : { ...fields, ...given } };
+  // The MAC only chooses among containers: it is no identity of theirs.
+  const { mac: _, ...withoutMac } = given;
+  const typed = machine.platform === 'container' ? withoutMac : given;
+  return { name: node.name, fields: needsReview ? fields : { ...fields, ...typed } };
 }
 
 /** Marks lists with `+`, so that they extend the lists inherited from the file or class. */

@@ -191,7 +191,7 @@ function addShutdown(
 ): void {
   shutDown.add(draft, {
     node: node.name,
-    args: { force, isLast, ...(isWhole ? { endsCluster: true } : {}) },
+    args: { force, isLast, ...(isContainer(node) && { isManual: true }), ...(isWhole ? { endsCluster: true } : {}) },
     because: isWhole ? 'the whole cluster is switched off' : 'you requested it',
     impact: 'reboot',
     preconditions: isWhole ? [] : ['the other control planes are up', 'etcd keeps quorum without this node'],

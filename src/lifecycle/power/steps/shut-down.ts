@@ -3,9 +3,10 @@ import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observ
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode } from '../../core/step/change-node.ts';
 import { sendPower } from '../../core/step/node-power.ts';
-import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import { failed, defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 import { isOff } from '../../vms/index.ts';
+import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 
 type ShutdownStep = NodeStep<{
   /** Skips the drain. */
@@ -14,12 +15,14 @@ type ShutdownStep = NodeStep<{
   endsCluster?: true;
   /** The node is one of the control planes, which go last. */
   isLast?: true;
+  /** A person stops the node, which is a container. */
+  isManual?: true;
 }>;
 
 export const shutDown = defineStep<ShutdownStep>({
   kind: 'shut-down',
   scope: 'node-and-control-planes',
-  reads: ['stage', 'virtualMachine', 'etcd', 'kubernetesNode'],
+  reads: ['stage', 'bootId', 'virtualMachine', 'etcd', 'kubernetesNode'],
   readsKubernetes: true,
   // Allows 5 minutes for the drain, 3 to stop pods, and time to wait for another node's disruption.
   deadlineMs: 45 * 60_000,
@@ -36,7 +39,12 @@ export const shutDown = defineStep<ShutdownStep>({
     unavailable: 'NODES, until powered on again',
   }),
   describe: (step) => `power off ${step.node}${step.args.force ? ', without a drain' : ''}`,
-  judge: judgeSilence,
+  judge(step, observation, before) {
+    const node = nodeIn(observation, step.node);
+    if (step.args.isManual && node !== undefined && hasRebooted(node, before))
+      return failed(`${step.node} was stopped, and has been started again`, 'If it should stay off, check the restart policy of its container, and run this again.');
+    return judgeSilence(step, observation, before);
+  },
   action: {
     settleMs: 30_000,
     // Wait until the node is idle, since a shutdown interrupts everything, even an upgrade that is writing to the disk.
