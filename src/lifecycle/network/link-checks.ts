@@ -20,7 +20,11 @@ export type LinkFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'
 interface LinkOwner {
   readonly node: NodeSpec;
   readonly isPrimary: boolean;
+  /** The link carries the VIP that is the cluster's endpoint. */
+  readonly hasEndpoint: boolean;
 }
+
+const ENDPOINT_HINT = "The node could never serve the endpoint. Correct the link's name, or set only `network.vip`.";
 
 export function checkLinks(
   cluster: Cluster,
@@ -32,7 +36,7 @@ export function checkLinks(
   const links = configOf(cluster, node)?.links ?? [];
   const primary = primaryLink(node, links);
   const findings = links.flatMap((link) =>
-    link.isVirtual ? [] : checkLink({ node, isPrimary: link === primary }, link, physical),
+    link.isVirtual ? [] : checkLink({ node, isPrimary: link === primary, hasEndpoint: link.vips.includes(cluster.endpoint.host) }, link, physical),
   );
   return [...findings, ...missingPorts(node, links, physical)];
 }
@@ -78,7 +82,10 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
         return [{ ...missingLinkFinding(node, link, physical, 'error'), hint: PRIMARY_LINK_DELETED_HINT }];
       const found = physical.find((candidate) => namesOf(candidate).includes(selector.name));
       if (found !== undefined) return linkDownFindings(owner, found);
-      const isLost = owner.isPrimary && !mayGetName(node, selector.name, physical);
+      const isCertain = !mayGetName(node, selector.name, physical);
+      if (isCertain && owner.hasEndpoint && !owner.isPrimary)
+        return [{ ...missingLinkFinding(node, link, physical, 'error'), hint: ENDPOINT_HINT }];
+      const isLost = owner.isPrimary && isCertain;
       return [missingLinkFinding(node, link, physical, isLost ? 'error' : 'warning')];
     }
     case 'physical': {

@@ -39,9 +39,11 @@ export function resolveInstallDisk(config: string, disks: readonly ObservedDisk[
 export function installDiskText(config: string, disks: readonly ObservedDisk[]): string | undefined {
   const chosen = resolveInstallDisk(config, disks);
   if (chosen.kind !== 'found') return undefined;
-  const { contents, isUnread } = chosen.disk;
+  const { contents, isUnread, transport, model = 'disk' } = chosen.disk;
+  // The boot medium is easily taken for the disk, since it often is /dev/sda.
+  const shown = transport === 'usb' ? { ...chosen.disk, model: `${model} on USB` } : chosen.disk;
   const known = contents.length === 0 ? 'no known content; it will be overwritten' : `holds ${contents.join(', ')}`;
-  return `${describeDisk(chosen.disk)}; ${isUnread === true ? 'Talos has not read its contents yet' : known}`;
+  return `${describeDisk(shown)}; ${isUnread === true ? 'Talos has not read its contents yet' : known}`;
 }
 
 function resolveSelector(selector: DiskSelector | string, disks: readonly ObservedDisk[]): InstallDisk {
