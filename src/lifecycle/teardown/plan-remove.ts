@@ -90,7 +90,7 @@ export function externalCleanupHint(cluster: Cluster, name: string): string | un
     ...(node.address.kind === 'reserved' ? ['DHCP reservations (`ichor export reservations`)'] : []),
     ...(names.length > 0 ? [`\`certSANs\` (${names.join(', ')})`] : []),
   ];
-  return left.length === 0 ? undefined : `After you delete the node from the cluster file, update ${left.join(', ')}.`;
+  return left.length === 0 ? undefined : `With the node out of the cluster file, update ${left.join(', ')}.`;
 }
 
 function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): void {

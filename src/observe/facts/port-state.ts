@@ -39,7 +39,7 @@ const BARRIERS: Readonly<Record<Barrier, string>> = {
 };
 
 const HINTS: Readonly<Record<PortState, string>> = {
-  open: 'Look at the console of the machine: Talos may hang, or something else may listen there. A reboot often fixes it.',
+  open: 'A machine that has just started needs a minute. If this persists, look at its console: Talos may hang, or something else may listen there. A reboot often fixes it.',
   refused:
     'Wait for the machine to boot. If this persists, the machine does not run Talos (look at its console and its boot medium), or a firewall rejects the port.',
   filtered: 'Check that it is powered on, has this address, and that no firewall blocks TCP port 50000.',

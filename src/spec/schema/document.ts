@@ -172,7 +172,7 @@ const acceptance = z.strictObject({
 
 export const documentSchema = z
   .strictObject({
-    ichor: z.literal(1, 'expected 1: the only format that this version of Ichor reads'),
+    ichor: z.literal(1, 'expected 1, without quotes: the only format that this version of Ichor reads'),
     extends: oneOrMore(z.string(), 'expected the path of a base file, or a list of them').optional(),
     name: dnsLabel,
     endpoint,

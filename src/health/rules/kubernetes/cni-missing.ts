@@ -13,12 +13,13 @@ export const cniMissing: Rule = {
   remedy: [conditional('ichor apply'), ' installs the CNI that `network.cni` names. With `none`, install your own.'],
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(
-    ({ facts, config }, { kubernetes }) =>
+    ({ facts, config, isControlPlane }, { kubernetes }) =>
       facts.kubernetesNode?.waitsForCni === true &&
       !kubernetes?.workloads.some(({ name }) => CNI_AGENT.test(name)) && {
         evidence: [
           'the kubelet reports: cni plugin not initialized',
-          `no CNI runs in kube-system${config === undefined ? '' : `; the config says cni: ${config.cni}`}`,
+          // A worker's config does not name the CNI.
+          `no CNI runs in kube-system${config === undefined || !isControlPlane ? '' : `; the config says cni: ${config.cni}`}`,
         ],
       },
   ),

@@ -9,11 +9,13 @@ export const addressMissing: Rule = {
   reads: ['node-state'],
   fails: 'run',
   title: 'The node does not have the address that the cluster file specifies',
-  why: 'Its config is for a link that is down or missing, or was never applied.',
+  why: 'Its config is for a link that is down or missing, or was never applied. Or the DHCP server has leased it another address than the reserved one.',
   remedy: [inspect('ichor plan'), ' shows the difference, and ', conditional('ichor apply'), ' changes the address.'],
-  find: onNodes((node) => {
+  find: onNodes((node, { findings }) => {
     const { address } = node.wanted;
     if (address === undefined || node.addresses === undefined || ipsOf(node).includes(address)) return false;
+    const lease = findings.find((one) => one.rule === 'reservation-differs' && one.node === node.name);
+    if (lease?.hint !== undefined) return { evidence: [lease.message], remedy: lease.hint, normalDuring: ['run'] };
     // If the running config lacks the address, the change has just not been applied yet, so only warn.
     const isConfigured = node.config?.links.some(({ addresses }) =>
       addresses.some((one) => one.startsWith(`${address}/`)),

@@ -2,6 +2,9 @@ import type { Rule } from '../../rule.ts';
 import { vipHolders } from '../../facts.ts';
 import { isUp, namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
+import { conditional } from '../../remedy.ts';
+
+const NOT_APPLIED = ['No running config has the VIP: ', conditional('ichor apply'), ' sets it up. If you use kube-vip, check its pods.'];
 
 export const vipNotHeld: Rule = {
   id: 'vip-not-held',
@@ -19,7 +22,7 @@ export const vipNotHeld: Rule = {
       evidence.vip !== undefined &&
       controlPlaneEvidence(evidence).every((node) => !isUp(node) || node.addresses !== undefined) &&
       vipHolders(evidence).length === 0 && {
-        ...(isConfigured(evidence) && { mayPass: true, fails: 'run' }),
+        ...(isConfigured(evidence) ? { mayPass: true, fails: 'run' } : { remedy: NOT_APPLIED }),
         involves: namesOf(controlPlaneEvidence(evidence)),
         evidence: [`no node that answers has the address ${evidence.vip}`],
       },

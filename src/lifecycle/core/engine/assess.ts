@@ -9,6 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { VerifyResult } from './wait-until-healthy.ts';
+import { valueOf } from '../../../observe/facts/observation.ts';
 
 export interface Planned {
   readonly observation: Observation;
@@ -59,7 +60,11 @@ export async function assess(
 async function assessOnce(deps: AssessDeps, checksMs: number, known?: Planned): Promise<Assessment> {
   const first = known ?? (await deps.read());
   const { conditions, input, hasWaited } = await deps.verify(checksMs);
-  const { observation, plan } = hasWaited ? await deps.read() : first;
+  // etcd may have come up between the observation and the checks.
+  const isOutdated =
+    conditions.every(({ state }) => state !== 'failed') &&
+    first.observation.nodes.some(({ facts }) => valueOf(facts.etcd)?.kind === 'silent');
+  const { observation, plan } = hasWaited || isOutdated ? await deps.read() : first;
   const [run, upkeep] = await Promise.all([
     deps.findRun({ observation, plan, conditions }),
     deps.readUpkeep(observation),

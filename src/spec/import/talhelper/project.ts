@@ -142,6 +142,7 @@ async function readTalconfig(
   if (found === undefined) throw new IchorError('not-found', `there is no ${file}`);
   const plain = withoutComments(found.text, file);
   const [root] = plainDocuments(variables.filled(plain, file));
+  if (plain.trim() === '') throw new IchorError('invalid-input', `${file} is empty`);
   if (!isRecord(root)) throw new IchorError('invalid-input', `${file} is not a talhelper file: expected a map of keys`);
   return { root, comments: commentsOf(found.text), referring: firstDocument(variables.referring(plain)) };
 }
