@@ -13,8 +13,11 @@ import { serviceStartTime } from '../facts/service-start.ts';
 /** The directory of the kubelet's client certificates. Each rotation adds a `kubelet-client-<time>.pem` (client-go util/certificate). */
 const PKI = '/var/lib/kubelet/pki';
 const CLIENT_CERTIFICATE = /\/kubelet-client-\d[^/]*\.pem$/;
-/** The kubelet logs this every ten seconds, but only after it has registered (kubernetes pkg/kubelet/kubelet_node_status.go). */
-const NODE_IS_LOST = /Error updating node status.*not found/;
+/**
+ * The kubelet logs this every ten seconds, but only after it has registered (kubernetes pkg/kubelet/kubelet_node_status.go). Only `nodes` is
+ * the API server's answer: `node` comes from the kubelet's cache, which lags behind a first registration.
+ */
+const NODE_IS_LOST = /Error updating node status.*nodes \S+ not found/;
 const LOG_LINES = 500;
 /** The cache lifetime. The answer changes only when the kubelet starts or joins, and a hundred nodes may be polled at once. */
 const FRESH_MS = 2_000;
