@@ -231,3 +231,25 @@ test('neither secrets nor a key are ever replaced', async () => {
   expect(read(KEY)).toBe(key);
   await ichor('render');
 });
+
+test('a single node gets an encrypted STATE by the advised way, and keeps its cluster and its volume', async () => {
+  const { folder, ichor, file } = await site(machine(51, { disks: [disk('sda', 256), disk('sdb', 900, { rotational: true })] }));
+  await ichor(`${INIT} 1`);
+  const declare = (volumes: object) => writeFileSync(join(folder, 'cluster.yaml'), JSON.stringify({ ...file(), volumes }));
+  const data = { disk: 'hdd', size: '10GiB' };
+  declare({ data });
+  await ichor('apply --yes');
+  expect(await ichor('reboot cp-1 --dry-run', 2)).toMatch(/cp-1 +reboot\n/);
+  declare({ data, STATE: { encryption: { provider: 'luks2', keys: [{ slot: 0, nodeID: {} }] } } });
+
+  expect(await ichor('status', 3)).toMatch(/STATE on cp-1 is not encrypted.*ichor reset cp-1 --no-graceful/s);
+  await ichor('backup');
+  await ichor('reset cp-1 --no-graceful --yes --confirm erase:cp-1');
+  declare({ ...file().volumes, more: data });
+  const blank = await ichor('status', 3);
+  const restored = await ichor(`restore ${/ichor restore (\/[^`\s]+)/.exec(blank)?.[1]} --yes`);
+
+  expect(blank).toContain('cp-1 /dev/sda (planned)');
+  expect(restored).toContain('u-data is found again, u-more starts empty');
+  expect(await ichor('status')).not.toContain('(planned)');
+});

@@ -39,6 +39,15 @@ describe('checkLinks', () => {
     expect(rules(spec, [link('enp1s0', macOf(101)), link('enp2s0', macOf(102))])).toEqual(['error link-missing']);
   });
 
+  test.each([
+    ['10.0.4.100', 'error'],
+    ['10.0.4.99', 'warning'],
+  ])('the VIP %s on a missing link is an error only if it is the endpoint', (vip, severity) => {
+    const links = [{ name: 'eth0', vip, addresses: [], routes: [], vlans: [], rest: {} }];
+
+    expect(rules({ links }, [link('enp1s0', macOf(101))])).toEqual([`${severity} link-missing`]);
+  });
+
   test('a primary link without a cable gets a warning', () => {
     expect(rules({}, [link('enp1s0', macOf(101), false)])).toEqual(['warning link-down']);
   });

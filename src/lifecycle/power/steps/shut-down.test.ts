@@ -1,5 +1,6 @@
 import {
   away,
+  boot,
   maintenance,
   RUNNING,
   secure,
@@ -26,6 +27,10 @@ testJudge(shutDown, {}, [
   ['its API is closed', awaySince({ isUp: true }), 'pending', 'its system is still up', { before }],
   ['it stops its pods', seen(secure('cp-1', stage('shutting down'))), 'pending', 'to stop its pods', { before }],
   ['it could not be asked', awaySince({ isUp: false }), 'pending', 'to answer'],
+]);
+
+testJudge(shutDown, { isManual: true }, [
+  ['its container was started again', seen(secure('cp-1', RUNNING, boot('b'))), 'failed', 'started again', { before: seen(secure('cp-1', RUNNING, boot('a'))) }],
 ]);
 
 testAdmit(shutDown, {}, [
