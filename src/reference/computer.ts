@@ -60,7 +60,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Keyed digests of the settings that this computer has sent.',
     'Safe while the cluster has the ConfigMap `ichor-applied`.',
   ],
-  'STATE/CLUSTER/last-backup-place': ['The folder or bucket of the last `ichor backup --to`.', 'Advice to restore may name an older backup.'],
+  'STATE/CLUSTER/last-backup-place': [
+    'The folder or bucket of the last `ichor backup --to`.',
+    'Advice to restore may name an older backup.',
+  ],
   'STATE/CLUSTER/rebuild-ending': [
     'Marks that a rebuild started from this computer has reached its last steps.',
     'Safe unless a rebuild is still in progress or was interrupted.',

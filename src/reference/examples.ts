@@ -63,7 +63,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor services cp-1 kubelet', 'Show the history of the kubelet'],
   ],
   events: [['ichor events w-1 --follow', 'Follow a node through an upgrade']],
-  reboot: [['ichor reboot w-1', 'Drain and reboot a worker'], ['ichor reboot --all', 'Reboot all nodes in turn']],
+  reboot: [
+    ['ichor reboot w-1', 'Drain and reboot a worker'],
+    ['ichor reboot --all', 'Reboot all nodes in turn'],
+  ],
   shutdown: [
     ['ichor shutdown w-1', 'Drain and shut down a worker'],
     ['ichor shutdown --all', 'Shut down the whole cluster'],

@@ -299,7 +299,8 @@ export interface MaintenanceWindow {
  */
 export type Gate =
   | GateCommands
-  | (GateCommands & ({ readonly http: string } | { readonly command: readonly string[] } | { readonly object: ObjectGate }));
+  | (GateCommands &
+      ({ readonly http: string } | { readonly command: readonly string[] } | { readonly object: ObjectGate }));
 
 /** Selects Kubernetes objects that must all meet a condition. */
 export interface ObjectGate {

@@ -233,9 +233,12 @@ test('neither secrets nor a key are ever replaced', async () => {
 });
 
 test('a single node gets an encrypted STATE by the advised way, and keeps its cluster and its volume', async () => {
-  const { folder, ichor, file } = await site(machine(51, { disks: [disk('sda', 256), disk('sdb', 900, { rotational: true })] }));
+  const { folder, ichor, file } = await site(
+    machine(51, { disks: [disk('sda', 256), disk('sdb', 900, { rotational: true })] }),
+  );
   await ichor(`${INIT} 1`);
-  const declare = (volumes: object) => writeFileSync(join(folder, 'cluster.yaml'), JSON.stringify({ ...file(), volumes }));
+  const declare = (volumes: object) =>
+    writeFileSync(join(folder, 'cluster.yaml'), JSON.stringify({ ...file(), volumes }));
   const data = { disk: 'hdd', size: '10GiB' };
   declare({ data });
   await ichor('apply --yes');

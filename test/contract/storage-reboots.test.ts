@@ -5,7 +5,7 @@ import { operations } from '../../src/lifecycle/subjects.ts';
 import { textAt } from '../../src/sim/machine/tree.ts';
 import { runConsenting } from '../support/any-operation.ts';
 import { fileOf } from '../support/cluster-shape.ts';
-import { lastingWait, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 import { saveWorld } from '../support/saved-world.ts';
 
 function clusterOf(controlPlanes: number, workers = 0) {
@@ -54,7 +54,8 @@ const powerCalls = (world: OperatorWorld) => world.changes().filter((call) => /R
 function placedPods({ simulation }: OperatorWorld): readonly unknown[] {
   return Object.values(simulation.world().clusters)
     .flatMap(({ kubernetes }) => Object.entries(kubernetes.written))
-    .filter(([key, pod]) => key.startsWith('v1 pods default') && textAt(pod, 'spec', 'nodeName') !== undefined).map(([, pod]) => pod);
+    .filter(([key, pod]) => key.startsWith('v1 pods default') && textAt(pod, 'spec', 'nodeName') !== undefined)
+    .map(([, pod]) => pod);
 }
 
 async function expectServingAfterPowerOn(world: OperatorWorld): Promise<void> {
@@ -75,7 +76,8 @@ describe.each([
     let atDetach: unknown;
     const world = await CLUSTERS[size]({
       onEvent(event) {
-        if (event.kind !== 'step-progress' || !event.message.endsWith('released: default/data is still attached')) return;
+        if (event.kind !== 'step-progress' || !event.message.endsWith('released: default/data is still attached'))
+          return;
         world.clock.setTimer(15_000, () => {
           atDetach = { calls: powerCalls(world), pods: placedPods(world) };
           attachTo(world, 'elsewhere');
@@ -153,13 +155,22 @@ describe('a gate on an object', () => {
     ['kind: CronJobs, condition: Busy', 'the cluster has no kind CronJobs'],
   ])('with %s holds the only node', async (fields, why) => {
     const world = await CLUSTERS.one({}, gate(fields));
+    const stop = new AbortController();
+    world.clock.setTimer(20_000, () => stop.abort());
     putBackup(world, 'True');
 
-    expect(await lastingWait(world, REBOOT)).toContain(why);
+    expect(await world.work(REBOOT, stop.signal)).toMatchObject({ exit: 130 });
+    expect(JSON.stringify(world.events.findLast(({ kind }) => kind === 'step-waiting'))).toContain(why);
     expect(powerCalls(world)).toEqual([]);
   });
 
-  test.each(['Busy, name: photos', 'Failed!=True', 'status.phase=Copying', 'Ready, namespace: other', 'Ready, labels: { app: music }'])('with the condition %s passes', async (fields) => {
+  test.each([
+    'Busy, name: photos',
+    'Failed!=True',
+    'status.phase=Copying',
+    'Ready, namespace: other',
+    'Ready, labels: { app: music }',
+  ])('with the condition %s passes', async (fields) => {
     const world = await CLUSTERS.one({}, gate(`kind: CronJob, condition: ${fields}`));
     putBackup(world, 'True');
 
@@ -176,11 +187,15 @@ describe('a gate on an object', () => {
 });
 
 describe('reboot --all', () => {
-  const rebootAll = (world: OperatorWorld) => runConsenting(world, operations.rebootAll(), new AbortController().signal);
+  const rebootAll = (world: OperatorWorld) =>
+    runConsenting(world, operations.rebootAll(), new AbortController().signal);
 
   test('reboots each node once, the canary first, with the gates around each', async () => {
     const log: string[] = [];
-    const world = await CLUSTERS.four({ gates: async ({ node, when }) => void log.push(`${when} ${node}`) }, 'limits: { canary: w-1 }\n');
+    const world = await CLUSTERS.four(
+      { gates: async ({ node, when }) => void log.push(`${when} ${node}`) },
+      'limits: { canary: w-1 }\n',
+    );
     const boots = () => world.simulation.inspect().map((machine) => machine.boots);
     const before = boots();
 

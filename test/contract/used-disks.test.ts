@@ -38,7 +38,9 @@ async function withVolumes(volumes: string, options: WorldOptions = {}, node = '
 const on = (serial: string, gib = 10, name = 'data') => `${name}: { disk: { serial: ${serial} }, size: ${gib}GiB }`;
 const machineOf = (world: OperatorWorld, node = 'cp-1') => world.simulation.view(node).machine;
 const wipe = (world: OperatorWorld) =>
-  world.using((opened) => opened.run(operations.wipe({ node: 'cp-1', volume: 'data' }), {}, new AbortController().signal));
+  world.using((opened) =>
+    opened.run(operations.wipe({ node: 'cp-1', volume: 'data' }), {}, new AbortController().signal),
+  );
 
 function volumesOf(world: OperatorWorld, node = 'cp-1'): readonly string[] {
   return volumeViews(machineOf(world, node))
@@ -71,9 +73,13 @@ test.each(USED)('a disk with %s is named, and erased only with its consent', asy
 
 test.each([
   ['is too small anyway', on('linux', 200), 'volume-without-room'],
-  ['is the system disk', 'data: { disk: system, size: 10GiB }', 'volume-without-room'],
+  ['is the system disk', 'data: { disk: /dev/sda, size: 10GiB }', 'volume-without-room'],
   ['is one of two used ones', on('"lvm*"'), 'volume-disk-ambiguous'],
-  ['has an MBR, and Talos might prefer it to a blank one', 'data: { disk: nvme, size: 10GiB }', 'volume-disk-ambiguous'],
+  [
+    'has an MBR, and Talos might prefer it to a blank one',
+    'data: { disk: nvme, size: 10GiB }',
+    'volume-disk-ambiguous',
+  ],
 ])('no step is planned if the disk %s', async (_, volumes, rule) => {
   const { plan } = await (await withVolumes(volumes)).plan();
 

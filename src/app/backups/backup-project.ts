@@ -35,7 +35,9 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
     ...(withSecrets ? [] : secrets.map((path) => `${path} (a secret, and this copy is not encrypted)`)),
     ...wanted.filter((path) => !existingPaths.includes(path)).map((path) => `${path} (no such file)`),
     ...(cluster.gates ?? []).flatMap((gate) =>
-      ('http' in gate || 'object' in gate) && Object.keys(gate).length === 2 ? [] : `the programs of the gate ${gate.name}`,
+      ('http' in gate || 'object' in gate) && Object.keys(gate).length === 2
+        ? []
+        : `the programs of the gate ${gate.name}`,
     ),
   ];
   return {

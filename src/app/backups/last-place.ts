@@ -10,13 +10,25 @@ import { LIST_TIMEOUT_MS, listBackupsWithTimeout, openPlace } from './backup-pla
 
 const NOTE = 'last-backup-place';
 
-export async function rememberPlace({ cwd }: Host, { name }: Cluster, { store }: Environment, to: string): Promise<void> {
+export async function rememberPlace(
+  { cwd }: Host,
+  { name }: Cluster,
+  { store }: Environment,
+  to: string,
+): Promise<void> {
   const place = parseS3Address(to) === undefined ? resolve(cwd, to) : to;
-  await store.notes(name).write(NOTE, place).catch(() => undefined);
+  await store
+    .notes(name)
+    .write(NOTE, place)
+    .catch(() => undefined);
 }
 
 /** The backups in the usual places and the remembered one, newest first. */
-export async function listKnownBackups(host: Host, cluster: Cluster, environment: Environment): Promise<readonly ListedBackup[]> {
+export async function listKnownBackups(
+  host: Host,
+  cluster: Cluster,
+  environment: Environment,
+): Promise<readonly ListedBackup[]> {
   const remembered = async (): Promise<readonly ListedBackup[]> => {
     const place = await environment.store.notes(cluster.name).read(NOTE);
     const signal = timeoutSignal(LIST_TIMEOUT_MS, host.signal);

@@ -118,7 +118,9 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
     ...eventDeps(host, request),
     notes: store.notes(cluster.name),
-    ...(gates === undefined ? { isSimulated: environment.simulated !== undefined } : { gates, gateCommands: declaredCommands(host, cluster) }),
+    ...(gates === undefined
+      ? { isSimulated: environment.simulated !== undefined }
+      : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
     listBackups: (signal) => listKnownBackups({ ...host, signal }, cluster, environment),

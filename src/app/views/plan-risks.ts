@@ -188,7 +188,9 @@ function unavailable(input: PlanViewInput): readonly string[] {
     const names = alike.map(({ node }) => node);
     if (ms !== Infinity && names.length > 1 && names.length === cluster.nodes.length)
       return `each node for about ${roughDuration(ms)}`;
-    const isRemoved = names.every((name) => plan.steps.some((step) => step.node === name && traitsOf(step).deletesNode));
+    const isRemoved = names.every((name) =>
+      plan.steps.some((step) => step.node === name && traitsOf(step).deletesNode),
+    );
     if (ms === Infinity && isRemoved) return `${namesIn(input, names)} for good`;
     const time =
       ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;

@@ -25,7 +25,10 @@ export const rebootCommand = buildCommand<RebootFlags, [string?], IchorContext>(
     return node === undefined ? rebootAll() : reboot({ node });
   }),
   parameters: {
-    flags: { ...rebootingFlags, all: { kind: 'boolean', brief: 'Reboot all nodes in turn, in the order of an upgrade', default: false } },
+    flags: {
+      ...rebootingFlags,
+      all: { kind: 'boolean', brief: 'Reboot all nodes in turn, in the order of an upgrade', default: false },
+    },
     aliases,
     positional: { kind: 'tuple', parameters: [{ ...nodeParameter, optional: true }] },
   },

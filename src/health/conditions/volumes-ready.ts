@@ -42,9 +42,7 @@ async function problemOf(node: OpenNode, signal: AbortSignal): Promise<string | 
 }
 
 function declaredIds({ volumes }: NodeSpec): readonly string[] {
-  return volumes
-    .filter(({ kind, name }) => kind !== 'system' || name === 'EPHEMERAL')
-    .map(volumeId);
+  return volumes.filter(({ kind, name }) => kind !== 'system' || name === 'EPHEMERAL').map(volumeId);
 }
 
 export function volumeId({ kind, name }: Volume): string {

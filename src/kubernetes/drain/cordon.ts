@@ -31,7 +31,11 @@ export async function cordonNode(
 export async function uncordonNode(
   objects: ObjectServer,
   name: string,
-  { isOff = false, wasLeftToTalos = false, ...options }: KubernetesCallOptions & { readonly isOff?: boolean; readonly wasLeftToTalos?: boolean },
+  {
+    isOff = false,
+    wasLeftToTalos = false,
+    ...options
+  }: KubernetesCallOptions & { readonly isOff?: boolean; readonly wasLeftToTalos?: boolean },
 ): Promise<void> {
   const annotations = (await objects.get(nodeAddress(name), options))?.metadata.annotations ?? {};
   const isOwn = CORDONED_BY in annotations || (wasLeftToTalos && CORDONED_BY_TALOS in annotations);

@@ -96,7 +96,10 @@ export async function releaseVolumes(release: Release, context: DrainContext): P
 }
 
 /** Deletes the pods that are not terminating yet, and names what is left. */
-async function advanceRelease({ nodes, pods }: Release, { objects, signal }: DrainContext): Promise<string | undefined> {
+async function advanceRelease(
+  { nodes, pods }: Release,
+  { objects, signal }: DrainContext,
+): Promise<string | undefined> {
   const server = objects();
   if (server === undefined) return 'no API server answers';
   // A replacement that tolerates the cordon stays, or it would be deleted again and again.
@@ -104,7 +107,9 @@ async function advanceRelease({ nodes, pods }: Release, { objects, signal }: Dra
   await Promise.all(
     use.pods
       .filter(({ endsBy }) => endsBy === undefined)
-      .map(({ namespace, name, uid }) => server.remove({ apiVersion: 'v1', plural: 'pods', namespace, name }, uid, { signal })),
+      .map(({ namespace, name, uid }) =>
+        server.remove({ apiVersion: 'v1', plural: 'pods', namespace, name }, uid, { signal }),
+      ),
   );
   const left = [
     ...use.pods.map((pod) => `the pod ${podName(pod)} has not stopped`),

@@ -36,7 +36,13 @@ export function checkLinks(
   const links = configOf(cluster, node)?.links ?? [];
   const primary = primaryLink(node, links);
   const findings = links.flatMap((link) =>
-    link.isVirtual ? [] : checkLink({ node, isPrimary: link === primary, hasEndpoint: link.vips.includes(cluster.endpoint.host) }, link, physical),
+    link.isVirtual
+      ? []
+      : checkLink(
+          { node, isPrimary: link === primary, hasEndpoint: link.vips.includes(cluster.endpoint.host) },
+          link,
+          physical,
+        ),
   );
   return [...findings, ...missingPorts(node, links, physical)];
 }

@@ -82,7 +82,11 @@ export function planShutdownAll(input: PlanInput, releasesVolumes = false): Plan
   if (releasesVolumes) addVolumeRelease(draft, answering);
   const isPlane = ({ spec, seen }: Target): boolean => spec.role === 'controlplane' || hasEtcd(seen);
   for (const target of answering.filter((one) => !isPlane(one)))
-    addShutdown(draft, target, { force: true, isWhole: true, waitsFor: plannedStepIds(draft, [releaseAllVolumes.kind]) });
+    addShutdown(draft, target, {
+      force: true,
+      isWhole: true,
+      waitsFor: plannedStepIds(draft, [releaseAllVolumes.kind]),
+    });
   const waitsFor = draft.steps.map(({ id }) => id);
   for (const target of answering.filter(isPlane))
     addShutdown(draft, target, { force: true, isWhole: true, isLast: true, waitsFor });

@@ -4,7 +4,14 @@ import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
-import { planBoot, planRebootAll, planRollback, planShutdown, planShutdownAll, restartInstructions } from './plan-power.ts';
+import {
+  planBoot,
+  planRebootAll,
+  planRollback,
+  planShutdown,
+  planShutdownAll,
+  restartInstructions,
+} from './plan-power.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { usesNetworkVolumes } from './steps/release-volumes.ts';
 import { rollBack } from './steps/boot-again.ts';

@@ -78,7 +78,12 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
     },
     because: endsEtcd
       ? 'you requested it; it has the only copy of etcd, so all Kubernetes data is lost'
-      : resetReason(draft, seen, { graceful, isPlane: isPlane && !staysInEtcd, comesBack: end === 'back', isForGood: isForGood === true }),
+      : resetReason(draft, seen, {
+          graceful,
+          isPlane: isPlane && !staysInEtcd,
+          comesBack: end === 'back',
+          isForGood: isForGood === true,
+        }),
     impact: 'destroys',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
     facts: factDigests(draft, seen, ['bootId', 'disks']),

@@ -67,7 +67,12 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const recreated = needs.filter(({ change }) => change?.kind === 'destroys');
   const missing = needs.filter(({ present }) => present?.location === undefined);
   const ambiguous = planErasures(work, missing);
-  const postponed = [...placeVolumes(work, missing.filter((need) => !ambiguous.has(need))).keys()];
+  const postponed = [
+    ...placeVolumes(
+      work,
+      missing.filter((need) => !ambiguous.has(need)),
+    ).keys(),
+  ];
   const volumes = (config?.differences ?? []).filter(({ document }) => isVolumeDocument(document));
   const foreign = foreignDocuments(volumes);
   const withheldDocuments = [

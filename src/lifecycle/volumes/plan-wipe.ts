@@ -56,8 +56,7 @@ export function planWipe(input: PlanInput, target: WipeTarget, isEmpty: boolean)
   const draft = draftOf(input);
   const [need] = volumeNeeds(target.node, target.observed, target.declared === undefined ? [] : [target.declared]);
   // Recreate even an empty volume if it is on the wrong disk, which moves it to the disk that its selector matches.
-  if (!isEmpty || need?.isOnOtherDisk === true)
-    addSteps(volumeWork(draft, target.node, target.observed), target);
+  if (!isEmpty || need?.isOnOtherDisk === true) addSteps(volumeWork(draft, target.node, target.observed), target);
   return planOf(draft);
 }
 

@@ -77,7 +77,11 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
 
 /** Plans the erasure of a used disk that the volume goes to. Returns the reason if the volume has no place even so. */
 export function makeRoom(work: VolumeWork, need: VolumeNeed, { mayErase = true } = {}): string | undefined {
-  return whyWrongSlot(work, need.volume.id) ?? (mayErase ? planDiskErasure(work, need) : undefined) ?? work.space.whyNoRoom(need);
+  return (
+    whyWrongSlot(work, need.volume.id) ??
+    (mayErase ? planDiskErasure(work, need) : undefined) ??
+    work.space.whyNoRoom(need)
+  );
 }
 
 function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {

@@ -117,7 +117,10 @@ function requiredChange(present: ObservedVolume, wanted: WantedVolume, node: Vol
 }
 
 /** The disks that match a volume's selector on this machine; undefined if unknown. Talos uses the first matching disk with enough space. */
-export function matchingDisks({ match, kind }: DeclaredVolume, { facts }: NodeObservation): readonly string[] | undefined {
+export function matchingDisks(
+  { match, kind }: DeclaredVolume,
+  { facts }: NodeObservation,
+): readonly string[] | undefined {
   const disks = valueOf(facts.disks);
   const system = valueOf(facts.systemDisk);
   if (kind === 'system' && match === undefined) return system == null ? undefined : [system.devPath];

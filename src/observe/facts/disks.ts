@@ -31,7 +31,10 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   const devices = disks.every(hasGpt) ? [] : await readAll(session, blockDeviceKind, options);
   return disks.map((disk) => {
     const heldBy = all.filter(({ secondaryDisks }) => secondaryDisks.includes(disk.name)).map(({ name }) => name);
-    return { ...diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)), ...(heldBy.length > 0 && { heldBy }) };
+    return {
+      ...diskOf(disk, volumes, unknownPartitions(disk.name, volumes, devices)),
+      ...(heldBy.length > 0 && { heldBy }),
+    };
   });
 }
 

@@ -32,7 +32,10 @@ export interface Gap {
 }
 
 /** Undefined if the node reports no partition offsets. */
-export function extentsOn(disk: string, partitions: readonly DiscoveredVolume[]): readonly PartitionExtent[] | undefined {
+export function extentsOn(
+  disk: string,
+  partitions: readonly DiscoveredVolume[],
+): readonly PartitionExtent[] | undefined {
   const extents = partitions
     .filter(({ parentDevPath }) => parentDevPath === disk)
     .map(({ devPath, offsetBytes = 0, sizeBytes }) => ({ devPath, offsetBytes, sizeBytes }));
@@ -40,7 +43,11 @@ export function extentsOn(disk: string, partitions: readonly DiscoveredVolume[])
   return extents.some(({ offsetBytes }) => offsetBytes === 0) ? undefined : extents;
 }
 
-function freeGaps(disk: string, { partitions, diskSizes }: PartitionTable, without?: string): readonly Gap[] | undefined {
+function freeGaps(
+  disk: string,
+  { partitions, diskSizes }: PartitionTable,
+  without?: string,
+): readonly Gap[] | undefined {
   const size = diskSizes.get(disk);
   const taken = extentsOn(disk, partitions)?.filter(({ devPath }) => devPath !== without);
   return !size || taken === undefined ? undefined : gapsBetween(taken, size);
@@ -49,7 +56,9 @@ function freeGaps(disk: string, { partitions, diskSizes }: PartitionTable, witho
 export function gapsBetween(taken: readonly PartitionExtent[], diskBytes: number): readonly Gap[] {
   const pieces: Gap[] = [];
   let at = EDGE_BYTES;
-  for (const { offsetBytes: from, sizeBytes } of taken.toSorted((left, right) => left.offsetBytes - right.offsetBytes)) {
+  for (const { offsetBytes: from, sizeBytes } of taken.toSorted(
+    (left, right) => left.offsetBytes - right.offsetBytes,
+  )) {
     if (from > at) pieces.push({ from: at, bytes: from - at });
     at = Math.max(at, from + sizeBytes);
   }

@@ -151,9 +151,12 @@ const objectGate = z.strictObject({
   namespace: dnsLabel.optional(),
   name: z.string().min(1).optional(),
   labels: z.record(z.string(), z.string()).optional(),
-  condition: z.string(NO_CONDITION).regex(/^(status(\.[\w-]+)+!?=[^=\s].*|(?!status\.)\w[\w./-]*(!?=([Tt]rue|[Ff]alse|[Uu]nknown))?)$/, NO_CONDITION),
+  condition: z
+    .string(NO_CONDITION)
+    .regex(/^(status(\.[\w-]+)+!?=[^=\s].*|(?!status\.)\w[\w./-]*(!?=([Tt]rue|[Ff]alse|[Uu]nknown))?)$/, NO_CONDITION),
 });
-const NO_GATE = 'expected { http: URL }, { command: [PROGRAM, …] }, { object: { apiVersion, kind, condition } }, or { before: [PROGRAM, …], after: [PROGRAM, …] }';
+const NO_GATE =
+  'expected { http: URL }, { command: [PROGRAM, …] }, { object: { apiVersion, kind, condition } }, or { before: [PROGRAM, …], after: [PROGRAM, …] }';
 const gate = z.union(
   [
     z.strictObject({ http: z.url({ protocol: /^https?$/ }), ...gateCommands }),

@@ -9,7 +9,8 @@ export const talosApiUnusable: Rule = {
   restates: ['talos-api'],
   title: 'The machine answers, but no Talos API session can be opened',
   why: 'The clocks of the node and of this computer are too far apart for the certificates, the node is overloaded, or another program has the port.',
-  remedy: "A node that has just started needs a minute. If this persists, read its console: Talos may hang, or something else may listen there. A reboot often fixes it.",
+  remedy:
+    'A node that has just started needs a minute. If this persists, read its console: Talos may hang, or something else may listen there. A reboot often fixes it.',
   find: onAnyNode(
     (node, evidence) =>
       node.reached.kind === 'unreachable' &&

@@ -4,7 +4,11 @@ import { isUp, namesOf, onCluster, controlPlaneEvidence } from '../../search.ts'
 import type { Evidence } from '../../evidence.ts';
 import { conditional } from '../../remedy.ts';
 
-const NOT_APPLIED = ['No running config has the VIP: ', conditional('ichor apply'), ' sets it up. If you use kube-vip, check its pods.'];
+const NOT_APPLIED = [
+  'No running config has the VIP: ',
+  conditional('ichor apply'),
+  ' sets it up. If you use kube-vip, check its pods.',
+];
 
 export const vipNotHeld: Rule = {
   id: 'vip-not-held',

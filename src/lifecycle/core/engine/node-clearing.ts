@@ -119,7 +119,9 @@ export class NodeClearing {
       if (why !== undefined) return `${why} ${WITHOUT_GATES}`;
       // Leftover pods are harmless, so a failure to delete them does not hold the run.
       if (this.#undrainedPods.length > 0)
-        await removeEndedReplicas(session.objects, registered.name, this.#undrainedPods, { signal }).catch(() => signal.throwIfAborted());
+        await removeEndedReplicas(session.objects, registered.name, this.#undrainedPods, { signal }).catch(() =>
+          signal.throwIfAborted(),
+        );
       for (const [name, { by }] of snapshot.barred ?? [])
         this.#deps.report(`${node} is back, but ${barrierText(by)} keeps pods of ${name} Pending`);
       return undefined;

@@ -12,7 +12,10 @@ interface GateSources {
 }
 
 /** Undefined if there is nothing to check. */
-export function withObjectGates({ cluster, gates, isSimulated }: GateSources, objects: () => ObjectServer | undefined): AskGates | undefined {
+export function withObjectGates(
+  { cluster, gates, isSimulated }: GateSources,
+  objects: () => ObjectServer | undefined,
+): AskGates | undefined {
   const own = (cluster.gates ?? []).filter((gate) => 'object' in gate);
   if (own.length === 0) return gates;
   const whyClosed = async (gate: ObjectGate, signal: AbortSignal): Promise<string | undefined> => {

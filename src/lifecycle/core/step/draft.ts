@@ -127,8 +127,11 @@ export function factDigests(
 
 /** Leaves out the fields that Ichor 0.3 did not observe, so that its saved plans stay valid. */
 function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
-  if (name === 'disks') return valueOf(facts.disks)?.map(({ partitions: _, heldBy: __, ...disk }) => disk);
-  return valueOf<unknown>(facts[name]);
+  if (name !== 'disks') return valueOf<unknown>(facts[name]);
+  return valueOf(facts.disks)?.map((disk) => {
+    const { partitions: _, heldBy: __, ...earlier } = disk;
+    return earlier;
+  });
 }
 
 export interface PlanInput {

@@ -50,13 +50,20 @@ async function release(nodes: Texts, { kubernetes, clock, report, signal }: Step
     }),
   );
   const { pods } = await readVolumeUse(server, nodes, { signal });
-  const warning = await releaseVolumes({ nodes, pods, withinMs: RELEASE_MS }, { clock, objects: () => server, report, signal });
+  const warning = await releaseVolumes(
+    { nodes, pods, withinMs: RELEASE_MS },
+    { clock, objects: () => server, report, signal },
+  );
   await Promise.all(nodes.map((name) => uncordonAtBoot(server, name, { staysOff: true, signal })));
   return warning;
 }
 
 /** False if the API does not tell at once. */
-export async function usesNetworkVolumes({ kubernetes }: StepTools, observation: Observation, signal: AbortSignal): Promise<boolean> {
+export async function usesNetworkVolumes(
+  { kubernetes }: StepTools,
+  observation: Observation,
+  signal: AbortSignal,
+): Promise<boolean> {
   const server = kubernetes?.()?.objects;
   const nodes = (valueOf(observation.kubernetes)?.nodes ?? []).filter(({ ready }) => ready).map(({ name }) => name);
   if (server === undefined || nodes.length === 0) return false;

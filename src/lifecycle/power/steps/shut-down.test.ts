@@ -30,7 +30,13 @@ testJudge(shutDown, {}, [
 ]);
 
 testJudge(shutDown, { isManual: true }, [
-  ['its container was started again', seen(secure('cp-1', RUNNING, boot('b'))), 'failed', 'started again', { before: seen(secure('cp-1', RUNNING, boot('a'))) }],
+  [
+    'its container was started again',
+    seen(secure('cp-1', RUNNING, boot('b'))),
+    'failed',
+    'started again',
+    { before: seen(secure('cp-1', RUNNING, boot('a'))) },
+  ],
 ]);
 
 testAdmit(shutDown, {}, [

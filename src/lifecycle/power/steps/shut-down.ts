@@ -42,7 +42,10 @@ export const shutDown = defineStep<ShutdownStep>({
   judge(step, observation, before) {
     const node = nodeIn(observation, step.node);
     if (step.args.isManual && node !== undefined && hasRebooted(node, before))
-      return failed(`${step.node} was stopped, and has been started again`, 'If it should stay off, check the restart policy of its container, and run this again.');
+      return failed(
+        `${step.node} was stopped, and has been started again`,
+        'If it should stay off, check the restart policy of its container, and run this again.',
+      );
     return judgeSilence(step, observation, before);
   },
   action: {

@@ -7,7 +7,13 @@ import { shellWord } from '../../../base/shell-word.ts';
 import { resolveDiskSelector } from '../../../images/disks/selector.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { hasNoKnownContent, hasOnlyUnknownPartitions } from '../../../observe/facts/disks.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation, type ObservedDisk } from '../../../observe/facts/observation.ts';
+import {
+  nodeIn,
+  valueOf,
+  type NodeObservation,
+  type Observation,
+  type ObservedDisk,
+} from '../../../observe/facts/observation.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { readBootId } from '../../../talos-api/resources/machine.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
@@ -85,7 +91,11 @@ function findDisk({ args }: EraseStep, { facts }: NodeObservation): ObservedDisk
 }
 
 /** Undefined if the node has rebooted since it was observed: the calls take device names, which a boot can swap. */
-async function diskInThisBoot(step: EraseStep, { observation }: StepContext, { session, options }: OpenNode): Promise<ObservedDisk | undefined> {
+async function diskInThisBoot(
+  step: EraseStep,
+  { observation }: StepContext,
+  { session, options }: OpenNode,
+): Promise<ObservedDisk | undefined> {
   const seen = nodeIn(observation, step.node);
   const bootId = await readBootId(session, { ...options, isSecure: true });
   return seen !== undefined && bootId === valueOf(seen.facts.bootId) ? findDisk(step, seen) : undefined;
@@ -112,6 +122,12 @@ async function reset(step: EraseStep, context: StepContext, node: OpenNode): Pro
   const disk = await diskInThisBoot(step, context, node);
   if (disk === undefined) return { kind: 'retry', why: `${node.name} to report its disks` };
   // A graceful reset would take the node out of etcd.
-  const request = { graceful: false, reboot: true, mode: 'user-disks', userDisks: [disk.devPath] } as const;
+  const request = {
+    graceful: false,
+    reboot: true,
+    mode: 'user-disks',
+    partitions: [],
+    userDisks: [disk.devPath],
+  } as const;
   return sendPower(node, context, { kind: 'reset', reset: request });
 }
