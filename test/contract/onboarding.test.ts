@@ -250,6 +250,7 @@ test('a single node gets an encrypted STATE by the advised way, and keeps its cl
   await ichor('reset cp-1 --no-graceful --yes --confirm erase:cp-1');
   declare({ ...file().volumes, more: data });
   const blank = await ichor('status', 3);
+  expect(blank).toMatch(/ichor restore \//);
   const restored = await ichor(`restore ${/ichor restore (\/[^`\s]+)/.exec(blank)?.[1]} --yes`);
 
   expect(blank).toContain('cp-1 /dev/sda (planned)');

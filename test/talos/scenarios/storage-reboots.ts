@@ -42,6 +42,8 @@ export const storageReboots: Scenario = {
     expect(code, text.slice(-4_000)).toBe(0);
     expect(text).not.toContain('going on, although');
     expect(text).toMatch(/still attached.*restart the container of w-1.*has rebooted.*restart the container of cp-1/s);
+    // The witness asks at the VIP, which Talos elects anew after the boot.
+    await lab.eventually(() => nodeObject(lab, 'cp-1'));
     for (const node of lab.nodes) expect(await isCordoned(node)).toBe(false);
     for (const path of [COPY, DEFINITION]) await lab.witness.remove(path);
     lab.write(base);
