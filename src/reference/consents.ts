@@ -47,7 +47,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Changing a document kind or a field, such as `machine.x`, when Ichor does not know how the change affects a running node.',
   ],
   'move:NODE': ['A new address for a running node.', 'NODE'],
+  'move:CLUSTER/offline': ['Storing an untried network for the next boot of all nodes, and powering the cluster off.'],
   'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
+  'orphan:NODE/pods': ['A rename although pods are pinned to the old name.'],
   'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],
   'forget:NODE': [
     'Continuing without a machine that does not answer. It must never boot from its old disk again.',

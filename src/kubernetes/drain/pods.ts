@@ -1,6 +1,8 @@
 /** Parses pods for a drain: which must be evicted, and what data they lose. */
+import { optional } from '../../base/record.ts';
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
+import { pinnedNodes } from './pinned-nodes.ts';
 import { requestsOf, type Requests } from './requests.ts';
 
 export interface PlacedPod {
@@ -28,6 +30,8 @@ export interface PlacedPod {
   readonly claims: readonly string[];
   readonly requests: Requests;
   readonly nodeSelector: Readonly<Record<string, string>>;
+  /** The only Nodes that may run the pod, if its spec names them. */
+  readonly pinnedTo?: readonly string[];
   readonly tolerations: readonly Toleration[];
 }
 
@@ -73,6 +77,7 @@ export function placedPod(pod: LiveObject): PlacedPod {
         typeof value === 'string' ? [[key, value]] : [],
       ),
     ),
+    ...optional('pinnedTo', pinnedNodes(pod, owner && text(owner, 'kind'))),
     tolerations: objects(spec['tolerations']),
   };
 }

@@ -21,7 +21,7 @@ export const CLUSTER_KEYS: KeyEntries = {
     'required',
     'https://10.0.4.100:6443',
     'restart',
-    'The endpoint is the issuer of service account tokens. After changing it, restart the pods that use the Kubernetes API.',
+    'The first endpoint stays the issuer of service account tokens, so running pods keep their access.',
   ],
   'endpoint.url': [
     'The URL of the Kubernetes API, when `endpoint` is written as a map with `outside`. Only in this form can the URL omit port 443.',

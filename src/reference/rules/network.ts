@@ -76,7 +76,7 @@ export const NETWORK_RULES = {
   'endpoint-without-port': [
     'error or warning',
     '`endpoint` has no port, so clients would use 443.',
-    'Add `:6443`, or declare a load balancer with `endpoint.outside`. A new URL changes the token issuer of a running cluster.',
+    'Add `:6443`, or declare a load balancer with `endpoint.outside`.',
     { breaks: ['bootstrap'] },
   ],
   'firewall-closes-port': [

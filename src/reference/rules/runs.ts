@@ -205,8 +205,8 @@ export const RUN_RULES = {
   ],
   'issuer-changes': [
     'warning',
-    'A new endpoint changes the token issuer, so the Kubernetes API rejects running pods for up to an hour.',
-    'Restart the pods afterwards, or keep the old issuer in a patch.',
+    'A control plane gets another token issuer, so the Kubernetes API rejects running pods for up to an hour.',
+    'Restart the pods afterwards, or remove the patch that sets the issuer.',
     'in-plan',
   ],
   'kubernetes-upgrade': ['error', 'Something blocks the Kubernetes upgrade.', "Follow the finding's hint."],
@@ -234,6 +234,7 @@ export const RUN_RULES = {
     'Check for other machines before you cut the power.',
     'in-plan',
   ],
+  'move-blocked': ['error', 'A move to another place cannot begin, or is unfinished.', "Follow the finding's hint."],
   'move-outside': [
     'notice',
     "Something outside the cluster may still use a node's old address.",
@@ -352,6 +353,12 @@ export const RUN_RULES = {
     'in-plan',
   ],
   'volume-grows': ['notice', 'A volume grows at the next boot.', 'Nothing to do.'],
+  'pods-pinned': [
+    'warning',
+    "Pods are pinned to the node's old name.",
+    'Pin them to the new name first, or confirm with `orphan:NODE/pods`.',
+    'in-plan',
+  ],
   'volumes-bound': [
     'warning',
     "Persistent volumes are bound to the node's old name.",

@@ -3,8 +3,9 @@
  * old one is deleted once the new one is Ready.
  */
 import { IchorError } from '../../../base/errors.ts';
+import { optional } from '../../../base/record.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
-import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
+import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import { inheritNode } from '../../../kubernetes/renamed-node.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
@@ -19,11 +20,9 @@ import {
   type Observation,
 } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../../spec/model.ts';
 import { admit, changeText, storeForBoot } from '../../config/index.ts';
-import { confirmText } from '../../core/consent/consent.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offerConsent, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
@@ -38,6 +37,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
 import { completesControlPlane } from '../../core/step/later-rounds.ts';
+import { boundToName } from '../bound-to-name.ts';
 
 type RenameStep = NodeStep<ConfigChanges & RecoveryArguments & { from: string }>;
 
@@ -166,8 +166,8 @@ async function run(step: RenameStep, context: StepContext, node: OpenNode): Prom
   if (seen === undefined || session === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
   const from = step.args.from;
   if (valueOf(seen.facts.identity)?.hostname === node.name) return takeOver(from, context, session, node.name);
-  const bound = boundVolumes(step, await readLoad(session, { signal: context.signal }), context.confirmed);
-  if (bound !== undefined) throw new IchorError('refused', bound.message, { hint: bound.hint });
+  const [bound] = boundFindings(step, await readLoad(session, { signal: context.signal }), context.confirmed);
+  if (bound !== undefined) throw new IchorError('refused', bound.message, optional('hint', bound.hint));
   await storeForBoot(step, context, node);
   return drainAndReboot(node, context);
 }
@@ -191,22 +191,6 @@ async function takeOver(
   return { kind: 'accepted' };
 }
 
-/** Returns a refusal if volumes are bound to the old name. Their node affinity is immutable, so their pods would wait forever. */
-function boundVolumes(
-  step: RenameStep,
-  load: ClusterLoad,
-  confirmed: ReadonlySet<string>,
-): { readonly message: string; readonly hint: string } | undefined {
-  const [from, name] = [step.args.from, step.node];
-  const bound = claimsOn(from, load);
-  if (bound.length === 0 || confirmed.has(`orphan:${name}/volumes`)) return undefined;
-  return {
-    message: `volumes are bound to the name ${from}, and their pods would lose them: ${bound.join(', ')}`,
-    hint: `The node is not renamed. Move the data off these volumes first, or abandon them with ${confirmText([`rename:${name}`, `orphan:${name}/volumes`])}.`,
-  };
-}
-
 function boundFindings(step: RenameStep, load: ClusterLoad, confirmed: ReadonlySet<string>): readonly Finding[] {
-  const bound = step.impact === 'live' ? undefined : boundVolumes(step, load, confirmed);
-  return bound === undefined ? [] : [{ ...byRule('volumes-bound'), ...bound }];
+  return step.impact === 'live' ? [] : boundToName({ from: step.args.from, to: step.node }, load, confirmed);
 }
