@@ -19,6 +19,8 @@ import { formerSettingsPass } from '../observe/observer/former-settings.ts';
 import { withPasses } from '../observe/observer/passes.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
 import { readRedactedConfigs, type SeenConfigs } from '../observe/observer/offline.ts';
+import { createIssuerKeeper, type IssuerKeeper } from '../observe/observer/kept-issuer.ts';
+import { registeredAddressesPass } from '../observe/observer/registered-addresses.ts';
 import { otherMachinesPass } from '../observe/observer/other-machines.ts';
 import { platformPass } from '../observe/observer/platform.ts';
 import { powerObservationPass } from '../observe/observer/power-pass.ts';
@@ -130,7 +132,15 @@ export interface Lifecycle {
 /** Debounce delay after a change event, since each one causes an observation of the whole cluster. */
 const DEBOUNCE_MS = 1_000;
 
-export function createLifecycle(deps: LifecycleDeps): Lifecycle {
+export function createLifecycle(given: LifecycleDeps): Lifecycle {
+  // A cluster whose secrets are still being made has no tokens, and its configs are not final.
+  const issuer = given.secretsMade === undefined ? createIssuerKeeper(given.cluster, given.rendered) : undefined;
+  return assembleLifecycle({ ...given, rendered: issuer?.rendered ?? given.rendered, issuer });
+}
+
+type DepsWithIssuer = LifecycleDeps & { readonly issuer: IssuerKeeper | undefined };
+
+function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const consents = new GivenConsents(deps.confirmed ?? [], deps.cluster.nodes);
   const cniInGit = createCniReader(deps.cluster, deps.addonSources);
   const addons = deps.addonSources && new AddonInstaller(deps.addonSources, deps.clock, deps.digest);
@@ -214,12 +224,14 @@ function createLeaseLock(
 }
 
 function openObserver(
-  deps: LifecycleDeps,
+  deps: DepsWithIssuer,
   confirmed: Confirmed,
   cniInGit: ReadCniInGit,
   addons?: AddonInstaller,
 ): LiveObserver {
   return withPasses(createObserver(deps), [
+    registeredAddressesPass(deps.cluster),
+    ...(deps.issuer === undefined ? [] : [deps.issuer.pass]),
     formerSecretsPass(deps.redactor),
     retiredVariablesPass(deps),
     bundlePass(deps),

@@ -118,7 +118,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'follow-place',
-    what: 'A new address restarts the kubelet, which updates the Node. Static pods restart for each new name in their certificates. etcd updates its peer URL immediately, and its client URL at its next start. A new host name creates a second Node, and etcd uses it from its next start. Real host-network pods keep their old address, which is not simulated.',
+    what: 'A new address restarts the kubelet, which updates the Node. Static pods restart for each new name in their certificates. etcd updates its peer URLs only while it has quorum, and its client URL at its next start. A running member that loses the address of its URL is cut off; one that boots with a new address recovers if another member has kept its own. A new host name creates a second Node, and etcd uses it from its next start. Real host-network pods keep their old address, which is not simulated.',
     mark: 'read in source',
     source:
       'siderolabs/talos internal/app/machined/pkg/controllers: etcd/{spec,advertised_peer}.go, k8s/{nodeip,nodename,kubelet_spec,kubelet_service}.go, secrets/kubernetes_cert_sans.go',

@@ -37,6 +37,7 @@ const machineFault = z.discriminatedUnion('kind', [
   }),
   z.strictObject({ kind: z.literal('image-missing'), image: z.string() }),
   z.strictObject({ kind: z.literal('file'), path: z.string().startsWith('/var/') }),
+  z.strictObject({ kind: z.literal('moved'), subnet: z.string(), gateway: z.string(), ip: z.string().optional() }),
   z.strictObject({ kind: z.literal('address'), ip: z.string(), atOnce: z.boolean() }),
 ]) satisfies z.ZodType<MachineFault>;
 

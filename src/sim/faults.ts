@@ -84,6 +84,8 @@ export type MachineFault =
   | { readonly kind: 'image-missing'; readonly image: string }
   /** Somebody writes a file below /var, as a pod with a hostPath does. */
   | { readonly kind: 'file'; readonly path: string }
+  /** The machine is plugged into another network. `ip` replaces the address that DHCP or a container engine gives it. */
+  | { readonly kind: 'moved'; readonly subnet: string; readonly gateway: string; readonly ip?: string | undefined }
   /** DHCP assigns this address at the next boot, or immediately if `atOnce` is set. */
   | { readonly kind: 'address'; readonly ip: string; readonly atOnce: boolean };
 

@@ -190,6 +190,8 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
     choose: APPLY,
   },
   file: { make: fault({ kind: 'file', path: '/var/lib/x' }) },
+  // Another switch of the same network.
+  moved: { make: fault({ kind: 'moved', subnet: '10.5.0.0/24', gateway: '10.5.0.1' }) },
   address: { make: fault({ kind: 'address', ip: '10.5.0.240', atOnce: true }) },
   'disk-names-swap': { make: fault({ kind: 'disk-names-swap' }, RESTART) },
   'config-ignored': { make: fault({ kind: 'config-ignored' }) },

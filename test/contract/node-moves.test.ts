@@ -149,7 +149,7 @@ test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
     const result = await (await world(wish, { inside: before, confirmed: ['cp-1'] })).apply();
 
     expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
-    expect(waiting.plan?.findings.map(({ rule }) => rule)).toContain('issuer-changes');
+    expect(waiting.plan?.findings.map(({ rule }) => rule)).not.toContain('issuer-changes');
     expect(JSON.stringify(waiting.plan?.differences)).toContain('applied once a control plane has the VIP 10.0.4.99');
     for (const config of configs) expect(config).not.toContain('https://10.0.4.99');
     expect(configs[0]).toContain('- 10.0.4.100');

@@ -112,6 +112,11 @@ const MACHINE_FAULTS: Record<MachineFault['kind'], Row> = {
     alert: 'CheckFailed',
   },
   file: { make: on(WORKER, { kind: 'file', path: '/var/lib/x' }) },
+  moved: {
+    make: on(WORKER, { kind: 'moved', subnet: '10.99.0.0/24', gateway: '10.99.0.1' }),
+    cause: 'node-down',
+    alert: 'NodeDown',
+  },
   address: { make: on(WORKER, { kind: 'address', ip: '10.20.0.240', atOnce: true }) },
   'disk-names-swap': { make: on(WORKER, { kind: 'disk-names-swap' }, RESTART) },
   'config-ignored': { make: on(WORKER, { kind: 'config-ignored' }) },

@@ -1,6 +1,7 @@
 /** A running cluster whose file was given other addresses: recognised over the real Talos API client, and left alone until its nodes are named. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+import { saveWorld } from '../support/saved-world.ts';
 import type { Shape } from '../support/cluster-shape.ts';
 import { discover } from '../../src/observe/discovery/discover.ts';
 import type { PortProbe } from '../../src/observe/discovery/tcp-probe.ts';
@@ -68,7 +69,7 @@ describe('a renumbered file', () => {
     expect(simulated.births()).toBe(1);
   });
 
-  test('of which only one machine is seen bars the unseen ones as well', async () => {
+  test('of which only one machine is seen finds the others where Kubernetes knows them', async () => {
     const simulated = await moved({ at: new Map([['cp-1', '10.0.4.101']]) });
 
     const { plan } = await simulated.plan();
@@ -76,7 +77,17 @@ describe('a renumbered file', () => {
     expect(plan.steps).toEqual([]);
     expect(
       plan.findings.filter(({ severity }) => severity === 'error').map(({ rule, node }) => `${rule} ${node}`),
-    ).toEqual(['renumbered cp-1', 'renumbering-unseen cp-2', 'renumbering-unseen cp-3', 'renumbering-unseen w-1']);
+    ).toEqual(['renumbered cp-1', 'renumbered cp-2', 'renumbered cp-3', 'renumbered w-1']);
+  });
+
+  test('bars a node that answers at neither address', async () => {
+    const inside = saveWorld(running)();
+    inside.simulation.power('w-1', 'off');
+
+    const { plan } = await (await moved({ inside, hints: ['10.0.4.102'] })).plan();
+
+    expect(plan.steps).toEqual([]);
+    expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'renumbering-unseen', node: 'w-1' }));
   });
 
   test('one node whose address in the file is not the one it runs at stops the plan for it', async () => {

@@ -137,6 +137,7 @@ export class SmallWorld implements Observer {
       reach: {
         reach: () => Promise.reject(new Error('a step has dialled a node')),
         portState: async () => 'filtered',
+        isReachedByPeer: async () => false,
         release: () => undefined,
         machines: () => this.#cluster.nodes,
       },

@@ -150,7 +150,8 @@ export function recordsPage(): string {
     '## In the cluster',
     `Ichor installs no agent. Besides the machine configs, add-ons and Node metadata that the file asks for, it keeps these records, so that any computer can continue a run.
 Objects are in \`kube-system\`, and names with \`ichor.dev/\` are annotations or labels. A ConfigMap states its format in the annotation \`ichor.dev/format\`, and has format 1 without it.
-Ichor refuses a record of a newer format. Until a rebuild has ended, the configs that it has sent hold the \`ExtensionServiceConfig\` \`ichor-rebuild-v1\`.`,
+Ichor refuses a record of a newer format. Until a rebuild has ended, the configs that it has sent hold the \`ExtensionServiceConfig\` \`ichor-rebuild-v1\`.
+A node between two addresses runs one named \`ichor-move-v1\` until its next boot.`,
     table(
       ['Record', 'On', 'Format', 'Holds', 'Removed'],
       Object.values(RECORDS).map(({ name, on, version, holds, removed }) => [

@@ -7,6 +7,7 @@ import { wantedConfigs } from '../../app/runs/session.ts';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { wantedImages } from '../../images/node-image.ts';
+import { issuerToKeep, withKeptIssuer } from '../../observe/machine-config/token-issuer.ts';
 import { planCluster } from '../../lifecycle/apply/index.ts';
 import {
   GivenConsents,
@@ -51,13 +52,15 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   // Validate the configs first, so that a reviewer cannot approve a plan that `ichor apply` would refuse.
   exitOnErrors(context, cluster, await verifyCluster(context, cluster));
   const bundle = await sampleBundle(cluster.talos, context.random);
-  const rendered = configsOf(context, cluster, bundle);
+  const ofFile = configsOf(context, cluster, bundle);
   const digest = offlineDigest();
   const seen =
     flags.since === undefined
       ? readObservationFile(context.cwd, flags.observation ?? '', cluster.name)
       : await earlierRevision(context, flags, { cluster, bundle });
   const matched = withNodesOf(cluster, seen);
+  const issuer = issuerToKeep(cluster, ofFile, new Map(Object.entries(matched.configs)));
+  const rendered = withKeptIssuer(cluster, ofFile, issuer);
   const addons = withOfflineAddons(cluster, matched.observation, seen.addons);
   const observation = await recompareConfigs(addons.observation, matched, {
     rendered,

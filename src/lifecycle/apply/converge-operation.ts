@@ -21,6 +21,7 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
 import { awaitEffects } from './await-effects.ts';
+import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
 import { planCluster } from './planner.ts';
 import { confirmText, consentTokens } from '../core/consent/consent.ts';
 
@@ -46,11 +47,14 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     ...(rebuilds === undefined && { readFindings: findUnusedBackup }),
     plan(input) {
       const whole = planCluster(input);
+      if (powersClusterOff(whole)) return nodes === undefined ? whole : refusePartialMove();
       const due = holdSteps(nodes === undefined ? whole : planForNodes(whole, nodes, input), input);
       return keepDrained(due, (input.cluster.gates ?? []).length > 0);
     },
     perform,
+    endsAfter: powersClusterOff,
     async end(run) {
+      if (powersClusterOff(run.plan)) return endBeforeTransport(run);
       const ending = await finishRun(run, { nodes, rebuilds });
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
       return ending;
@@ -103,6 +107,8 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   const { parts: deps, input, steps, request, progress, signal } = run;
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal);
+  // Like `ichor shutdown`, a move to another place does not wait for a window.
+  if (powersClusterOff(run.plan)) return runSteps(run.engine, steps, signal);
   // Check the window again for each step: it may close while the run prepares or waits.
   const isInTime: Engine['isInTime'] = (step, observation) =>
     stepWindowState(step, { ...input, begun, observation, now: deps.clock.now() }).kind === 'open';

@@ -54,7 +54,7 @@ import {
   planManifestSync,
 } from '../kubernetes-upgrade/index.ts';
 import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/index.ts';
-import { planMetaWrites, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
+import { planMetaWrites, planMoveEndings, planMoves, planNetworkChanges, planRenames } from '../network/index.ts';
 import { planPowerForInstalls } from '../power/index.ts';
 import {
   etcdRollbackFindings,
@@ -68,6 +68,7 @@ import { afterVmChanges, hostFindings, planVmChanges } from '../vms/index.ts';
 import { planVolumes, volumesAroundReboots } from '../volumes/index.ts';
 import { differencesOf } from './differences.ts';
 import { endpointGapFindings } from './endpoint-gaps.ts';
+import { planHouseMove } from './move-house.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 
@@ -91,6 +92,7 @@ const PASSES: readonly Pass[] = [
   forEachNode((draft, { name }) => planUnstaging(draft, name)),
   planImageMatches,
   planMoves,
+  planMoveEndings,
   planRenames,
   planNetworkChanges,
   planMetaWrites,
@@ -141,6 +143,8 @@ export function planCluster(given: PlanInput): Plan {
   // With two separate etcd clusters, plan nothing: it is unknown which one a joining or upgraded node should belong to.
   if (separateEtcds(observation).length > 0) return planOf(draft);
   for (const name of barredNodes(draft.findings)) draft.barred.add(name);
+  const move = planHouseMove(draft);
+  if (move !== undefined) return move;
   const versions = planVersions(input, draft.barred);
   for (const pass of PASSES) draft.findings.push(...(pass(draft, versions) ?? []));
   return planOf(draft, versions.path);

@@ -10,12 +10,12 @@ import { addressesOf, holderOf, movesOf, SUBNETS, type NodeMove } from '../../ob
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { isInside } from '../../spec/ip.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
-import { confirmText, type ConsentToken } from '../core/consent/consent.ts';
+import { confirmText, offlineMoveToken, type ConsentToken } from '../core/consent/consent.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
+import { movesOffline } from './offline-move.ts';
 
 export function renumberingFindings(
   cluster: Cluster,
@@ -25,10 +25,13 @@ export function renumberingFindings(
   const moves = movesOf(cluster, observation).filter(({ isBegun }) => !isBegun);
   const reserved = reservationFindings(cluster, observation);
   const tokens = tokenFindings(cluster, observation);
-  const outside = externalChanges(cluster, observation, moves).map((message): Finding => ({
+  const isOffline = movesOffline({ cluster, observation, confirmed });
+  const routing = isOffline ? [OFFLINE_NOTICE] : routingNotices(cluster, moves);
+  const outside = [...routing, ...externalChanges(cluster, observation, moves)].map((message): Finding => ({
     ...byRule('move-outside'),
     message,
   }));
+  if (isOffline) return [...tokens, ...outside];
   if (moves.length === 0) return [...reserved, ...tokens, ...outside];
   const missingConsents = moves
     .filter(({ node }) => !confirmed.has(`move:${node.name}`))
@@ -123,24 +126,25 @@ function nodesPossiblyAtOldAddress(cluster: Cluster, observation: Observation): 
 }
 
 /**
- * Warns if the token issuer changes. The API server rejects tokens from the old issuer, and the kubelet renews a pod's token only after 48
- * minutes.
+ * Warns if a control plane's token issuer changes, as when a patch sets one. The API server rejects tokens from the old issuer, and the kubelet
+ * renews a pod's token only after 48 minutes.
  */
 function tokenFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
-  const [former] = controlPlanes(cluster).flatMap((node) => {
-    const seen = nodeIn(observation, node.name);
-    const issuer = (seen && valueOf(seen.facts.config))?.differences.find(isIssuerChange)?.from;
-    if (issuer === undefined) return [];
-    return configOf(cluster, node)?.kubernetes.parts.apiServer.args['service-account-issuer'] === undefined
-      ? issuer
-      : [];
+  const [former] = observation.nodes.flatMap(({ facts }) => {
+    const differences = valueOf(facts.config)?.differences ?? [];
+    const changes = differences.filter(isIssuerChange);
+    const next = changes.find(({ to }) => to !== undefined);
+    // An argument that is removed has overridden the document's issuer until now.
+    const running = changes.find(({ change }) => change === 'removed') ?? next;
+    const issuer = running?.from ?? differences.find(isEndpointChange)?.from ?? cluster.endpoint.url;
+    return next?.to?.includes(issuer) === false ? issuer : [];
   });
   if (former === undefined) return [];
   return [
     {
       ...byRule('issuer-changes'),
       message: `the tokens of running pods name ${former} as their issuer: if the issuer changes, the Kubernetes API refuses these pods for up to an hour`,
-      hint: `Restart the pods afterwards, including those in kube-system. Or keep the issuer with a patch: \`issuer.issuerURL\` of KubeServiceAccountConfig, or until Talos 1.13 the API server's arguments service-account-issuer and api-audiences.`,
+      hint: 'Restart the pods afterwards, including those in kube-system. Unless a patch sets the issuer, Ichor keeps that of the cluster.',
     },
   ];
 }
@@ -169,6 +173,19 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
   });
 }
 
+const OFFLINE_NOTICE =
+  'load balancer pools, BGP peers, NFS volumes and host-network Ceph monitors keep their old addresses: update them for the new network';
+
+function routingNotices({ name, network: { subnet } }: Cluster, moves: readonly NodeMove[]): readonly string[] {
+  const isElsewhere =
+    subnet !== undefined &&
+    moves.some(({ from, to }) => to !== undefined && isInside(to, subnet) && !isInside(from, subnet));
+  if (!isElsewhere) return [];
+  return [
+    `the old network and ${subnet} must be routed to each other until the last node has moved, or the first node goes back to its old address. If they never exist side by side, ${confirmText([offlineMoveToken(name)])} stores the new network for the next boot, and powers off the cluster`,
+  ];
+}
+
 /** Lists the changes that the user must make outside the cluster, including the move's prerequisites. */
 function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readonly NodeMove[]): readonly string[] {
   const { endpoint, network } = cluster;
@@ -176,20 +193,11 @@ function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readon
   const differences = nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
   const formerEndpoint = differences.find(isEndpointChange)?.from;
   const formerVip = runningVip(differences);
-  const { subnet } = network;
-  const isElsewhere =
-    subnet !== undefined &&
-    moves.some(({ from, to }) => to !== undefined && isInside(to, subnet) && !isInside(from, subnet));
   const reserved = moves
     .filter(({ node }) => node.address.kind === 'reserved')
     .map(({ node, to }) => `${node.name} ${to}`);
   const fixed = moves.filter(({ node }) => node.address.kind === 'static').flatMap(({ to }) => to ?? []);
   return [
-    ...(isElsewhere
-      ? [
-          `the old network and ${subnet} must be routed to each other until the last node has moved; if they are not, the first node goes back to its old address, and no other one is touched`,
-        ]
-      : []),
     ...(reserved.length > 0 ? [`your DHCP server must have these reservations first: ${reserved.join(', ')}`] : []),
     ...(fixed.length > 0 ? [`no DHCP server may hand out ${fixed.join(', ')}`] : []),
     ...(endpoint.outside === undefined || planes.length === 0

@@ -28,11 +28,16 @@ export async function dropPlatformAddress(
   const machine = valueOf(seen.facts.virtualMachine);
   if (platformAddressSource(seen, from) === 'cloud-init' && machine?.kind === 'there')
     return restartWithChanges(node.name, { ...plannedVm(machine), keys: ['address'] }, context);
+  await moveMetaAddress(from, node, context);
+  return { kind: 'accepted' };
+}
+
+/** Replaces the address `from` in META with the file's. Talos applies that at once. */
+export async function moveMetaAddress(from: string, node: OpenNode, context: StepContext): Promise<void> {
   const text = await movedMetaNetworkText(from, node, context);
   await (text === undefined
     ? node.session.metaDelete(NETWORK_KEY, node.options)
     : node.session.metaWrite(NETWORK_KEY, text, node.options));
-  return { kind: 'accepted' };
 }
 
 const entries = z.array(z.record(z.string(), z.unknown())).nullish();

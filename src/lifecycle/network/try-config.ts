@@ -22,18 +22,23 @@ import { TRY_MS, tryConfig } from '../core/step/send-config.ts';
 import { withGatewaysPreferred } from './shadowed-gateway.ts';
 import type { ActionOutcome, StepContext } from '../core/step/step-context.ts';
 
-/** Keeps the try-mode config if the node works with it. `nodeName` is the Kubernetes Node name; without it, the kubelet check is skipped. */
+/**
+ * Keeps the try-mode config if the node works with it. `nodeName` is the Kubernetes Node name; without it, the kubelet check is skipped. With
+ * `nextBoot`, the tried config stays only until the node boots with that one.
+ */
 export async function keepTriedConfig(
   name: string,
   context: StepContext,
   nodeName: string | undefined,
+  nextBoot?: string,
 ): Promise<ActionOutcome> {
   const trial = await openTrial(name, context);
   if (trial === undefined) return { kind: 'retry', why: `${name} to accept a new connection` };
   const { node, configs } = trial;
   if (configs === undefined || !isInTryMode(configs))
     return { kind: 'retry', why: `${name} to show which config it runs` };
-  const goal = { config: configs.active.text, nodeName };
+  const mode = nextBoot === undefined ? 'no-reboot' : 'staged';
+  const goal: Goal = { config: nextBoot ?? configs.active.text, mode, nodeName };
   const preferred = await withGatewaysPreferred(node, configs);
   if (preferred === undefined) return keepIfWorking(node, configs, goal, context);
   context.report(
@@ -48,6 +53,7 @@ export async function keepTriedConfig(
 interface Goal {
   /** The config to store once the trial has passed. */
   readonly config: string;
+  readonly mode: 'no-reboot' | 'staged';
   readonly nodeName: string | undefined;
 }
 
@@ -95,7 +101,7 @@ function ignoreConnectionLoss(reason: unknown): undefined {
 async function keepIfWorking(
   node: OpenNode,
   configs: ActiveAndStoredConfigs,
-  { config, nodeName }: Goal,
+  { config, mode, nodeName }: Goal,
   context: StepContext,
 ): Promise<ActionOutcome> {
   const { name, session, options } = node;
@@ -121,7 +127,7 @@ async function keepIfWorking(
   if ((await readActiveAndStoredConfigs(session, options))?.active.version !== configs.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
   for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
-  await session.applyConfiguration({ config, mode: 'no-reboot' }, options);
+  await session.applyConfiguration({ config, mode }, options);
   return { kind: 'accepted' };
 }
 

@@ -156,6 +156,7 @@ function addBoot(
 ): readonly Finding[] {
   const { spec, seen } = target;
   refuseStagedHostname(seen);
+  refusePreparedMove(seen);
   requestConsentIfApiIsDown(draft, 'reboot', spec.name);
   const findings = planUnstaging(draft, spec.name);
   kind.add(draft, {
@@ -178,6 +179,18 @@ export function refuseStagedHostname({ node, facts }: NodeObservation): void {
   throw new IchorError('refused', `${node} would come back with its new name: an earlier run has begun to rename it`, {
     hint: `Nothing was changed. ${confirmText([`rename:${node}`], 'ichor apply')} finishes that, with a reboot.`,
   });
+}
+
+function refusePreparedMove({ node, facts }: NodeObservation): void {
+  const handover = valueOf(facts.config)?.handover;
+  if (handover?.isOffline !== true || !handover.isKept) return;
+  throw new IchorError(
+    'refused',
+    `${node} would boot with the network of another place: an earlier run has prepared its move`,
+    {
+      hint: 'Nothing was changed. `ichor plan` says how to continue or cancel the move.',
+    },
+  );
 }
 
 interface Shutdown {

@@ -6,15 +6,18 @@ import { sign } from 'node:crypto';
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import type { KubernetesCredentials, KubernetesSession } from '../../kubernetes/port.ts';
+import { tokenClaimsOf } from '../../observe/machine-config/token-issuer.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../pki/issue.ts';
 import { readPrivateKey } from '../../pki/keys.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
+import { controlPlanes } from '../../spec/model.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { TALOS_API_PORT, TRUSTD_PORT } from '../../talos-api/port.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 import type { SecretChange, SecretName, SecretValue } from '../../talos/secrets-bundle.ts';
+import { renderedConfig } from '../core/step/change-node.ts';
 import { rotationOf, type Rotation } from '../core/step/rotation-tools.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
@@ -168,11 +171,10 @@ async function serviceAccountToken({ key }: SecretValue, context: StepContext): 
   const place = { apiVersion: 'v1', plural: 'serviceaccounts', namespace: 'default', name: 'default' };
   const account = await context.kubernetes?.()?.objects.get(place, { signal: context.signal });
   const signer = readPrivateKey(decodePem(key));
-  const issuer = context.cluster.endpoint.url;
+  const [plane] = controlPlanes(context.cluster);
   const since = Math.floor(shortLivedOptions(rotationOf(context)).now.getTime() / 1_000);
   const claims = {
-    iss: issuer,
-    aud: [issuer],
+    ...tokenClaimsOf(renderedConfig(context, plane?.name ?? '').config),
     sub: 'system:serviceaccount:default:default',
     iat: since,
     nbf: since,

@@ -3,6 +3,8 @@ import { type Cluster } from '../../spec/model.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import { scanForMachines } from './list-machines.ts';
 import type { ConnectResult } from './connect.ts';
+import { compareIdentity } from '../facts/identity.ts';
+import type { MachineSpec } from '../facts/machine-spec.ts';
 import type { MachineIdentity } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
 import type { Effort } from './node-sessions.ts';
@@ -14,6 +16,12 @@ export interface MachineAtAddress {
   readonly identity: MachineIdentity;
   /** True if the machine is configured with this cluster's certificates. */
   readonly isSecure: boolean;
+}
+
+/** A node without a hardware identity, such as a container, is recognised by its hostname once it has this cluster's certificates. */
+export function isMachineOf(node: MachineSpec, machine: MachineAtAddress): boolean {
+  const { kind } = compareIdentity(node, machine.identity);
+  return kind === 'same' || (kind === 'unknown' && machine.isSecure && machine.identity.hostname === node.name);
 }
 
 export interface SubnetSearchOptions {

@@ -78,8 +78,9 @@ function isConnectedSecurely(connection: ConnectResult): connection is Connected
   return connection.kind === 'met' && connection.mode === 'secure';
 }
 
+/** Containers differ only in their hostnames. */
 function machineKey({ identity }: ConnectedMachine): string {
-  return [...identity.macs, identity.uuid, identity.serial].join(' ');
+  return [...identity.macs, identity.uuid, identity.serial, identity.hostname].join(' ');
 }
 
 /** The machine's own addresses, without VIPs, which Talos leaves out of its routed addresses. */

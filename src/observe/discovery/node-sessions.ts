@@ -30,7 +30,7 @@ import {
 } from './connect.ts';
 import type { MachineIdentity, ObservedLink, PortState } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
-import { Search } from './find-nodes.ts';
+import { isMachineOf, Search } from './find-nodes.ts';
 import { AbsenceLog } from './absence-log.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
 
@@ -131,13 +131,48 @@ export class NodeSessions {
     const found = bestConnection(all.filter((one) => !isOther(one))) ?? closedConnection(NOWHERE);
     if (found.kind === 'open') return found;
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
-    this.#absences.note(name, ports, monotonic(this.#options.clock));
+    // Silence at an address that the node never had does not show that it is off.
+    const last = this.#lastAddress.get(name);
+    if (last === undefined || this.#ports.has(last)) this.#absences.note(name, ports, monotonic(this.#options.clock));
     return this.#withAbsence(name, this.#withUnmatchedMachineHint(node, found));
   }
 
   /** Tries only the known addresses of a node. Undefined if it has none. */
   async reachWithoutSearch(name: string, signal: AbortSignal): Promise<NodeConnection | undefined> {
     return bestConnection(await this.#tryAll(this.#node(name), this.placesOf(name), signal));
+  }
+
+  /** Tries addresses that the cluster has on record for the node. Keeps the session and returns true if the node runs at one. */
+  async findAt(name: string, addresses: readonly string[], signal: AbortSignal): Promise<boolean> {
+    for (const address of addresses) {
+      const attempt = await this.#connectToMachine(name, address, signal);
+      if (attempt.kind === 'closed') continue;
+      if (attempt.mode === 'secure' && isMachineOf(this.#node(name), { ...attempt, isSecure: true })) {
+        this.#keep(name, this.#open(attempt, attempt.status));
+        return true;
+      }
+      attempt.session.close();
+    }
+    return false;
+  }
+
+  /** Whether another control plane reaches the Talos API at this address. True if there is none to ask. */
+  async isReachedByPeer(name: string, address: string, signal: AbortSignal): Promise<boolean> {
+    const attempt = await this.#connectThroughPeer(name, address, signal);
+    if (attempt?.kind === 'met') attempt.session.close();
+    return attempt?.kind !== 'closed';
+  }
+
+  async #connectThroughPeer(
+    name: string,
+    address: string,
+    signal: AbortSignal,
+  ): Promise<(ConnectResult & { readonly via: string }) | undefined> {
+    const helper = this.#findProxyNode(name);
+    if (helper === undefined) return undefined;
+    const { connector, credentials } = this.#options;
+    const via = { node: helper.node, host: helper.address, port: TALOS_API_PORT };
+    return { ...(await connectViaControlPlane({ connector, credentials, name, address }, via, signal)), via: via.node };
   }
 
   /** Retries with longer deadlines, for an address that timed out although its port is open. */
@@ -190,20 +225,16 @@ export class NodeSessions {
    */
   async reachThrough(name: string, signal: AbortSignal): Promise<NodeConnection | undefined> {
     const node = this.#node(name);
-    const helper = this.#findProxyNode(name);
     const address = this.#lastAddress.get(name) ?? wantedIp(node);
-    if (helper === undefined || address === undefined) return undefined;
-    const { connector, credentials } = this.#options;
-    const via = { node: helper.node, host: helper.address, port: TALOS_API_PORT };
-    const attempt = await connectViaControlPlane({ connector, credentials, name, address }, via, signal);
-    if (attempt.kind === 'closed') return undefined;
+    if (address === undefined) return undefined;
+    const attempt = await this.#connectThroughPeer(name, address, signal);
+    if (attempt?.kind !== 'met') return undefined;
     if (this.#verifyIdentity(node, 'secure', address, attempt.identity).kind === 'other') {
       attempt.session.close();
       return undefined;
     }
-    const kept: KeptSession = { ...attempt, via: helper.node };
-    this.#keptSessions.set(name, kept);
-    return this.#open(kept, attempt.status, attempt.links);
+    this.#keptSessions.set(name, attempt);
+    return this.#open(attempt, attempt.status, attempt.links);
   }
 
   /** Searches the subnet before any node is requested, and keeps the machines that it finds. Resolves even if aborted. */
@@ -433,9 +464,7 @@ export class NodeSessions {
       this.release(node.name);
     }
     const tried = new Set(this.#candidates(node));
-    const fitting = scanResults.filter(
-      (scanned) => !tried.has(scanned.address) && compareIdentity(node, scanned.identity).kind === 'same',
-    );
+    const fitting = scanResults.filter((scanned) => !tried.has(scanned.address) && isMachineOf(node, scanned));
     return this.#tryAll(
       node,
       fitting.map((scanned) => scanned.address),

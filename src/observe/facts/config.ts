@@ -31,6 +31,7 @@ import {
   withInertMarked,
 } from '../machine-config/inert-differences.ts';
 import { formerPlacesIn } from '../machine-config/former-places.ts';
+import { handoverIn } from '../machine-config/handover.ts';
 import { leftoversIn } from '../machine-config/extension-leftovers.ts';
 import { closestVariant, fullVariant } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -67,6 +68,12 @@ export async function readConfig(
 ): Promise<ConfigObservation | undefined> {
   const nodeConfigs = await readActiveAndStoredConfigs(session, options);
   if (nodeConfigs === undefined) return undefined;
+  const handover = handoverIn(nodeConfigs);
+  if (handover !== undefined && nodeConfigs.persistent !== undefined)
+    return {
+      ...(await compareNodeConfigs(session, { active: nodeConfigs.persistent }, reading, options)),
+      handover: { ...handover, isKept: !isInTryMode(nodeConfigs) },
+    };
   const rebuiltFor = rebuildScopeIn(nodeConfigs.active.text);
   if (rebuiltFor === undefined) return compareNodeConfigs(session, nodeConfigs, reading, options);
   // The rebuild mark is not a setting, so leave it out of the comparison.

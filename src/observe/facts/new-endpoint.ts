@@ -46,18 +46,23 @@ export function isEndpointChange({ document, path }: ConfigDifference): boolean 
     : document === 'KubeClusterConfig' && path === 'endpoint';
 }
 
-/** Until Talos 1.13 the endpoint is also the service account token issuer (k8s/control_plane_static_pod.go). */
-export function isIssuerChange(difference: ConfigDifference): boolean {
-  const { document, path } = difference;
-  return document === 'v1alpha1'
-    ? isEndpointChange(difference)
-    : document === 'KubeServiceAccountConfig' && path === 'issuer.issuerURL';
+export function isIssuerChange({ document, path }: ConfigDifference): boolean {
+  return document === 'KubeServiceAccountConfig'
+    ? path === 'issuer.issuerURL'
+    : path.endsWith('extraArgs.service-account-issuer');
+}
+
+/** Until Talos 1.13 the endpoint is also the issuer and audience of service account tokens (k8s/control_plane_static_pod.go). */
+export function affectsTokens(difference: ConfigDifference): boolean {
+  return (
+    isEndpointChange(difference) || isIssuerChange(difference) || difference.path.endsWith('extraArgs.api-audiences')
+  );
 }
 
 function dependsOnNewEndpoint(difference: ConfigDifference): boolean {
   const { path, change } = difference;
   const dropsName = change !== 'added' && /^(cluster\.apiServer\.certSANs|certExtraSANs)\b/.test(path);
-  return dropsName || isEndpointChange(difference) || isIssuerChange(difference);
+  return dropsName || affectsTokens(difference);
 }
 
 function addsVipExclusion(vip: string, { path, to = '' }: ConfigDifference): boolean {

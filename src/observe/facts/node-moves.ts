@@ -1,7 +1,7 @@
 /** Finds running nodes whose address will change, or has changed while their pods still use the old one. */
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { nodesInRolloutOrder } from './node-turns.ts';
-import { nodeIn, valueOf, type NodeObservation, type Observation } from './observation.ts';
+import { nodeIn, valueOf, type ConfigObservation, type NodeObservation, type Observation } from './observation.ts';
 
 export interface NodeMove {
   readonly node: NodeSpec;
@@ -20,6 +20,13 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
     const to = wantedIp(node);
     const addresses = observed === undefined ? undefined : addressesOf(observed);
     if (observed?.reached.kind !== 'secure' || addresses === undefined) return [];
+    const handover = handoverOf(observed);
+    if (handover !== undefined) {
+      const { from, isKept, isOffline } = handover;
+      // A trial for another address than the file's ends by itself.
+      if (isOffline || (!isKept && handover.to !== (to ?? ''))) return [];
+      return [{ node, observed, from, ...(handover.to !== '' && { to: handover.to }), isBegun: isKept }];
+    }
     const former = formerAddress(observed);
     if (to === undefined) {
       const from = observed.reached.address;
@@ -58,8 +65,14 @@ export function addressesOf({ facts }: NodeObservation): readonly string[] | und
   return valueOf(facts.addresses)?.map((address) => address.replace(/\/\d+$/, ''));
 }
 
-/** The address that the node gave up during this boot. Processes that started earlier may still use it. */
+export function handoverOf({ facts }: NodeObservation): ConfigObservation['handover'] {
+  return valueOf(facts.config)?.handover;
+}
+
+/** The address that the node gave up during this boot, or gives up with the next. Processes that started earlier may still use it. */
 export function formerAddress(observed: NodeObservation): string | undefined {
+  const handover = handoverOf(observed);
+  if (handover?.isKept === true) return handover.from;
   const former = valueOf(observed.facts.kubernetesNode)?.formerPlace;
   const bootId = valueOf(observed.facts.bootId);
   if (former === undefined || bootId === undefined || former.bootId !== bootId) return undefined;

@@ -14,6 +14,7 @@ import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { NodeDrift } from './node-keys.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
 import type { VmObservation } from '../../providers/proxmox/machines.ts';
+import type { Handover } from '../machine-config/handover.ts';
 import type { RebuildScope } from '../machine-config/rebuild-mark.ts';
 import type { ConfigTrial } from './config-trial.ts';
 import type { KubernetesComponentState } from './kubernetes-components.ts';
@@ -345,6 +346,8 @@ export interface ConfigObservation {
   readonly differences: readonly ConfigDifference[];
   /** Set if the config comes from an unfinished rebuild. */
   readonly rebuiltFor?: RebuildScope;
+  /** Set while the node is between two addresses. The other fields then describe its stored config. `isKept` means that it will not roll back. */
+  readonly handover?: Handover & { readonly isKept: boolean };
   /** The config includes all parts that features initially hold back. Absent if no feature holds any back. */
   readonly hasHeldParts?: true;
   /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */

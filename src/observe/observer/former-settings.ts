@@ -131,7 +131,7 @@ function withMarks(
   if (config.kind === 'unread') return seen;
   const replaced = replacedEntries(
     config.value.differences,
-    'address' in seen.reached ? seen.reached.address : undefined,
+    config.value.handover?.from ?? ('address' in seen.reached ? seen.reached.address : undefined),
   );
   const differences = config.value.differences.map((difference) =>
     isUnrequestedChange(difference)

@@ -13,6 +13,7 @@ import {
   canServeRequests,
   LEAVE_TIMEOUT_MS,
   listedMembers,
+  peerUrlsOf,
   moveLeadership,
   raiseAlarms,
   removeMember,
@@ -72,7 +73,7 @@ function encodeMember(member: EtcdMember): {
   return {
     id: BigInt(`0x${member.id}`),
     hostname: member.name,
-    peerUrls: [member.peerUrl],
+    peerUrls: [...peerUrlsOf(member)],
     clientUrls: member.clientUrl === '' ? [] : [member.clientUrl],
     isLearner: member.isLearner,
   };

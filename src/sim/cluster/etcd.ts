@@ -11,6 +11,8 @@ export interface EtcdMember {
   /** The simulated machine that runs the member. */
   readonly machine: string;
   readonly peerUrl: string;
+  /** Present if the member advertises several addresses. */
+  readonly morePeerUrls?: readonly string[];
   readonly clientUrl: string;
   readonly isLearner: boolean;
   /** True if the member's etcd process is running and responding. */
@@ -43,6 +45,10 @@ export interface EtcdCluster {
 }
 
 export const NO_ETCD: EtcdCluster = { generation: 0, members: [], raftTerm: 1, raftIndex: 1 };
+
+export function peerUrlsOf({ peerUrl, morePeerUrls = [] }: EtcdMember): readonly string[] {
+  return [peerUrl, ...morePeerUrls];
+}
 
 export function votersOf(etcd: EtcdCluster): readonly EtcdMember[] {
   return etcd.members.filter((member) => !member.isLearner);

@@ -1,5 +1,6 @@
 /** The ways to authenticate besides a client certificate: a bootstrap token, a service account token, and a front proxy. */
 import { createPublicKey, verify, X509Certificate } from 'node:crypto';
+import { textAt, textsAt } from '../machine/tree.ts';
 import type { MachineView } from '../machine/view.ts';
 import { isBootstrapToken } from './secret-objects.ts';
 
@@ -8,7 +9,7 @@ interface PresentedCredentials {
   readonly headers?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** Checks against the secrets that this API server started with. For a service account token, only the signature is checked. */
+/** Checks against the secrets that this API server started with. For a service account token, the signature, issuer and audience are checked. */
 export function isAuthenticated(
   { run, cluster }: MachineView,
   { shownCertificate = '', headers = {} }: PresentedCredentials,
@@ -27,12 +28,18 @@ export function isAuthenticated(
   if (token === undefined) return false;
   const [head, claims, signature] = token.split('.');
   if (signature === undefined) return isBootstrapToken(cluster, token);
-  return secrets.serviceAccountKeys.some((pem) =>
+  const isSigned = secrets.serviceAccountKeys.some((pem) =>
     verify(
       'sha256',
       Buffer.from(`${head}.${claims}`),
       { key: createPublicKey(pem), dsaEncoding: 'ieee-p1363' },
       Buffer.from(signature, 'base64url'),
     ),
+  );
+  if (!isSigned || secrets.tokens === undefined) return false;
+  const { issuers, audiences } = secrets.tokens;
+  const payload: unknown = JSON.parse(Buffer.from(claims ?? '', 'base64url').toString());
+  return (
+    issuers.includes(textAt(payload, 'iss') ?? '') && textsAt(payload, 'aud').some((one) => audiences.includes(one))
   );
 }

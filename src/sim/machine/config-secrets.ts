@@ -10,6 +10,8 @@ export interface KubernetesSecrets {
   readonly aggregatorCas: readonly string[];
   /** The private signing key, followed by any additional public keys. */
   readonly serviceAccountKeys: readonly string[];
+  /** The issuers and audiences of service account tokens that the API server accepts. It issues tokens with the first issuer. */
+  readonly tokens?: { readonly issuers: readonly string[]; readonly audiences: readonly string[] };
   readonly bootstrapToken: string | undefined;
   /** Secret encryption keys, in the form `secretbox:key2:DIGEST`. The first key encrypts new writes. */
   readonly encryptionKeys: readonly string[];
@@ -20,6 +22,18 @@ export interface SecretFacts {
   readonly kubernetes: KubernetesSecrets;
   /** The kubelet restarts when one of these secrets changes (secrets/kubelet.go). */
   readonly kubelet: Pick<KubernetesSecrets, 'acceptedCas' | 'bootstrapToken'>;
+}
+
+/** Arguments override the settings of KubeServiceAccountConfig, whose default before Talos 1.14 is the endpoint. */
+export function acceptedTokens(documents: readonly Tree[]): NonNullable<KubernetesSecrets['tokens']> {
+  const [legacy, server, account] = [undefined, 'KubeAPIServerConfig', 'KubeServiceAccountConfig'].map((kind) =>
+    documents.find((document) => at(document, 'kind') === kind),
+  );
+  const args = at(server ?? at(legacy, 'cluster', 'apiServer'), 'extraArgs');
+  const url = textAt(account, 'issuer', 'issuerURL') ?? textAt(legacy, 'cluster', 'controlPlane', 'endpoint');
+  const issuers = at(args, 'service-account-issuer') ?? [url, ...textsAt(account, 'accepted', 'issuers')];
+  const audiences = at(args, 'api-audiences') ?? at(account, 'accepted', 'audiences') ?? url;
+  return { issuers: [issuers].flat().map(String), audiences: [audiences].flat().map(String).join().split(',') };
 }
 
 export function secretFacts(legacy: Tree | undefined, kind: (name: string) => Tree | undefined): SecretFacts {

@@ -17,6 +17,7 @@ import {
 } from '../cluster/etcd.ts';
 import { NO_KUBERNETES, updateNode, withoutObjects, type KubernetesCluster } from '../cluster/kubernetes.ts';
 import { defaultEtcdImage, learnerPromotionMs, workerRefusesBootstrapAsUnimplemented } from '../versions.ts';
+import { addressesOf } from './etcd-peers.ts';
 import { advertisedIp, listenSubnetsOf, peerUrlOf } from './follow-place.ts';
 import { refuse, type Refusal } from './refusal.ts';
 import { ETCD_WAITING_MESSAGE, isHealthy, setHealth, setService } from './services.ts';
@@ -168,7 +169,10 @@ export function etcdStarted(turn: Turn): void {
   const cluster = clusterOf(turn);
   const run = runOf(turn);
   if (cluster === undefined) return;
-  updateRun(turn, { etcdListensOn: listenSubnetsOf(turn) });
+  updateRun(turn, {
+    etcdListensOn: listenSubnetsOf(turn),
+    etcdStartedWith: addressesOf(turn, turn.name).map(({ ip }) => ip),
+  });
   const known = memberOf(cluster.etcd, turn.name);
   if (run.isBootstrapping && machineOf(turn).installation?.etcd === undefined) {
     beginCluster(turn, cluster);
@@ -188,6 +192,7 @@ export function etcdStarted(turn: Turn): void {
         ...newEtcdMember(turn, known.isLearner),
         id: known.id,
         since: known.since,
+        peerUrl: known.peerUrl,
       }),
     });
     persistMembership(turn, cluster.id, known.id);

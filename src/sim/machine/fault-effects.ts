@@ -61,10 +61,10 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
       return resizeDatabase(turn, fault.fileBytes, fault.usedBytes);
     case 'time-server-silent':
       return updateMachine(turn, { silentTimeServers: [...(machineOf(turn).silentTimeServers ?? []), fault.server] });
+    case 'moved':
+      return plugInto(turn, fault);
     case 'address':
-      if (fault.atOnce || machineOf(turn).run === undefined) changeAddress(turn, fault.ip);
-      else updateMachine(turn, { nextLease: fault.ip });
-      return;
+      return changeAddress(turn, fault);
     default:
       assertNever(fault);
   }
@@ -106,7 +106,18 @@ function installedVersion(turn: Turn): TalosVersion {
 }
 
 /** Changes the address of the machine's first DHCP lease. */
-function changeAddress(turn: Turn, ip: string): void {
+function plugInto(turn: Turn, { subnet, gateway, ip }: Extract<MachineFault, { kind: 'moved' }>): void {
+  const { leases, surroundings } = machineOf(turn);
+  const resolvers = [gateway, ...(surroundings?.resolvers ?? [])];
+  updateMachine(turn, {
+    surroundings: { vlans: [0], subnets: [{ cidr: subnet, vlan: 0 }], gateways: [gateway], resolvers },
+    leases: leases.map((lease, index) => (index === 0 && ip !== undefined ? { ...lease, ip, gateway } : lease)),
+  });
+  bumpApiGeneration(turn);
+}
+
+function changeAddress(turn: Turn, { ip, atOnce }: Extract<MachineFault, { kind: 'address' }>): void {
+  if (!atOnce && machineOf(turn).run !== undefined) return updateMachine(turn, { nextLease: ip });
   const { leases } = machineOf(turn);
   const index = leases.findIndex((lease) => lease.kind === 'dhcp');
   updateMachine(turn, { leases: leases.map((lease, position) => (position === index ? { ...lease, ip } : lease)) });

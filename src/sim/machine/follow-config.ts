@@ -10,7 +10,7 @@ import { CERTIFICATE_NAMES, NODE_IP, desiredNodeIdentity } from './follow-place.
 import { setService } from './services.ts';
 import { at, textAt } from './tree.ts';
 import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, updateRun, type Turn } from './turn.ts';
-import type { KubernetesSecrets } from './config-secrets.ts';
+import { acceptedTokens, type KubernetesSecrets } from './config-secrets.ts';
 
 /** The delay before controllers react to a config change. */
 const CONTROLLER_DELAY_MS = 500;
@@ -90,7 +90,9 @@ export function recordStart(turn: Turn, componentId: string): void {
     firstStartedAt: own.firstStartedAt ?? machineNow(turn),
     isBehind: false,
     ...(image === undefined ? {} : { image }),
-    ...(componentId === 'kube-apiserver' && config !== undefined ? { secrets: config.facts.secrets.kubernetes } : {}),
+    ...(componentId === 'kube-apiserver' && config !== undefined
+      ? { secrets: { ...config.facts.secrets.kubernetes, tokens: acceptedTokens(config.facts.documents) } }
+      : {}),
     ...(componentId === 'kubelet' && config !== undefined ? { maxPods: maxPodsOf(config.facts) } : {}),
   };
   updateRun(turn, { following: { ...following, [componentId]: started } });
@@ -168,7 +170,9 @@ function podVersion(facts: ConfigFacts, pod: Component): string {
   const versionedPods = pod === 'kube-apiserver' ? [pod, 'kube-scheduler' as const] : [pod];
   // All three pods carry the version of the Kubernetes secrets (k8s/control_plane_static_pod.go).
   const secrets = seededHex('secrets', JSON.stringify(facts.secrets.kubernetes), 4);
-  return [...versionedPods.map((componentId) => componentVersion(facts, componentId)), secrets].join('/');
+  const tokens =
+    pod === 'kube-apiserver' ? [seededHex('tokens', JSON.stringify(acceptedTokens(facts.documents)), 4)] : [];
+  return [...versionedPods.map((componentId) => componentVersion(facts, componentId)), secrets, ...tokens].join('/');
 }
 
 /** The component config version that a static pod started with. This is the first segment of `podVersion`. */

@@ -2,7 +2,7 @@
  * The effects of changing a running machine's address or hostname. The kubelet restarts (`--node-ip`, `--hostname-override`), and static pods
  * restart for each new name in their certificates. etcd announces its new peer address, but keeps its name until it restarts.
  */
-import { canServeRequests, memberOf, updateMember } from '../cluster/etcd.ts';
+import { canServeRequests, memberOf, peerUrlsOf, updateMember } from '../cluster/etcd.ts';
 import { sharedAddressOf } from '../cluster/kube-vip.ts';
 import { parseIp, passesSubnetFilter } from '../../spec/ip.ts';
 import type { ConfigFacts } from './config.ts';
@@ -74,21 +74,34 @@ export function isExcludedFromNodeIps(facts: Pick<ConfigFacts, 'documents'>, ip:
 export function reconcilePeerUrl(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
-  const url = peerUrlOf(turn);
-  if (cluster === undefined || member === undefined || url === undefined || member.peerUrl === url) return;
+  const [url, ...more] = advertisedIps(turn).map(peerUrlAt);
+  if (cluster === undefined || member === undefined || url === undefined) return;
+  if (peerUrlsOf(member).join() === [url, ...more].join()) return;
   if (runOf(turn).etcd !== 'running' || member.isLearner || !isHealthy(turn, 'etcd')) return;
-  const isTaken = cluster.etcd.members.some(({ peerUrl }) => peerUrl === url);
+  const isTaken = cluster.etcd.members.some(({ id, peerUrl }) => id !== member.id && peerUrl === url);
   if (!canServeRequests(cluster.etcd, turn.name) || isTaken) return;
-  updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { peerUrl: url }) });
+  updateCluster(turn, {
+    ...cluster,
+    etcd: updateMember(cluster.etcd, member.id, { peerUrl: url, morePeerUrls: more }),
+  });
 }
 
 /** The etcd peer URL. Undefined if no address is in the advertised subnets; Talos then keeps the old URL (etcd/spec.go). */
 export function peerUrlOf(turn: Turn): string | undefined {
   const ip = advertisedIp(turn);
-  return ip === undefined ? undefined : `https://${ip.includes(':') ? `[${ip}]` : ip}:2380`;
+  return ip === undefined ? undefined : peerUrlAt(ip);
+}
+
+function peerUrlAt(ip: string): string {
+  return `https://${ip.includes(':') ? `[${ip}]` : ip}:2380`;
 }
 
 export function advertisedIp(turn: Turn): string | undefined {
+  return advertisedIps(turn)[0];
+}
+
+/** Each address in the advertised subnets, or the lowest one if the config sets none. */
+function advertisedIps(turn: Turn): readonly string[] {
   const facts = runOf(turn).config?.facts;
   const subnets = etcdSubnetsOf(facts, 'advertisedSubnets');
   const { addresses } = networkOf(machineOf(turn), facts?.network, turn.world.seed);
@@ -96,7 +109,7 @@ export function advertisedIp(turn: Turn): string | undefined {
   const kubernetes = clusterOf(turn)?.kubernetes;
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const all = sortAddresses(shared === undefined ? own : [...own, shared]);
-  return all.find((ip) => subnets.length === 0 || passesSubnetFilter(ip, subnets));
+  return subnets.length === 0 ? all.slice(0, 1) : all.filter((ip) => passesSubnetFilter(ip, subnets));
 }
 
 function etcdSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined, key: string): readonly string[] {

@@ -1,6 +1,7 @@
 /** Updates a machine's cluster membership when its network isolates it, and when it reconnects. */
 import { memberOf, updateMember, votersOf } from '../cluster/etcd.ts';
 import { setApiServer } from '../cluster/kubernetes.ts';
+import { isLostToPeers } from './etcd-peers.ts';
 import { acceptsConnections } from './firewall.ts';
 import { networkOf, type EffectiveNetwork } from './network.ts';
 import { markDownInCluster } from './power.ts';
@@ -12,7 +13,7 @@ const ETCD_PEER_PORT = 2380;
 export function reconcileIsolation(turn: Turn): void {
   const run = runOf(turn);
   const network = networkOf(machineOf(turn), run.config?.facts.network, turn.world.seed);
-  const isolation = isolationOf(run, network);
+  const isolation = isolationOf(run, network) ?? (isLostToPeers(turn) ? 'etcd' : undefined);
   if (isolation !== undefined) isolate(turn, isolation);
   else if (run.isolation !== undefined) rejoin(turn);
 }

@@ -253,6 +253,8 @@ export interface Run {
   readonly kubelet: 'down' | 'running' | 'healthy';
   /** Set while the machine's network config cuts it off from others. */
   readonly isolation?: Isolation;
+  /** The machine's addresses when etcd started. */
+  readonly etcdStartedWith?: readonly string[];
   /** True once the kubelet has registered its Node, which it does only once per start. */
   readonly hasRegistered: boolean;
   /** The images pulled through ImageService, each with its store. */

@@ -60,6 +60,6 @@ function literalNotes({ values }: SpecDraft): readonly ImportNote[] {
 function portlessEndpointNotes({ values }: SpecDraft): readonly ImportNote[] {
   if (valueAt(values, 'endpoint', 'outside') !== ON_PORT_443) return [];
   const reason =
-    'a URL without a port means port 443, but the API server listens on 6443. The URL is kept because it is the issuer of service account tokens. If nothing forwards that port, add :6443, apply, and restart the pods that use the Kubernetes API';
+    'a URL without a port means port 443, but the API server listens on 6443. The URL is kept because it is the issuer of service account tokens. If nothing forwards that port, add :6443 and apply';
   return [reviewNote('endpoint', String(valueAt(values, 'endpoint', 'url')), reason)];
 }

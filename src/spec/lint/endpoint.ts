@@ -71,7 +71,7 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
           rule: 'endpoint-without-port' as const,
           message: `\`endpoint\` ${url} has no port: clients would use 443, but the Kubernetes API listens on ${listening}`,
         }),
-    hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}. In a running cluster a new URL invalidates the service account tokens of all pods; \`ichor plan\` then says how to keep the old issuer.`,
+    hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}.`,
   } as const;
   return [findingAt(cluster, problem, ['endpoint', 'url'], ['endpoint'])];
 }

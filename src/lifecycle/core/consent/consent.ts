@@ -95,6 +95,11 @@ export function systemDisksToken(cluster: string): ConsentToken {
   return `destroy:${cluster}/system-disks`;
 }
 
+/** The `--confirm` value that prepares the cluster for a network at another place, and powers it off. */
+export function offlineMoveToken(cluster: string): ConsentToken {
+  return `move:${cluster}/offline`;
+}
+
 /** The fields of a consent to a node's loss of this data. */
 export function dataLoss(node: string, erases: string): Pick<Consent, 'node' | 'loss' | 'erases'> {
   return { node, loss: `${node} would lose ${erases}`, erases };

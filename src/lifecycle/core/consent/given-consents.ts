@@ -7,6 +7,7 @@ import {
   confirmText,
   CONSENT_ACTIONS,
   ERASE_KEPT,
+  offlineMoveToken,
   SKIP_GATES,
   SKIP_WINDOW,
   SYNC_MANIFESTS,
@@ -108,7 +109,7 @@ function hasAction(token: string): boolean {
 }
 
 function namesSomething(token: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
-  if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT].includes(token)) return true;
+  if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT, offlineMoveToken(cluster)].includes(token)) return true;
   const [action = '', subject = ''] = token.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;

@@ -174,8 +174,9 @@ function withRoutineBackup(draft: Draft, steps: readonly Step[]): readonly Step[
   );
   const [first] = guarded;
   if (first === undefined || saveEtcd.among(draft.steps).length > 0) return steps;
+  const because = traitsOf(first).upgrades === undefined ? first.reason.fact : 'control planes are upgraded';
   const backup = saveEtcd.make(draft, {
-    ...nextPrecautionFields(draft, 'control planes are upgraded', 'the backup'),
+    ...nextPrecautionFields(draft, because, 'the backup'),
     args: { occasion: traitsOf(first).needsBackup ?? 'routine' },
     waitsFor: first.waitsFor,
   });

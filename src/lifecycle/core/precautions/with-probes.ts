@@ -23,7 +23,12 @@ export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {
       estimateMs: ESTIMATES_MS.probePods,
     });
   const isRepair = plan.steps.some((step) => traitsOf(step).repairs === true);
-  const takesBaseline = memory.baseline === undefined && !isRepair && whyNoLease(input.observation) === undefined;
+  // A baseline after the change would excuse whatever it has broken.
+  const isLate = plan.steps.some(
+    (step) => traitsOf(step).endsEarlierRun === true && traitsOf(step).affectsTraffic === true,
+  );
+  const takesBaseline =
+    memory.baseline === undefined && !isRepair && !isLate && whyNoLease(input.observation) === undefined;
   const changes = takesBaseline ? afterBaseline(plan.steps, probe('before', [])) : plan.steps;
   const awaited = new Set(changes.flatMap(({ waitsFor }) => waitsFor));
   const last = changes.filter(({ id }) => !awaited.has(id));

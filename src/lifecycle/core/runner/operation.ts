@@ -51,6 +51,11 @@ export interface Operation<Facts = unknown> {
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   goesOn?(plan: Plan): boolean;
+  /**
+   * True if a converging operation ends after this plan, because nothing can be observed afterwards.
+   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
+   */
+  endsAfter?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
   /** The file that the run restores. */

@@ -79,6 +79,7 @@ async function runRounds(session: Session): Promise<Ending> {
     signal.throwIfAborted();
     const failure = worstFailure(outcomes);
     if (failure !== undefined) return withClosingAdvice(failure, operation, run);
+    if (operation.endsAfter?.(plan) === true) return operation.end(run);
     if (operation.converges !== true && preparing.length === 0 && operation.goesOn?.(plan) !== true)
       return operation.end(run);
     if (outcomes.some((outcome) => outcome.kind !== 'skipped')) rounds += 1;

@@ -37,7 +37,7 @@ export interface StepTools {
   readonly cluster: Cluster;
   readonly clock: Clock;
   /** Connections to nodes, by name. `openNode` and `changeNode` use them. */
-  readonly reach: Pick<NodeSessions, 'reach' | 'release' | 'portState' | 'machines'>;
+  readonly reach: Pick<NodeSessions, 'reach' | 'release' | 'portState' | 'machines' | 'isReachedByPeer'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   /** The observer's digest function, which lets a step find the settings that the plan names by digest. */
   readonly digest: Digest;

@@ -163,7 +163,7 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
   );
 }
 
-export function revertedFailure(name: string, subject = 'network'): Judgement {
+export function revertedFailure(name: string, subject = 'network'): Judgement & { readonly kind: 'failed' } {
   return {
     kind: 'failed',
     code: 'failed',
@@ -190,12 +190,18 @@ async function run(step: NetworkStep, context: StepContext, node: OpenNode): Pro
   return keepTriedConfig(node.name, context, isRepair(step) ? undefined : nodeNameOf(seen));
 }
 
-/** `lead` does the final preparation after all checks pass. If it returns an outcome, the config is not sent. */
+interface TrialHooks {
+  /** Does the final preparation after all checks pass. If it returns an outcome, the config is not sent. */
+  readonly lead?: () => Promise<ActionOutcome | undefined>;
+  /** Derives the config to try from the planned one. */
+  readonly variant?: (config: string) => Promise<string>;
+}
+
 export async function tryNetwork(
   step: Step,
   context: StepContext,
   node: OpenNode,
-  lead: () => Promise<ActionOutcome | undefined> = async () => undefined,
+  { lead, variant }: TrialHooks = {},
 ): Promise<ActionOutcome> {
   const wanted = renderedConfig(context, node.name);
   const running = await readRunningConfig(node);
@@ -204,12 +210,12 @@ export async function tryNetwork(
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
   if (config === running) return { kind: 'retry', why: `${node.name} to show its new ${subjectOf(step)}` };
-  const blocker = await lead();
+  const blocker = await lead?.();
   if (blocker !== undefined) return blocker;
   context.report(
     `${node.name} tries its new ${subjectOf(step)}; unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
   );
-  await tryConfig(node, config);
+  await tryConfig(node, (await variant?.(config)) ?? config);
   return { kind: 'accepted' };
 }
 

@@ -1,6 +1,7 @@
 /**
  * Changes a running node's address: drains it, applies the new network in try mode, keeps it if healthy, and reboots. The reboot is needed
- * because the CNI and other host-network pods keep the address that they started with.
+ * because the CNI and other host-network pods keep the address that they started with. A member of a larger etcd holds its old address too,
+ * until that reboot (`observe/machine-config/handover.ts`).
  */
 import { IchorError } from '../../../base/errors.ts';
 import { recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
@@ -9,16 +10,19 @@ import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/ho
 import {
   addressesOf,
   formerAddress,
+  handoverOf,
   movesOf,
   platformAddressSource,
   SUBNETS,
   type NodeMove,
 } from '../../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { hostOfUrl } from '../../../spec/ip.ts';
+import { hostOfUrl, isInside } from '../../../spec/ip.ts';
 import { TALOS_API_PORT } from '../../../talos-api/port.ts';
 import { changeText, isSendable, networkChanges } from '../../config/index.ts';
+import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
 import { factDigests, offerConsent, plannedStepIds, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
@@ -29,10 +33,11 @@ import {
   type RecoveryArguments,
 } from '../../core/step/node-back.ts';
 import { drainAndReboot } from '../../core/step/node-power.ts';
-import { TRY_MS } from '../../core/step/send-config.ts';
+import { readRunningConfig, TRY_MS } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep } from '../../core/step/step.ts';
+import { handoverConfig, hasEtcdPeers, isAnnounced, nextBootConfig } from '../hand-over.ts';
 import { dropPlatformAddress } from '../platform-address.ts';
 import { keepTriedConfig } from '../try-config.ts';
 import { admit, nodeNameOf, tryNetwork, revertedFailure } from './change-network.ts';
@@ -69,7 +74,10 @@ export const moveNode = defineStep<MoveStep>({
   judge,
   action: {
     settleMs: 10_000,
-    admit,
+    admit: (step, observation) =>
+      triesHandover(step, nodeIn(observation, step.node))
+        ? admitWithVoters(step, observation)
+        : admit(step, observation),
     run: (step, context) => changeNode(step, context, (node) => run(step, context, node), { goesAway: true }),
   },
 });
@@ -130,7 +138,7 @@ function subnetChanges({ facts }: NodeObservation): readonly ConfigDifference[] 
   );
 }
 
-function judge(step: MoveStep, observation: Observation, before?: Observation): Judgement {
+function judge(step: MoveStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const name = step.node;
   const node = nodeIn(observation, name);
   const to = step.args.to || leasedAddress(node) || FROM_DHCP;
@@ -143,10 +151,16 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
+  if (triesHandover(step, node)) return due(`${name} to keep its new address`);
   if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to finish trying another config`);
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
-  if (left.length > 0) return hasChangedConfig(node, before) ? revertedFailure(name) : due(`${name} to move to ${to}`);
+  if (left.length > 0) {
+    const wasOfEarlierRun = accepted === 0 && triesHandover(step, before && nodeIn(before, name));
+    return hasChangedConfig(node, before) && !wasOfEarlierRun
+      ? failedMove(step, node)
+      : due(`${name} to move to ${to}`);
+  }
   const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   const hasAddress = addressesOf(node)?.includes(to) === true;
@@ -159,18 +173,32 @@ function judge(step: MoveStep, observation: Observation, before?: Observation): 
   const holder = platformAddressSource(node, step.args.from);
   if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it still gets from ${holder}`);
   if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
-  return checkAddressRegistered(node, to) ?? done(`${name} runs at ${to}, and etcd and Kubernetes report that address`);
+  return judgeArrival(node, to);
+}
+
+function triesHandover({ args }: MoveStep, node: NodeObservation | undefined): boolean {
+  const handover = node && handoverOf(node);
+  return handover?.to === args.to && !handover.isKept && !handover.isOffline;
+}
+
+function failedMove({ node: name, args: { to } }: MoveStep, { facts }: NodeObservation): Judgement {
+  const failure = revertedFailure(name);
+  if (to === '' || valueOf(facts.addresses)?.some((cidr) => isInside(to, cidr)) !== false) return failure;
+  return {
+    ...failure,
+    hint: `Check the network of ${name} in the file, and the route to ${to}. If that network exists only at another place, \`ichor plan\` says how to store it for the next boot instead. Later nodes were not changed.`,
+  };
 }
 
 /** The node's DHCP address: its Kubernetes InternalIP if it holds that, or else the address at which it answers. */
-function leasedAddress(node: NodeObservation | undefined): string | undefined {
+export function leasedAddress(node: NodeObservation | undefined): string | undefined {
   if (node?.reached.kind !== 'secure') return undefined;
   const own = addressesOf(node) ?? [];
   return valueOf(node.facts.kubernetesNode)?.internalIps.find((ip) => own.includes(ip)) ?? node.reached.address;
 }
 
-/** Returns undefined once Kubernetes and etcd have the node's new address. */
-function checkAddressRegistered({ node, facts }: NodeObservation, to: string): Judgement | undefined {
+/** Done once Kubernetes and etcd have the node's new address, and the record of the move is gone. */
+export function judgeArrival({ node, facts }: NodeObservation, to: string): Judgement {
   const registered = valueOf(facts.kubernetesNode);
   if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to list ${node} at ${to}`);
   const etcd = valueOf(facts.etcd);
@@ -179,7 +207,9 @@ function checkAddressRegistered({ node, facts }: NodeObservation, to: string): J
       `etcd to list ${node} at ${to}`,
       'If the config sets `advertisedSubnets` for etcd, the new address must be in one of them.',
     );
-  return registered.formerPlace === undefined ? undefined : due(`the record of the move to be removed from ${node}`);
+  return registered.formerPlace === undefined
+    ? done(`${node} runs at ${to}, and etcd and Kubernetes report that address`)
+    : due(`the record of the move to be removed from ${node}`);
 }
 
 async function run(step: MoveStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
@@ -188,6 +218,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   const objects = context.kubernetes?.()?.objects;
   if (seen === undefined || name === undefined || objects === undefined)
     return { kind: 'retry', why: 'the Kubernetes API' };
+  if (triesHandover(step, seen)) return keepHandover(step, seen, node, context);
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, name);
   const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
   if (bootId === undefined) return { kind: 'retry', why: `${node.name} to report its boot id` };
@@ -197,7 +228,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       ? valueOf(seen.facts.config)?.differences.some(({ place = '' }) => places.includes(place)) !== false
       : addressesOf(seen)?.includes(to) !== true;
   if (isAhead) {
-    return tryNetwork(step, context, node, async () => {
+    const lead = async (): Promise<ActionOutcome | undefined> => {
       if (to !== '') await refuseAddressInUse(to, context);
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
@@ -205,7 +236,10 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       const address = formerAddress(seen) ?? step.args.from;
       await recordPreviousAddress(objects, name, { address, bootId }, { signal: context.signal });
       return undefined;
-    });
+    };
+    const handover = { from: step.args.from, to, isOffline: false };
+    const variant = (base: string): Promise<string> => handoverConfig({ base, handover, seen }, node, context);
+    return tryNetwork(step, context, node, hasEtcdPeers(seen) ? { lead, variant } : { lead });
   }
   if (platformAddressSource(seen, step.args.from) !== undefined)
     return dropPlatformAddress(step.args, seen, node, context);
@@ -215,6 +249,32 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     return { kind: 'accepted' };
   }
   return drainAndReboot(node, context);
+}
+
+/** The node still works through its old address, so the new one is tested by itself. */
+async function keepHandover(
+  step: MoveStep,
+  seen: NodeObservation,
+  node: OpenNode,
+  context: StepContext,
+): Promise<ActionOutcome> {
+  const { reach, signal } = context;
+  const { name } = node;
+  const { from, to } = step.args;
+  const handover = { from, to, isOffline: false };
+  const base = await nextBootConfig(step, node, context);
+  const expected = await handoverConfig({ base, handover, seen }, node, context);
+  if (canonicalConfig(await readRunningConfig(node)) !== canonicalConfig(expected))
+    return { kind: 'retry', why: `${name} to finish trying another config` };
+  if (to !== '') {
+    const isDirect = seen.reached.kind === 'secure' && seen.reached.via === undefined;
+    if (isDirect && (await reach.portState(to, TALOS_API_PORT, signal)) !== 'open')
+      return { kind: 'retry', why: `${name} to answer at ${to}` };
+    if (!(await reach.isReachedByPeer(name, to, signal)))
+      return { kind: 'retry', why: `another control plane to reach ${name} at ${to}` };
+  }
+  if (!isAnnounced(seen, handover)) return { kind: 'retry', why: `etcd to list ${name} at ${to || FROM_DHCP}` };
+  return keepTriedConfig(name, context, nodeNameOf(seen), base);
 }
 
 /** Refuses an address that is in use. A refused connection also proves that a machine has it. */

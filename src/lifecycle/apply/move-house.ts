@@ -1,0 +1,46 @@
+/** The run that prepares a cluster for another place and powers it off. All other changes of the file wait for the run at the new place. */
+import { IchorError } from '../../base/errors.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import type { Ending, Run } from '../core/runner/operation.ts';
+import type { Draft } from '../core/step/draft.ts';
+import { isPrepared, movesOffline, planOfflineMove, planPreparedNodes } from '../network/index.ts';
+import { planShutdownAll, shutDown } from '../power/index.ts';
+
+/** Undefined unless such a move is asked for, or has begun. */
+export function planHouseMove(draft: Draft): Plan | undefined {
+  const { input, findings, steps, barred } = draft;
+  if (!movesOffline(input)) {
+    if (!input.observation.nodes.some(isPrepared)) return undefined;
+    findings.unshift(...planPreparedNodes(draft));
+    return planOf(draft);
+  }
+  const blockers = planOfflineMove(draft);
+  findings.unshift(...blockers);
+  if (blockers.length > 0 || barred.size > 0) return planOf({ ...draft, steps: [] });
+  const preparations = steps.map(({ id }) => id);
+  const shutdown = planShutdownAll(input);
+  steps.push(...shutdown.steps.map((step) => ({ ...step, waitsFor: [...preparations, ...step.waitsFor] })));
+  findings.push(...shutdown.findings);
+  return planOf(draft);
+}
+
+export function powersClusterOff({ steps }: Plan): boolean {
+  return shutDown.among(steps).some(({ args }) => args.endsCluster === true);
+}
+
+export function refusePartialMove(): never {
+  throw new IchorError('refused', 'an offline move takes the whole cluster, so it cannot be limited to some nodes', {
+    hint: 'Nothing was changed. Run this again without `--node`.',
+  });
+}
+
+export function endBeforeTransport({ input: { cluster }, plan }: Run): Ending {
+  const others = cluster.nodes.flatMap(({ name }) => (plan.steps.some(({ node }) => node === name) ? [] : name));
+  const unseen = others.length === 0 ? '' : `; ${others.join(', ')} did not answer, and may be off already`;
+  return {
+    exit: 0,
+    message: `${cluster.name} is prepared for its new network, and off${unseen}`,
+    hint: 'At the new place, power all machines on, and run `ichor apply`.',
+  };
+}

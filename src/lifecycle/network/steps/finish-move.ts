@@ -1,0 +1,63 @@
+/** Ends the move of a node that has booted with its new address since the run that began it. */
+import { recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
+import { addressesOf } from '../../../observe/facts/node-moves.ts';
+import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
+import { wantedIp } from '../../../spec/model.ts';
+import { wasPlanned, type Draft } from '../../core/step/draft.ts';
+import { ESTIMATES_MS } from '../../core/step/estimates.ts';
+import { checkNodeHealthy, recoveryArguments, type RecoveryArguments } from '../../core/step/node-back.ts';
+import { defineStep, pending } from '../../core/step/step-kind.ts';
+import type { NodeStep } from '../../core/step/step.ts';
+import { nodeNameOf } from './change-network.ts';
+import { judgeArrival, leasedAddress, moveNode } from './move-node.ts';
+
+export const finishMove = defineStep<NodeStep<RecoveryArguments & { from: string; to: string }>>({
+  kind: 'finish-move',
+  scope: 'node',
+  reads: moveNode.reads,
+  readsKubernetes: true,
+  deadlineMs: 15 * 60_000,
+  traits: () => ({ isRoutine: true, endsEarlierRun: true, affectsTraffic: true }),
+  outcome: () => ({
+    goal: 'finish the move of NODES',
+    does: ['check that etcd and Kubernetes have the new address'],
+  }),
+  describe: ({ node, args }) => `finish the move of ${node} from ${args.from} to ${args.to}`,
+  judge(step, observation) {
+    const node = nodeIn(observation, step.node);
+    if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+    return checkNodeHealthy(step, node) ?? judgeArrival(node, step.args.to);
+  },
+  action: {
+    async run(step, { kubernetes, observation, signal, expireNodes }) {
+      const objects = kubernetes?.()?.objects;
+      const name = nodeNameOf(nodeIn(observation, step.node));
+      if (objects === undefined || name === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+      await recordPreviousAddress(objects, name, undefined, { signal });
+      expireNodes?.();
+      return { kind: 'accepted' };
+    },
+  },
+});
+
+export function planMoveEndings(draft: Draft): void {
+  const { cluster, observation } = draft.input;
+  for (const node of cluster.nodes) {
+    const seen = nodeIn(observation, node.name);
+    const former = seen && valueOf(seen.facts.kubernetesNode)?.formerPlace;
+    if (seen?.reached.kind !== 'secure' || former === undefined) continue;
+    if (draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
+    const to = wantedIp(node) ?? leasedAddress(seen) ?? '';
+    const addresses = addressesOf(seen) ?? [];
+    const hasBooted = (valueOf(seen.facts.bootId) ?? former.bootId) !== former.bootId;
+    if (!hasBooted || !addresses.includes(to) || addresses.includes(former.address)) continue;
+    finishMove.add(draft, {
+      node: node.name,
+      args: { from: former.address, to, ...recoveryArguments(cluster, node, seen) },
+      because: 'it has booted with its new address',
+      impact: 'live',
+      waitingFor: `${node.name} to be healthy at ${to}`,
+      estimateMs: ESTIMATES_MS.apply,
+    });
+  }
+}

@@ -1,0 +1,15 @@
+/** Edits single settings of a machine config. */
+import type { Document } from 'yaml';
+import { withSettings } from './diff.ts';
+import { readDocuments, writeDocuments } from './documents.ts';
+
+/** A config's documents by name: `v1alpha1`, `Kind` or `Kind/name`. */
+export type EditableDocuments = Map<string, Document>;
+
+/** Changed documents are written as that Talos version writes them. The others keep their exact text. */
+export function editConfig(config: string, talos: string, edit: (documents: EditableDocuments) => void): string {
+  const documents = new Map(readDocuments(config).map(({ name, document }) => [name, document]));
+  edit(documents);
+  const edited = writeDocuments([...documents].map(([name, document]) => ({ name, document })));
+  return withSettings(config, edited, { talos, takes: () => true });
+}
