@@ -18,7 +18,7 @@ import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
 import { writeFiles } from './parts.ts';
 import { rootFileSystem } from './root.ts';
-import { addressOf, clusterFile, macOf, nodeNames, SITE, VM, type Shape } from './site.ts';
+import { addressOf, clusterFile, machineOf, macOf, nodeNames, SITE, VM, type Shape } from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
 
 export interface ClusterOptions extends Shape {
@@ -169,6 +169,23 @@ export class RealCluster {
     return processesIn(this.#group(node)).length > 0;
   }
 
+  /** The address that a container gets when it starts. Its gateway is the first address of the same /24. */
+  addressOf(node: string): string {
+    const file = join(FOLDER, 'nodes', `${machineOf(node)}.address`);
+    return existsSync(file) ? readFileSync(file, 'utf8') : addressOf(machineOf(node));
+  }
+
+  /** Takes effect at the container's next start. */
+  setAddress(node: string, address: string): void {
+    writeFileSync(join(FOLDER, 'nodes', `${machineOf(node)}.address`), address);
+  }
+
+  /** Replaces the network with the /24 of this gateway. */
+  async setGateway(address: string): Promise<void> {
+    await this.output('ip', '-4', 'address', 'flush', 'dev', 'bridge0');
+    await this.output('ip', 'address', 'add', `${address}/24`, 'dev', 'bridge0');
+  }
+
   /** The file that has the node's console, of all its boots. */
   consoleOf(node: string): string {
     return join(FOLDER, 'nodes', `${node}.log`);
@@ -179,7 +196,8 @@ export class RealCluster {
    * Talos API listens, or when it has loaded a config: a worker's API then waits for a control plane. For the virtual machine, the version is that of its boot medium.
    */
   async start(node: string, talos: TalosVersion = this.#versionOf(node)): Promise<void> {
-    const identity = [node, addressOf(node), macOf(node), SITE.gateway];
+    const address = this.addressOf(node);
+    const identity = [node, address, macOf(node), address.replace(/\d+$/, '1')];
     if (this.isRunning(node)) throw new Error(`${node} is running already`);
     if (node === VM.name) return this.vm.start(talos);
     const root = await rootFileSystem(talos);

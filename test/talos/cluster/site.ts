@@ -42,6 +42,11 @@ export function addressOf(node: string): string {
   return `10.5.0.${numberOf(node)}`;
 }
 
+/** A renamed node keeps its machine's name as a prefix: `cp-1-attic` runs on cp-1. */
+export function machineOf(node: string): string {
+  return /^\w+-\d(?=-)/.exec(node)?.[0] ?? node;
+}
+
 export function macOf(node: string): string {
   return `02:00:00:00:00:${numberOf(node)}`;
 }

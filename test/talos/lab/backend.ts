@@ -18,6 +18,7 @@ export interface Backend {
   readonly machines: Machines;
   readonly witness: Witness;
   readonly vm: Vm;
+  readonly site?: Site;
   /** Absent on the simulator. */
   readonly real?: RealCluster;
   /** `onLine` gets standard output and standard error. */
@@ -42,6 +43,14 @@ export interface Machines {
   stop(node: string): Promise<void>;
   /** Cuts the power too; without volumes that is all. */
   erase(node: string, volumes: readonly Volume[]): Promise<void>;
+}
+
+/** The network around the containers. */
+export interface Site {
+  /** Takes effect at the container's next start. The witness asks the node there from now on. */
+  setAddress(node: string, address: string): void;
+  /** Replaces the network with the /24 of this gateway, while all containers are off. */
+  setGateway(address: string): Promise<void>;
 }
 
 /** What only the worker on disks offers, in a cluster that `hasVm`. */

@@ -4,10 +4,10 @@ import { isIPv4 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { isControlPlane, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
+import { isControlPlane, machineOf, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
 import { Application } from './application/application.ts';
 import { ApplicationClient } from './application/client.ts';
-import type { Backend, Machines, Vm, Witness } from './backend.ts';
+import type { Backend, Machines, Site, Vm, Witness } from './backend.ts';
 import { hasEvents, startRun, type Outcome, type Run } from './run.ts';
 import { storedConfigs, unplannedChanges } from './unplanned.ts';
 
@@ -32,12 +32,12 @@ export class Lab {
     const hasServices = real !== undefined && isAllContainers(this.file);
     this.application = new Application(hasServices ? new ApplicationClient(real) : undefined, log);
     this.machines = {
-      start: (node, talos) => machines.start(node, talos),
-      stop: (node) => this.#beforeFault().then(() => machines.stop(node)),
+      start: (node, talos) => machines.start(machineOf(node), talos),
+      stop: (node) => this.#beforeFault().then(() => machines.stop(machineOf(node))),
       erase: async (node, volumes) => {
         await this.#beforeFault();
         if (node === this.application.pinnedTo && volumes.includes('EPHEMERAL')) this.application.allow('lost-file');
-        await machines.erase(node, volumes);
+        await machines.erase(machineOf(node), volumes);
       },
     };
   }
@@ -56,6 +56,11 @@ export class Lab {
   get real(): NonNullable<Backend['real']> {
     if (this.#backend.real === undefined) throw new Error('this scenario needs the real cluster');
     return this.#backend.real;
+  }
+
+  get site(): Site {
+    if (this.#backend.site === undefined) throw new Error('these machines cannot change their network');
+    return this.#backend.site;
   }
 
   get isReal(): boolean {

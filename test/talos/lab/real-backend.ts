@@ -26,6 +26,7 @@ function backendOf(cluster: RealCluster, close: Backend['close']): Backend {
     useProgram: (script) => void (program = script === undefined ? ['ichor'] : [process.execPath, script]),
     folder: cluster.folder,
     machines: cluster,
+    site: cluster,
     real: cluster,
     vm: vmOf(cluster),
     witness: witnessOf(cluster),
@@ -74,7 +75,7 @@ function vmOf(cluster: RealCluster): Vm {
 
 function witnessOf(cluster: RealCluster): Witness {
   const talosctl = (node: string, ...args: readonly string[]): Promise<string> =>
-    cluster.output('timeout', '30', 'talosctl', '-e', addressOf(node), '-n', addressOf(node), ...args);
+    cluster.output('timeout', '30', 'talosctl', '-e', cluster.addressOf(node), '-n', cluster.addressOf(node), ...args);
   const kubectl = (...args: readonly string[]): Promise<string> =>
     cluster.output('kubectl', '--request-timeout=20s', ...args);
   return {
@@ -90,7 +91,7 @@ function witnessOf(cluster: RealCluster): Witness {
     },
     readFile: (node, path) => talosctl(node, 'read', path),
     async get(path, node) {
-      const server = node === undefined ? [] : [`--server=https://${addressOf(node)}:6443`];
+      const server = node === undefined ? [] : [`--server=https://${cluster.addressOf(node)}:6443`];
       try {
         const text = await kubectl(...server, 'get', '--raw', path);
         return text.startsWith('{') ? JSON.parse(text) : text;

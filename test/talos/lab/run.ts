@@ -1,5 +1,6 @@
 /** One command of Ichor. Its events are read as a script would read them, and what it asks for by hand is done. */
 import type { RunEvent } from '../../../src/lifecycle/core/engine/event.ts';
+import { machineOf } from '../cluster/site.ts';
 import type { Backend } from './backend.ts';
 
 export interface Outcome {
@@ -54,7 +55,7 @@ export function startRun(
     const event: RunEvent | undefined = /^\{.*"runId"/.test(raw) ? JSON.parse(raw) : undefined;
     if (event !== undefined) events.push(event);
     if (event?.kind === 'step-progress' && event.manual !== undefined)
-      chores.push(doByHand(backend, event.node ?? '', event.manual).catch((reason) => abandon(reason)));
+      chores.push(doByHand(backend, machineOf(event.node ?? ''), event.manual).catch((reason) => abandon(reason)));
     for (const line of event === undefined ? [raw] : linesOf(event)) {
       lines.push(line);
       log(line);

@@ -25,6 +25,8 @@ export interface Scenario {
    * the doctor is false, and fails the test.
    */
   readonly makesFaults?: true;
+  /** It leaves another endpoint, or other addresses or names. Only a scenario of the same kind takes over its cluster. */
+  readonly rearranges?: true;
   /** After which it counts as hanging, if that is not 25. */
   readonly minutes?: number;
   /** It must leave a healthy cluster that matches the file: that is checked afterwards. It takes back the settings that it made. */
@@ -48,6 +50,7 @@ export function testScenarios(
   { open, talos, logs, reusesClusters = false }: Setting,
 ): void {
   let lab: Lab | undefined;
+  let isRearranged = false;
   let transcript = '';
   const log = (line: string): void => appendFileSync(transcript, `${new Date().toISOString().slice(11, 19)} ${line}\n`);
   const close = async (): Promise<void> => {
@@ -70,6 +73,8 @@ export function testScenarios(
       }, TIMEOUT_MS);
 
       const { isBlank = false, ...wanted } = { talos, hasVm: false, hasControllers: false, ...scenario.on };
+      if (isRearranged && scenario.rearranges !== true) await close();
+      isRearranged = scenario.rearranges === true;
       if (lab === undefined || !reusesClusters || isBlank || !fits(lab, wanted)) {
         await close();
         lab = new Lab(

@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { stringify } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { systemRandom } from '../../../src/base/system.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../../src/pki/issue.ts';
 import { decodePair, decodePem, generateBundle, parseBundle, renderBundle } from '../../../src/secrets/bundle.ts';
@@ -21,6 +21,7 @@ import { addressOf, clusterFile, nodeNames, SITE, VM } from '../cluster/site.ts'
 import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';
 import type { Latencies } from '../../../src/sim/latencies.ts';
+import { SimulatedSite } from './simulated-site.ts';
 import { kubectlRequest } from './simulated-kubectl.ts';
 
 /**
@@ -56,9 +57,11 @@ export async function openSimulatedBackend(
   if (blueprint.hasVm === true) simulation.fault(VM.name, { kind: 'disk-names-swap' });
   for (const name of simulation.names) simulation.fault(name, { kind: 'image-missing', image: SITE.deadMirror });
   const wait = (ms: number): Promise<void> => new Promise((resolve) => clock.setTimer(ms, resolve));
+  const site = new SimulatedSite(simulation);
   const machines: Machines = {
     async start(node, talos) {
       if (talos !== undefined) simulation.fault(node, { kind: 'recreate', talos: `v${talos}` });
+      site.plugIn(node);
       simulation.power(node, 'on');
       const deadline = clock.now() + 600_000;
       while (!['maintenance', 'booting', 'running'].includes(stageOf(simulation, node))) {
@@ -72,21 +75,12 @@ export async function openSimulatedBackend(
   };
   await Promise.all(nodeNames(blueprint).map((node) => machines.start(node)));
 
-  const witness: Witness = {
-    ...(await witnessOf(simulation, bundle)),
-    async renew() {
-      Object.assign(
-        witness,
-        await witnessOf(simulation, parseBundle(readFileSync(join(folder, 'secrets.yaml'), 'utf8'))),
-      );
-    },
-  };
-
   return {
     folder,
     simulation,
     machines,
-    witness,
+    site,
+    witness: await renewableWitness(simulation, folder, site),
     vm: vmOf(simulation),
     ichor: (args, onLine, computer) =>
       runOnSimulation(args, { simulation, folder, onLine, computer, fetchImages: factories?.fetch }),
@@ -97,6 +91,17 @@ export async function openSimulatedBackend(
       rmSync(folder, { recursive: true, force: true });
     },
   };
+}
+
+/** Like a kubeconfig, the witness keeps its credentials and its endpoint until it is renewed. */
+async function renewableWitness(simulation: Simulation, folder: string, site: SimulatedSite): Promise<Witness> {
+  const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+  const open = (): Promise<Witness> => {
+    const { hostname } = new URL(parse(read('cluster.yaml')).endpoint);
+    return witnessOf(simulation, parseBundle(read('secrets.yaml')), hostname, (node) => site.addressOf(node));
+  };
+  const witness: Witness = { ...(await open()), renew: async () => void Object.assign(witness, await open()) };
+  return witness;
 }
 
 function asVm(machine: MachineDefinition): MachineDefinition {
@@ -140,6 +145,7 @@ export async function witnessOf(
   simulation: Simulation,
   bundle: SecretsBundle,
   vip: string = SITE.vip,
+  hostOf: (node: string) => string = addressOf,
 ): Promise<SimulatedWitness> {
   const issue = { now: new Date(), random: systemRandom, ttlMs: 365 * 24 * 3_600_000 };
   const talos = await issueTalosClientCertificate(decodePair(bundle.certs.os), { ...issue, roles: ['os:admin'] });
@@ -153,7 +159,7 @@ export async function witnessOf(
     mode?: 'maintenance',
   ): Promise<T> => {
     const credentials = { caPem: decodePem(bundle.certs.os.crt), certPem: talos.crt, keyPem: talos.key };
-    const target = { node, host: addressOf(node), port: 50_000 };
+    const target = { node, host: hostOf(node), port: 50_000 };
     const session = mode === 'maintenance' ? connector.maintenance(target) : connector.secure(target, credentials);
     return question(session).finally(() => session.close());
   };
@@ -177,13 +183,13 @@ export async function witnessOf(
       return members.flatMap(({ hostname, isLearner }) => (isLearner ? [] : [hostname])).sort();
     },
     async readFile(node, path) {
-      const view = machineAt(simulation, addressOf(node));
+      const view = machineAt(simulation, hostOf(node));
       const text = view === undefined ? undefined : filesOf(view).get(path);
       if (text === undefined) throw new Error(`${node} has no ${path}`);
       return text;
     },
     bloatEtcd: async (fileBytes) => simulation.fault('cp-1', { kind: 'etcd-size', fileBytes, usedBytes: 4e6 }),
-    get: (path, node) => send(node === undefined ? vip : addressOf(node), { path }),
+    get: (path, node) => send(node === undefined ? vip : hostOf(node), { path }),
     kubectl: (...args) => send(vip, kubectlRequest(args)),
     ask,
     remove: (path) => send(vip, { path, method: 'DELETE' }),

@@ -51,6 +51,8 @@ function shows({ steps, findings }: Plan, node: string, change: ConfigDifference
   const texts = outcomes.flatMap(({ does, settings = [] }) => [...does, ...settings]);
   return (
     has('apply-config') ||
+    (has('move-node') && name.endsWith('addresses')) ||
+    (has('rename-node') && name.endsWith('hostname')) ||
     findings.some((finding) => finding.rule === 'config-rewritten' && finding.node === node) ||
     (has('send-secrets') && SECRETS.test(name)) ||
     upgradeKubernetes.among(own).some(({ args }) => isImageOf(args.part, change)) ||

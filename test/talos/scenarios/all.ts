@@ -8,6 +8,7 @@ import { doctorLayer } from './doctor-layer.ts';
 import { flannel, helmPod } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
+import { growToVip, movedAlready, moveHouse, moveHouseAlone, newAddress, rename } from './moves.ts';
 import { deadGateway, deadResolver, networkKept, platformGateway } from './network.ts';
 import { nextTalos } from './next-talos.ts';
 import { onboarding } from './onboarding.ts';
@@ -80,6 +81,13 @@ export const SCENARIOS: readonly Scenario[] = [
 
   watching,
   deployment,
+
+  growToVip,
+  newAddress,
+  rename,
+  moveHouse,
+  movedAlready,
+  moveHouseAlone,
 
   readBacks,
   killedBringUp,
