@@ -243,14 +243,17 @@ test('a single node gets an encrypted STATE by the advised way, and keeps its cl
   declare({ data });
   await ichor('apply --yes');
   expect(await ichor('reboot cp-1 --dry-run', 2)).toMatch(/cp-1 +reboot\n/);
-  declare({ data, STATE: { encryption: { provider: 'luks2', keys: [{ slot: 0, nodeID: {} }] } } });
+  const encrypt = (key: object) =>
+    declare({ data, STATE: { encryption: { provider: 'luks2', keys: [{ slot: 0, ...key }] } } });
+  encrypt({ nodeID: {} });
+  expect(await ichor('status', 3)).toContain('too easy to guess');
+  encrypt({ static: { passphrase: 'a-long-passphrase' } });
 
   expect(await ichor('status', 3)).toMatch(/STATE on cp-1 is not encrypted.*ichor reset cp-1 --no-graceful/s);
   await ichor('backup');
   await ichor('reset cp-1 --no-graceful --yes --confirm erase:cp-1');
   declare({ ...file().volumes, more: data });
   const blank = await ichor('status', 3);
-  expect(blank).toMatch(/ichor restore \//);
   const restored = await ichor(`restore ${/ichor restore (\/[^`\s]+)/.exec(blank)?.[1]} --yes`);
 
   expect(blank).toContain('cp-1 /dev/sda (planned)');

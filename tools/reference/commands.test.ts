@@ -3,7 +3,7 @@ import { buildApplication, run, type Command } from '@stricli/core';
 import { describe, expect, it } from 'vitest';
 import { applicationFor } from '../../src/cli/application.ts';
 import { OPERATION_COMMANDS } from '../../src/cli/commands.ts';
-import { rebootCommand } from '../../src/cli/commands/reboot.ts';
+import { rebootCommand, rollbackCommand } from '../../src/cli/commands/reboot.ts';
 import type { IchorContext } from '../../src/cli/context.ts';
 import { OUTPUTS } from '../../src/cli/output-schemas.ts';
 import { EXAMPLES } from '../../src/reference/examples.ts';
@@ -48,7 +48,7 @@ describe('examples', () => {
 
   it('are refused by that check when a flag or an argument is wrong', async () => {
     expect(await parserErrors(rebootCommand, ['w-1', '--now'])).toContain('--now');
-    expect(await parserErrors(rebootCommand, [])).toContain('NODE');
+    expect(await parserErrors(rollbackCommand, [])).toContain('NODE');
   });
 });
 

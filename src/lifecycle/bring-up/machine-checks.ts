@@ -118,7 +118,9 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
 export function diskFindings(cluster: Cluster, installing: InstallingNode): readonly Finding[] {
   return [
     ...installDiskFindings(installing),
-    ...nodeIdFindings(installing.node, installing.observed, installing.config),
+    ...(installing.observed.reached.kind === 'maintenance'
+      ? nodeIdFindings(installing.node, installing.observed, installing.config)
+      : []),
     ...volumeFindings(cluster, installing).map((remark) => findingAboutNode(installing.node, remark)),
   ];
 }

@@ -45,7 +45,15 @@ describe('checkLinks', () => {
   ])('the VIP %s on a missing link is an error only if it is the endpoint', (vip, severity) => {
     const links = [{ name: 'eth0', vip, addresses: [], routes: [], vlans: [], rest: {} }];
 
-    expect(rules({ links }, [link('enp1s0', macOf(101))])).toEqual([`${severity} link-missing`]);
+    const {
+      network: { vip: _, ...network },
+      ...rest
+    } = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { links } } });
+    const cluster = { ...rest, network };
+
+    const findings = cluster.nodes.flatMap((node) => checkLinks(cluster, node, [link('enp1s0', macOf(101))]));
+
+    expect(findings).toMatchObject([{ severity, rule: 'link-missing' }]);
   });
 
   test('a primary link without a cable gets a warning', () => {

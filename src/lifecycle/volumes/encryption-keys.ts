@@ -128,13 +128,9 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
   }
 }
 
-/** Reports an uninstalled machine whose UUID is too weak for Talos to derive a `nodeID` key. */
-export function nodeIdFindings(
-  node: NodeSpec,
-  { reached, facts }: NodeObservation,
-  config: string,
-): readonly Finding[] {
-  const identity = reached.kind === 'maintenance' ? valueOf(facts.identity) : undefined;
+/** Reports a machine whose UUID is too weak for Talos to derive a `nodeID` key. */
+export function nodeIdFindings(node: NodeSpec, { facts }: NodeObservation, config: string): readonly Finding[] {
+  const identity = valueOf(facts.identity);
   if (identity?.uuid === undefined || isUuidFitForKey(identity.uuid)) return [];
   const { encrypted } = effectiveHost(documentsOf(configValues(config) ?? []));
   const names = encrypted.filter(({ keys }) => keys.includes('nodeID')).map(({ name }) => name);

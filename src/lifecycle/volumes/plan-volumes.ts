@@ -26,6 +26,7 @@ import {
   keyFinding,
   keyRisks,
   lockedFinding,
+  nodeIdFindings,
   unencryptedFinding,
   unencryptedSystemVolumes,
 } from './encryption-keys.ts';
@@ -111,12 +112,22 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
     ...[...ambiguous].map(([need, why]) => ambiguousDiskFinding(work, need, why)),
     ...[...lackingSpace].map(([need, why]) => noRoomFinding(work, need, why)),
     ...keys.map((risk) => keyFinding(node, risk)),
-    ...unencrypted.map((id) => unencryptedFinding(node, id, ownerOf(work, talos).isAlone === true)),
+    ...unencryptedFindings(work, unencrypted, wanted),
     ...needs.flatMap((need) => (recreated.includes(need) ? [] : otherDiskFindings(work, need))),
     ...formatFindings(node, observed),
     ...growingVolumeFindings(work, needs),
     ...undeclaredVolumeFindings(work, declared, foreign),
   ];
+}
+
+/** Advises no wipe while the machine cannot make the key: it could not be installed again. */
+function unencryptedFindings(work: VolumeWork, ids: readonly string[], wanted: string): readonly Finding[] {
+  const { node, observed } = work;
+  return ids.map((id) => {
+    const finding = unencryptedFinding(node, id, ownerOf(work, node.talos).isAlone === true);
+    const [weakKey] = nodeIdFindings(node, observed, wanted);
+    return weakKey === undefined ? finding : { ...finding, hint: `${weakKey.message}. ${weakKey.hint}` };
+  });
 }
 
 /** The documents whose only differences are settings that were never in the file. They are kept unless `--prune` is given. */
