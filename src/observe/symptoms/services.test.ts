@@ -18,14 +18,23 @@ test.each([
 });
 
 const CRASH = String.raw`Waiting|Error running Containerd(kubelet), going to restart forever: task "kubelet" failed: exit code 1 (last log "E0101 10:00:00.1 9 run.go:72] \"command failed\"")`;
+const EARLY = 'Waiting|Error running Process, going to restart forever: sandbox namespace not available yet';
 const STARTED = 'Running|Started task kubelet';
 
 test.each([
-  ['between two starts', [STARTED, CRASH], 'kubelet keeps crashing: "command failed"'],
-  ['while it briefly runs', [CRASH, STARTED], 'kubelet keeps crashing: "command failed"'],
-  ['without a last log', [CRASH.replace(/ \(last.*/, '')], 'kubelet keeps crashing: exit code 1'],
-  ['when it has since been healthy', [CRASH, STARTED, 'Running|Health check successful'], undefined],
-  ['when it was started with another config', [CRASH, 'Preparing|Running pre state', STARTED], undefined],
+  ['between two starts', [CRASH, STARTED, CRASH], 'kubelet keeps crashing: "command failed"'],
+  ['while it briefly runs', [CRASH, STARTED, CRASH, STARTED], 'kubelet keeps crashing: "command failed"'],
+  ['without a last log', [CRASH, CRASH.replace(/ \(last.*/, '')], 'kubelet keeps crashing: exit code 1'],
+  ['when it has exited once', [STARTED, CRASH], undefined],
+  ['when it was healthy between two exits', [CRASH, 'Running|Health check successful', CRASH], undefined],
+  ['when it was started too early', [EARLY, EARLY], undefined],
+  [
+    'when its sandbox never comes',
+    Array.from({ length: 13 }, () => EARLY),
+    'kubelet keeps crashing: sandbox namespace not available yet',
+  ],
+  ['when it has since been healthy', [CRASH, CRASH, STARTED, 'Running|Health check successful'], undefined],
+  ['when it was started with another config', [CRASH, CRASH, 'Preparing|Running pre state', STARTED], undefined],
   ['when it has failed for good', ['Failed|no space'], 'kubelet has failed: no space'],
   ['when its pull was cancelled', ['Failed|failed to pull image: context canceled'], undefined],
 ])("a service's problem is derived from its events %s", (_, notes, expected) => {
@@ -48,7 +57,9 @@ test.each([
   ['only until it starts with other flags', ['{"level":"fatal","msg":"discovery failed"}'], undefined],
 ])("etcd's refusal of a flag is found %s", async (_, later, refused) => {
   const session = { logs: () => ['flag provided but not defined: -quota', 'Usage:', '  etcd [flags]', ...later] };
-  const services = [{ id: 'etcd', state: 'Waiting', events: [{ state: 'Waiting', message: CRASH }] }];
+  const services = [
+    { id: 'etcd', state: 'Waiting', events: [CRASH, CRASH].map((message) => ({ state: 'Waiting', message })) },
+  ];
 
   const problems = await readServiceProblems(Object.assign(Object.create(null), { session, options: {}, services }));
 

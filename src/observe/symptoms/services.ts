@@ -69,16 +69,23 @@ async function withEtcdRefusal(source: ProblemSource, problem: NodeProblem): Pro
 const CRASH =
   /going to restart (?:forever|until it succeeds): (?:task "[^"]*" failed: )?(.*?)(?: \(last log "(.*)"\))?$/s;
 
+/** Talos 1.14 starts cri before sandboxd is up, and tries again every five seconds. A minute of that is part of a good boot. */
+const TOO_EARLY = 'sandbox namespace not available yet';
+const EARLY_STARTS = 12;
+
 export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
   const { id, state, events } = service;
   const hint = `\`ichor logs NODE ${id}\` shows its log.`;
   const last = events.at(-1)?.message ?? '';
   if (state === 'Failed' && !last.includes(CANCELLED))
     return { kind: 'service-failed', service: id, message: `${id} has failed: ${condenseMessage(last)}`, hint };
-  const [, exit, lastLog] = CRASH.exec(currentCrash(service)) ?? [];
+  const crashes = currentCrashes(service);
+  const [, exit, lastLog] = CRASH.exec(crashes.at(-1) ?? '') ?? [];
   if (exit === undefined) return undefined;
   const why = condenseMessage(removeEscapes(lastLog ?? '')) || condenseMessage(exit);
   const refused = parseRefusal(removeEscapes(lastLog ?? ''));
+  // A single failed start is no loop, unless the next one gets the same refused setting.
+  if (crashes.length === 1 && refused === undefined) return undefined;
   return { kind: 'crash', service: id, message: `${id} keeps crashing: ${why}`, hint, ...(refused && { refused }) };
 }
 
@@ -86,9 +93,11 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
  * A service is briefly Running between crashes, so a crash loop ends only when the service is healthy or is started afresh. Extension services
  * have no health check, so they count as crashing only while they wait for their next start.
  */
-function currentCrash({ id, state, health, events }: ServiceInfo): string {
-  if (state === 'Running' && (health === 'healthy' || id.startsWith('ext-'))) return '';
+function currentCrashes({ id, state, health, events }: ServiceInfo): readonly string[] {
+  if (state === 'Running' && (health === 'healthy' || id.startsWith('ext-'))) return [];
   const ends = ({ state: was, message }: ServiceInfo['events'][number]): boolean =>
     message === 'Health check successful' || (was !== 'Running' && was !== 'Waiting');
-  return events.findLast((event) => ends(event) || CRASH.test(event.message))?.message ?? '';
+  const messages = events.slice(events.findLastIndex(ends) + 1).map(({ message }) => message);
+  const crashes = messages.filter((message) => CRASH.test(message));
+  return crashes.length <= EARLY_STARTS && crashes.every((message) => message.includes(TOO_EARLY)) ? [] : crashes;
 }

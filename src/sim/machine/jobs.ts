@@ -102,8 +102,11 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     if (problem !== undefined) {
       const lastLog = JSON.stringify(`E0101 10:00:00.000000     201 run.go:72] "command failed" err="${problem}"`);
       const exit = `task "kubelet" failed: exit code 1 (last log ${lastLog})`;
-      setService(turn, 'kubelet', 'Waiting', `Error running Containerd(kubelet), going to restart forever: ${exit}`);
-      setService(turn, 'kubelet', 'Running', 'Started task kubelet (PID 202) for container kubelet');
+      // Two rounds stand for the loop.
+      for (const pid of [202, 203]) {
+        setService(turn, 'kubelet', 'Waiting', `Error running Containerd(kubelet), going to restart forever: ${exit}`);
+        setService(turn, 'kubelet', 'Running', `Started task kubelet (PID ${pid}) for container kubelet`);
+      }
       setHealth(turn, 'kubelet', { healthy: false, message: 'dial tcp 127.0.0.1:10248: connect: connection refused' });
       const cluster = clusterOf(turn);
       if (cluster !== undefined)
