@@ -17,7 +17,7 @@ const machineFault = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('disk-missing'), disk: z.string() }),
   z.strictObject({ kind: z.literal('install-fails'), message: z.string() }),
   z.strictObject({ kind: z.literal('boot-fails'), talos: z.string(), message: z.string() }),
-  z.strictObject({ kind: z.literal('boot-entry'), entry: z.enum(['reset', 'reset-maintenance']) }),
+  z.strictObject({ kind: z.literal('boot-entry'), entry: z.enum(['reset', 'reset-maintenance', 'previous']) }),
   z.strictObject({
     kind: z.literal('recreate'),
     talos: z.string().optional(),

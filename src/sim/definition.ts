@@ -64,6 +64,8 @@ export interface BootImage {
   readonly kernelArgs?: readonly string[];
   readonly overlay?: SchematicOverlay;
   readonly extensions?: readonly string[];
+  /** Tells apart the images of one version on a disk with systemd-boot. */
+  readonly entryIndex?: number;
   /** META values of a boot medium. */
   readonly meta?: readonly { readonly key: number; readonly value: string }[];
 }
@@ -115,6 +117,8 @@ export interface MachineDefinition {
   /** The image on the machine's boot medium, if it has one. */
   readonly media?: BootImage;
   readonly bootOrder: readonly BootSource[];
+  /** Its disk boots with systemd-boot, which shows the image of the next boot. Otherwise it behaves like GRUB. */
+  readonly hasSystemdBoot?: boolean;
   /** If false, every reboot goes through the firmware. */
   readonly canKexec?: boolean;
   /** Arguments that a boot server adds to the image's own: `talos.config=…`. They are not stored on the disk. */

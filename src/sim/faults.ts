@@ -57,9 +57,9 @@ export type MachineFault =
   | { readonly kind: 'boot-fails'; readonly talos: string; readonly message: string }
   /**
    * A user reboots at the console and picks a Talos boot menu entry. `reset` wipes the system disk (`talos.experimental.wipe=system`);
-   * `reset-maintenance` wipes only STATE and EPHEMERAL.
+   * `reset-maintenance` wipes only STATE and EPHEMERAL. `previous` starts the image that is not the default, for one boot.
    */
-  | { readonly kind: 'boot-entry'; readonly entry: 'reset' | 'reset-maintenance' }
+  | { readonly kind: 'boot-entry'; readonly entry: 'reset' | 'reset-maintenance' | 'previous' }
   /** The container is stopped and recreated with different contents. It stays stopped until it is powered on. */
   | ({ readonly kind: 'recreate' } & ContainerChange)
   /** The machine's etcd member raises the CORRUPT alarm. */

@@ -66,6 +66,12 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
     source: 'seen on real Talos 1.14.1 with systemd-boot',
   },
   {
+    name: 'boot-menu',
+    what: 'A kernel that panics never falls back, and a choice in the boot menu holds for one boot. systemd-boot shows its default in an EFI variable. A node whose boot waits for an extension is ready in stage booting.',
+    mark: 'read in source',
+    source: 'siderolabs/talos bootloader/sdboot/sdboot.go, controllers/runtime/{booted_entry,machine_status}.go',
+  },
+  {
     name: 'unstarted-installer',
     what: 'If the installer image is not in the image store, the node logs the start of the upgrade and the error, and does not change the disk. Real Talos does the same if the caller disconnects before the installer runs; the simulated installer runs at once.',
     mark: 'read in source',

@@ -4,7 +4,7 @@ import type { MachineFault } from '../faults.ts';
 import { dropsWipedPartitions, parseTalosVersion, type TalosVersion } from '../versions.ts';
 import { recreateContainer } from './container.ts';
 import { corruptMember, resizeDatabase } from './etcd-quota.ts';
-import { powerOff, restartMachine } from './power.ts';
+import { powerOff, restartMachine, bootPrevious } from './power.ts';
 import { machineOf, updateMachine, updateRun, type Turn } from './turn.ts';
 import { wipePartitions, wipeSystemDisk } from './wipe.ts';
 import { writeFileOn } from './written-files.ts';
@@ -50,7 +50,7 @@ export function applyMachineFault(turn: Turn, fault: MachineFault): void {
     case 'boot-fails':
       return updateMachine(turn, { bootError: { talos: fault.talos, message: fault.message } });
     case 'boot-entry':
-      return runResetBootEntry(turn, fault.entry);
+      return fault.entry === 'previous' ? bootPrevious(turn) : runResetBootEntry(turn, fault.entry);
     case 'recreate':
       recreateContainer(turn, fault);
       powerOff(turn);

@@ -9,6 +9,7 @@ import { listAt, textAt } from './tree.ts';
 import { volumeViews } from './volume-views.ts';
 import { visibleFiles } from './written-files.ts';
 import { datedCertificate, YEAR_MS } from './own-certificates.ts';
+import { loaderVariables } from './boot-loader.ts';
 
 /** Cached, since one request reads the file list several times. */
 const filesCache = new WeakMap<RunningView, ReadonlyMap<string, string>>();
@@ -47,6 +48,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ['/etc/cri/conf.d/cri.toml', containerdConfigFragments(view)],
     ...(runningExtensions(view).includes('firecracker') ? ([['/usr/local/bin/firecracker', '']] as const) : []),
     ...deviceFiles(view),
+    ...loaderVariables(view.machine),
     ...kubeletFiles(view),
     ...[...visibleFiles(view.machine), ...scratchFiles(view)].map((path) => [path, 'simulated\n'] as const),
   ]);

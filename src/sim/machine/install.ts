@@ -21,6 +21,7 @@ import {
   type World,
 } from './turn.ts';
 import { settleVolumes } from './volumes.ts';
+import { asNextEntry } from './boot-loader.ts';
 
 /** Starts the install sequence. Returns false if there is nothing to install, so that the boot continues. */
 export function startInstall(turn: Turn): boolean {
@@ -83,12 +84,13 @@ export function whyUpgradeFails(turn: Turn, image: BootImage): string | undefine
  * Writes the new boot entry over the non-default one, and makes the old default the fallback. Two upgrades without a reboot therefore
  * overwrite the running version. machined sees the installer's marker in META only after the next boot.
  */
-export function writeBootEntry(turn: Turn, current: BootImage): void {
-  const { installation } = machineOf(turn);
-  if (installation !== undefined)
-    updateMachine(turn, {
-      installation: { ...installation, current, previous: installation.current, isUnbooted: true },
-    });
+export function writeBootEntry(turn: Turn, image: BootImage): void {
+  const { installation, definition } = machineOf(turn);
+  if (installation === undefined) return;
+  const current = definition.hasSystemdBoot === true ? asNextEntry(image, installation) : image;
+  updateMachine(turn, {
+    installation: { ...installation, current, previous: installation.current, isUnbooted: true },
+  });
 }
 
 /** Since Talos 1.14 a controller installs in parallel with the boot. It starts once a disk matches, and retries after a failure. */

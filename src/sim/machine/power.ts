@@ -30,6 +30,7 @@ import {
 } from './turn.ts';
 import { swapDiskNames } from './disk-names.ts';
 import { isHaltRemoved } from '../../catalog/boot.ts';
+import { menuOf, panics } from './boot-loader.ts';
 
 export function powerOn(turn: Turn): void {
   if (machineOf(turn).power) return;
@@ -94,9 +95,26 @@ export function markDownInCluster(turn: Turn, vipLeaseMs: number = turn.latencie
 export function bootKernel(turn: Turn): void {
   const { nextBoot, definition } = machineOf(turn);
   const first = nextBoot?.source;
+  readMenu(turn);
   if (nextBoot !== undefined) updateMachine(turn, { nextBoot: undefined });
   if (first !== 'setup')
     bootInOrder(turn, first === undefined ? definition.bootOrder : [first, ...definition.bootOrder]);
+}
+
+/** Restarts the machine, and chooses the image that is not the default in the boot menu. The default stays. */
+export function bootPrevious(turn: Turn): void {
+  const { installation } = machineOf(turn);
+  if (installation?.previous === undefined) return;
+  powerOff(turn);
+  updateMachine(turn, { power: true });
+  readMenu(turn);
+  boot(turn, { source: 'disk', image: installation.previous });
+}
+
+function readMenu(turn: Turn): void {
+  const { installation, definition } = machineOf(turn);
+  if (installation !== undefined && definition.hasSystemdBoot === true)
+    updateMachine(turn, { installation: { ...installation, menu: menuOf(installation) } });
 }
 
 export function bootInstalled(turn: Turn): void {
@@ -141,6 +159,7 @@ function bootInOrder(turn: Turn, order: readonly BootSource[]): void {
 }
 
 function boot(turn: Turn, choice: BootChoice): void {
+  if (panics(choice.image)) return;
   const { nextLease } = machineOf(turn);
   if (nextLease !== undefined) {
     updateMachine(turn, {

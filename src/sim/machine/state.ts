@@ -115,6 +115,8 @@ export interface Installation {
   readonly current: BootImage;
   /** The boot entry that a Rollback goes back to. */
   readonly previous?: BootImage;
+  /** The entries that systemd-boot found at the last boot through the firmware. */
+  readonly menu?: readonly string[];
   /** True if an upgrade has written the `current` image but the machine has not booted it yet. */
   readonly isUnbooted?: true;
   /** The config on the STATE partition, exactly as it was sent. Absent if STATE is empty. */

@@ -13,7 +13,7 @@ export function setStage(turn: Turn, stage: Stage): void {
 export function refreshStatus(turn: Turn): void {
   const run = runOf(turn);
   const unmet = run.stage === 'booting' || run.stage === 'running' ? unmetConditions(turn, run) : [];
-  const ready = unmet.length === 0 && run.stage !== 'booting';
+  const ready = unmet.length === 0;
   const last = run.events.findLast((event) => event.data.kind === 'machine-status')?.data;
   const isSame =
     last?.kind === 'machine-status' &&

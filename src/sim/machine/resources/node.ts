@@ -16,6 +16,7 @@ import { serviceProto } from './kubernetes-protos.ts';
 import { machineStatusProto } from './health-protos.ts';
 import { protoField } from './proto-field.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { entryOf } from '../boot-loader.ts';
 
 export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'MachineStatuses.runtime.talos.dev': ({ run }) => [
@@ -44,13 +45,19 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       : [],
   'KernelCmdlines.runtime.talos.dev': (view) =>
     singleResource('cmdline', 'runtime.KernelCmdlineController', { cmdline: kernelCmdline(view) }),
-  'SecurityStates.talos.dev': ({ run }) =>
+  'BootedEntries.talos.dev': ({ run, machine }) =>
+    machine.definition.hasSystemdBoot === true && run.source === 'disk'
+      ? singleResource('bootedentry', 'runtime.BootedEntryController', {
+          bootedEntry: entryOf(run.image).toLowerCase(),
+        })
+      : [],
+  'SecurityStates.talos.dev': ({ run, machine }) =>
     singleResource('securitystate', 'runtime.SecurityStateController', {
       // Assumed: the firmware is set up for the image that the machine was installed from.
       secureBoot: run.config?.facts.install?.image?.includes('installer-secureboot') === true,
       selinuxState: 'enabled, permissive',
       fipsState: 'disabled',
-      bootedWithUKI: false,
+      bootedWithUKI: machine.definition.hasSystemdBoot === true,
     }),
   'PlatformMetadatas.talos.dev': ({ machine }) =>
     singleResource('platformmetadata', 'network.PlatformConfigApplyController', {
