@@ -110,6 +110,7 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
     `**Is it on?** ${commandSnippet('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${commandSnippet('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
     `**Look at its console.**\n${list(symptoms(node))}`,
     `**Cut the power once.** ${cycle} ${node.proxmox === undefined ? text(byHand.join('; ')) : 'stop and start the VM in Proxmox'}. Give it up to ${power.bootMs / 60_000} minutes.`,
+    `**After an upgrade, boot the previous image.** This loses nothing. In Talos' boot menu choose the other entry that has only a version, never one that says "Reset". The choice holds for one boot: ${commandSnippet('rollback', node)} then makes it the default. Take the change out of the cluster file too.`,
     `**Wipe it into maintenance mode.** ${lossText(cluster, node)}\n${list(waysToWipe(cluster, node, menu))}`,
   ];
 }

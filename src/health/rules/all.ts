@@ -161,6 +161,7 @@ import { checkWaits } from './kubernetes/check-waits.ts';
 import { bootStuck } from './machines/boot-stuck.ts';
 import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
 import { talosControllerPanics } from './machines/talos-controller-panics.ts';
+import { nextBootDiffers } from './install/next-boot-differs.ts';
 
 export const RULES: readonly Rule[] = [
   bundleOutdated,
@@ -269,6 +270,7 @@ export const RULES: readonly Rule[] = [
   wipesAtEveryBoot,
   platformDiffers,
   talosVersionDiffers,
+  nextBootDiffers,
   bootMediaTooOld,
   kernelArgumentMissing,
   bootPartitionFull,

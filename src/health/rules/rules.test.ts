@@ -260,6 +260,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'wipes-at-every-boot': both(booted, 'talos.experimental.wipe=system', 'quiet'),
   'platform-differs': both(booted, 'talos.platform=nocloud', 'quiet'),
   'talos-version-differs': both((talos) => facts({ talos }), 'v1.12.4', undefined),
+  'next-boot-differs': both((next) => facts({ bootEntries: { booted: 'a.efi', next, menu: [] } }), 'b.efi', 'a.efi'),
   'boot-media-too-old': found('boot-media-too-old'),
   'kernel-argument-missing': both((word) => inside('wanted', { kernelArgs: [word] }), 'iommu=pt', '-console'),
   'extension-missing': both(

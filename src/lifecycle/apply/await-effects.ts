@@ -17,7 +17,7 @@ export async function awaitEffects({ parts, plan, progress, signal }: Run): Prom
     const before = ineffectiveSettings;
     const request = { nodes: before.map(({ node }) => node), facts: EFFECT_FACTS, kubernetes: true };
     ineffectiveSettings = (await parts.observer.observe(request, signal)).nodes.flatMap((seen) =>
-      EFFECT_FACTS.every((name) => seen.facts[name].kind === 'read')
+      EFFECT_FACTS.every((name) => seen.facts[name]?.kind === 'read')
         ? notInEffectOn(seen)
         : before.filter(({ node }) => node === seen.node),
     );

@@ -3,7 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isHolderOf } from '../../observe/facts/holder.ts';
-import { hasEtcd, hasOpenPort } from '../../observe/facts/node-state.ts';
+import { hasEtcd, hasOpenPort, isBootStuck } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isTarget, type Target } from '../../observe/inventory/inventory.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -22,13 +22,14 @@ import {
   type PlanInput,
 } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
-import { rollbackFindings } from '../talos-upgrade/index.ts';
+import { rollbackFindings, refuseBypassedDefault, rollbackTarget } from '../talos-upgrade/index.ts';
 import { captureBootState, restartNode, rollBack } from './steps/boot-again.ts';
 import { RELEASE_MS, releaseAllVolumes } from './steps/release-volumes.ts';
 import { shutDown } from './steps/shut-down.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
+import { optional } from '../../base/record.ts';
 
 export function planBoot(draft: Draft, name: string, args: { readonly drain?: false } = {}): readonly Finding[] {
   return addBoot(draft, restartNode, draft.inventory.target(name), args);
@@ -58,7 +59,10 @@ export function planRollback(draft: Draft, name: string, command: string): reado
     throw new IchorError('refused', `${name} is a container, which has no previous image to boot`, {
       hint: 'Nothing was changed. Recreate the container from the earlier image with the same volumes, and set that version as `talos:`.',
     });
-  return [...addBoot(draft, rollBack, target, {}), ...rollbackFindings(draft, name)];
+  return [
+    ...addBoot(draft, rollBack, target, optional('into', rollbackTarget(target.seen))),
+    ...rollbackFindings(draft, name),
+  ];
 }
 
 export function planShutdown(draft: Draft, name: string, force: boolean): readonly Finding[] {
@@ -152,16 +156,17 @@ function addBoot(
   draft: Draft,
   kind: typeof restartNode,
   target: Target,
-  args: { readonly drain?: false },
+  args: { readonly drain?: false; readonly into?: string },
 ): readonly Finding[] {
   const { spec, seen } = target;
   refuseStagedHostname(seen);
   refusePreparedMove(seen);
+  if (kind === restartNode) refuseBypassedDefault(seen);
   requestConsentIfApiIsDown(draft, 'reboot', spec.name);
   const findings = planUnstaging(draft, spec.name);
   kind.add(draft, {
     node: spec.name,
-    args: { ...captureBootState(draft, target), ...args },
+    args: { ...captureBootState(draft, target), ...(isBootStuck(seen) && { isStuck: true }), ...args },
     because: 'you requested it',
     impact: 'reboot',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],

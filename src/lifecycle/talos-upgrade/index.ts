@@ -3,18 +3,20 @@ import type { StepDefinition } from '../core/step/step-kind.ts';
 import { adoptInstaller } from './steps/adopt-installer.ts';
 import { keepUpgrade } from './steps/keep-upgrade.ts';
 import { upgrade } from './steps/upgrade.ts';
+import { revertBoot } from './steps/revert-boot.ts';
 
 export { olderMemberFindings } from './etcd-obstacles.ts';
 export { etcdRollbackFindings } from './etcd-way-back.ts';
+export { refuseBypassedDefault } from './last-good-image.ts';
 export { oldTalosFindings } from './old-talos.ts';
 export { planUpgrades } from './plan-upgrades.ts';
 export { withInstallerRecorded } from './record-installer.ts';
 export { recordInstallers } from './record-installers.ts';
 export { keepDrained } from './resumed-upgrade.ts';
-export { rollbackFindings } from './rollback.ts';
+export { rollbackFindings, rollbackTarget } from './rollback.ts';
 export { assertRollbackPossible } from './run-installer.ts';
 export { planKeepUpgrade } from './steps/keep-upgrade.ts';
 export { upgrade } from './steps/upgrade.ts';
 export { newerReleaseFindings, upgradeNoteFindings } from './upgrade-notes.ts';
 
-export const TALOS_UPGRADE_STEPS: readonly StepDefinition[] = [adoptInstaller, keepUpgrade, upgrade];
+export const TALOS_UPGRADE_STEPS: readonly StepDefinition[] = [adoptInstaller, keepUpgrade, revertBoot, upgrade];

@@ -37,6 +37,8 @@ import { etcd36Obstacles } from './old-talos.ts';
 import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
 import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
+import { findBadDefault, planRevert } from './last-good-image.ts';
+import { isBootStuck } from '../../observe/facts/node-state.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {
@@ -50,6 +52,12 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const reported = nodeImageDrift(observed, wanted);
     const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
     findings.push(...imageFindings(node, observed, wanted));
+    const bad =
+      found.kind === 'unknown' ? undefined : findBadDefault(observed, found.kind === 'same' ? undefined : wanted);
+    if (bad !== undefined)
+      findings.push(...planRevert(draft, { node, observed, ...bad }, whyRebootMustWait(draft, node)));
+    // The previous image may be the one in the file, so the next round decides.
+    if (bad?.keeps === undefined && wasPlanned(draft, `revert-boot/${node.name}`)) continue;
     if (found.kind !== 'differs' || mayRollBackAutomatically(draft, observed, wanted)) continue;
     findings.push(
       ...lostExtensions(node, found.drift),
@@ -66,10 +74,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       })),
     ];
     findings.push(...refusals.map((finding) => toNodeFinding(node, finding)));
-    const why =
-      refusals.length > 0
-        ? refusalText(refusals)
-        : (whyDisruptionMustWait(cluster, observation, node.name) ?? quorumBlocker(draft, node));
+    const why = refusals.length > 0 ? refusalText(refusals) : whyRebootMustWait(draft, node);
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(...bootServerFindings(node, wanted));
@@ -79,6 +84,11 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
   for (const name of barredNodes(findings.filter(({ rule }) => rule === 'talos-downgrade' || rule === ETCD_OBSTACLE)))
     draft.barred.add(name);
   return [...findings, ...onlyVoterFindings(draft)];
+}
+
+function whyRebootMustWait(draft: Draft, node: NodeSpec): string | undefined {
+  const { cluster, observation } = draft.input;
+  return whyDisruptionMustWait(cluster, observation, node.name) ?? quorumBlocker(draft, node);
 }
 
 /** True if a failed first boot may still revert the node to its older version. The next round then decides whether a downgrade is needed. */
@@ -141,16 +151,18 @@ interface PendingUpgrade {
 
 function planUpgrade(draft: Draft, { node, observed, wanted, drift }: PendingUpgrade): void {
   const isVirtual = node.proxmox !== undefined;
+  const isStuck = isBootStuck(observed);
   upgrade.add(draft, {
     node: node.name,
     args: {
       ...upgradeArgs(draft, { node, observed, wanted, drift }),
       ...(drift.reasons.some(({ kind }) => kind === 'installer') && { isByRecord: true }),
+      ...(isStuck && { isStuck }),
     },
     because: drift.text.join('; '),
     impact: 'upgrade',
     preconditions: [
-      'it is running, and its Node is Ready',
+      ...(isStuck ? [] : ['it is running, and its Node is Ready']),
       'every control plane is a healthy voter of etcd, and etcd keeps quorum without this node',
       'it can pull the installer in its present state',
     ],
@@ -158,6 +170,7 @@ function planUpgrade(draft: Draft, { node, observed, wanted, drift }: PendingUpg
     // The cluster is known to be up, so wait only for this node's earlier steps and for unfinished upgrades.
     waitsFor: draft.steps
       .filter((step) => step.node === node.name || step.kind === 'keep-upgrade')
+      .filter((step) => !isStuck || step.kind !== 'node-ready')
       .map((step) => step.id),
     waitingFor: `${node.name} to run ${wanted.installer} and to be Ready`,
     estimateMs: isVirtual ? ESTIMATES_MS.upgradeVirtual : ESTIMATES_MS.upgradeMetal,

@@ -1,20 +1,47 @@
-/** Checks what a rollback may break. Talos does not report the version of its other boot entry, so the checks assume the previous minor. */
+/** Checks what a rollback may break. Unless the boot loader shows the version of the other image, the checks assume the previous minor. */
 import { isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import { supportsKubernetes } from '../../catalog/versions.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { unknownKinds } from '../bring-up/index.ts';
 import { requestConsent, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { bootEntriesOf, versionOfEntry } from '../../observe/facts/boot-entries.ts';
 
 /** Requires consent if the node or its etcd may fail to start after the rollback. */
 export function rollbackFindings(draft: Draft, name: string): readonly Finding[] {
+  const seen = nodeIn(draft.input.observation, name);
+  if (seen !== undefined && keepsMinor(seen)) return [];
   return [
     ...olderEtcdFindings(draft, name),
     ...newerDocumentFindings(draft, name),
     ...unsupportedKubernetes(draft.input, name),
   ];
+}
+
+/** The image that a rollback boots, in words, as far as the node shows it. */
+export function rollbackTarget(seen: NodeObservation): string | undefined {
+  const entries = bootEntriesOf(seen);
+  if (entries === undefined) return undefined;
+  const { booted, next, menu } = entries;
+  if (next !== booted) return `the running image, which replaces ${next} as the default`;
+  const other = menu.includes(booted) ? menu.find((entry) => entry !== booted) : undefined;
+  if (other !== undefined) return `the previous image (${other})`;
+  return keepsMinor(seen) ? `the previous image of Talos ${minorOf(versionOfEntry(booted))}` : undefined;
+}
+
+function keepsMinor(seen: NodeObservation): boolean {
+  const entries = bootEntriesOf(seen);
+  if (entries === undefined) return false;
+  const { booted, next, menu } = entries;
+  if (next !== booted) return true;
+  const isAsNew = (version: string): boolean => isAtLeastMinor(version, minorOf(versionOfEntry(booted)));
+  // Any image that the menu lacks came by a later upgrade.
+  if (menu.length > 0) return menu.map(versionOfEntry).every(isAsNew);
+  // The installer numbers an image whose version is on the disk already. Other tools update the config's installer, so that alone proves nothing.
+  const installedWith = valueOf(seen.facts.configKinds)?.installedWith;
+  return booted.includes('~') && installedWith !== undefined && isAsNew(installedWith);
 }
 
 /** etcd 3.6 cannot start once all members have moved to 3.7, which ships with Talos 1.14. */

@@ -9,6 +9,16 @@ export function isConfigured(observed: NodeObservation): boolean {
   return isBooted && !stage.unmet.some((condition) => condition.name === 'install' || condition.name === 'reboot');
 }
 
+/**
+ * True if all of Talos' own services run and the boot still has not finished: it waits for the service of an extension. Talos reboots such a
+ * node after 70 minutes, and accepts an upgrade or a reboot meanwhile.
+ */
+export function isBootStuck({ facts }: NodeObservation): boolean {
+  const stage = valueOf(facts.stage);
+  if (stage?.stage !== 'booting') return false;
+  return stage.ready || (stage.unmet.length === 1 && stage.unmet[0]?.name === 'nodeReady');
+}
+
 export function hasEtcd(observed: NodeObservation): boolean {
   const kind = valueOf(observed.facts.etcd)?.kind;
   return kind === 'member' || kind === 'silent';

@@ -137,6 +137,8 @@ export interface FactValues {
   readonly bootFailure: string;
   /** The installer image that was written in this boot, and that the next boot starts. */
   readonly unbootedImage: string | null;
+  /** Unread unless the node boots with systemd-boot. */
+  readonly bootEntries: BootEntries;
   readonly schematic: string;
   readonly extensions: readonly string[];
   readonly kernelArgs: KernelArguments;
@@ -222,7 +224,21 @@ export interface HeldSecret {
 
 export type FactName = keyof FactValues;
 
-export type NodeFacts = { readonly [Name in FactName]: Fact<FactValues[Name]> };
+/** Observations from Ichor 0.3 and earlier lack `bootEntries`. */
+export type NodeFacts = { readonly [Name in Exclude<FactName, 'bootEntries'>]: Fact<FactValues[Name]> } & {
+  readonly bootEntries?: Fact<BootEntries>;
+};
+
+/** Images on the system disk, by file name: `Talos-v1.14.1.efi`. */
+export interface BootEntries {
+  readonly booted: string;
+  /** The boot loader's default. */
+  readonly next: string;
+  /** The images at the last boot through the firmware; a kexec does not update them. */
+  readonly menu: readonly string[];
+  /** The installer that has written `next` during this boot. */
+  readonly installer?: string;
+}
 
 export interface MachineIdentity {
   readonly macs: readonly string[];

@@ -40,6 +40,7 @@ import { rotationFact } from '../facts/rotation.ts';
 import { bundleMatchFact } from '../facts/bundle-match.ts';
 import { unbootedImageFact } from '../facts/installed-image.ts';
 import { ineffectiveFact } from '../facts/ineffective.ts';
+import { bootEntriesFact } from '../facts/boot-entries.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -129,6 +130,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   power: fromElsewhere,
   ...fallbackFact,
   ...unbootedImageFact,
+  ...bootEntriesFact,
   ...metaNetworkFact,
   ...bootIdFact,
   ...configKindsFact,
@@ -153,7 +155,7 @@ function hasAllFacts(facts: Partial<NodeFacts>): facts is NodeFacts {
 }
 
 async function readInto<Name extends FactName>(
-  facts: { [Own in Name]: Fact<FactValues[Own]> },
+  facts: { [Own in Name]?: Fact<FactValues[Own]> },
   name: Name,
   source: Source,
 ): Promise<void> {

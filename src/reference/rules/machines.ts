@@ -301,6 +301,12 @@ export const MACHINE_RULES = {
     'The cluster file enables encryption for a system volume, such as STATE, that already exists unencrypted.',
     'Run `ichor rebuild --node`. Back up, reset and restore the only control plane instead.',
   ],
+  'other-next-boot': [
+    'warning',
+    "A node's next boot starts another image than the one that it runs, for example after a choice in the boot menu.",
+    'Run `ichor apply`, which makes the running image the default again.',
+    'in-plan',
+  ],
   'image-not-booted': [
     'warning',
     'A node has a new image installed but has not booted it yet. The next reboot starts that image.',

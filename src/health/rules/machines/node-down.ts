@@ -34,7 +34,7 @@ export const nodeDown: Rule = {
         ...(hasOnlyEtcd && {
           remedy: [
             ...CHECKS,
-            ' If its disk is lost, run ',
+            ' If an upgrade does not boot, choose the previous image in the boot menu. If its disk is lost, run ',
             conditional('ichor restore FILE'),
             ': `ichor apply` would create an empty cluster.',
           ],

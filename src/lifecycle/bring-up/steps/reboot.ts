@@ -3,7 +3,7 @@
  * the machine would join the old cluster or none.
  */
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
-import { previousClusterJoinTime, earlierClusterText } from '../../../observe/facts/node-state.ts';
+import { previousClusterJoinTime, earlierClusterText, isBootStuck } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { rebootNode } from '../../core/step/node-power.ts';
 import { nodeReady, type JoinArguments } from './node-ready.ts';
@@ -36,7 +36,8 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
   const stage = valueOf(node.facts.stage);
-  if (stage?.stage !== 'running') return pending(`${step.node} to finish ${stage?.stage ?? 'booting'}`);
+  if (stage?.stage !== 'running' && !isBootStuck(node))
+    return pending(`${step.node} to finish ${stage?.stage ?? 'booting'}`);
   if (previousClusterJoinTime(node) !== undefined) return due(`${step.node} to reboot: ${earlierClusterText(node)}`);
   const joined = nodeReady.judge(step, observation);
   return joined.kind === 'done' ? done(`${rebootText(node, before)}; ${joined.evidence}`) : joined;
@@ -50,7 +51,7 @@ function rebootText(node: NodeObservation, before: Observation | undefined): str
 function admit(step: RebootStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
-  if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
+  if (valueOf(node.facts.stage)?.stage !== 'running' && !isBootStuck(node)) return wait(`${step.node} to be running`);
   if (valueOf(node.facts.bootId) === undefined)
     return wait(`${step.node} to report its boot id, which shows that it has rebooted`);
   const { kubernetes } = observation;

@@ -1,6 +1,6 @@
 /** A plan under construction. Collects steps and fills in their ids, reasons and digests. */
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
-import { valueOf, type FactName, type NodeObservation } from '../../../observe/facts/observation.ts';
+import { valueOf, type FactName, type NodeObservation, unread } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { FactDigest, Impact, Step } from './step.ts';
 import type { WantedImage } from '../../../images/drift.ts';
@@ -127,7 +127,7 @@ export function factDigests(
 
 /** Leaves out the fields that Ichor 0.3 did not observe, so that its saved plans stay valid. */
 function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
-  if (name !== 'disks') return valueOf<unknown>(facts[name]);
+  if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));
   return valueOf(facts.disks)?.map((disk) => {
     const { partitions: _, heldBy: __, ...earlier } = disk;
     return earlier;

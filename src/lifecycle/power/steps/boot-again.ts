@@ -36,7 +36,15 @@ export type BootArguments = {
   cordoned: boolean;
 };
 
-type BootStep = NodeStep<BootArguments & { drain?: false }>;
+type BootStep = NodeStep<
+  BootArguments & {
+    drain?: false;
+    /** Its boot does not finish, so it does not wait for other nodes in that state. */
+    isStuck?: true;
+    /** The image that a rollback boots, in words. */
+    into?: string;
+  }
+>;
 
 /** Defines the behaviour shared by `restart-node` and `roll-back`. */
 function bootAgain(
@@ -52,7 +60,11 @@ function bootAgain(
     readsKubernetes: true,
     // Allows a few minutes to stop pods, ten for server firmware, and time to wait for another node's disruption.
     deadlineMs: 45 * 60_000,
-    traits: ({ args }) => ({ drains: args.drain !== false, affectsTraffic: kind === 'roll-back' }),
+    traits: ({ args }) => ({
+      drains: args.drain !== false,
+      affectsTraffic: kind === 'roll-back',
+      repairs: args.isStuck === true,
+    }),
     ...words,
     judge: judgeBoot,
     action: {
@@ -87,10 +99,10 @@ export const restartNode = bootAgain(
 export const rollBack = bootAgain(
   'roll-back',
   {
-    describe: (step) => `roll back ${step.node} to its previous Talos (now: ${step.args.talos})`,
+    describe: (step) => `roll back ${step.node} to ${step.args.into ?? 'its previous Talos'} (now: ${step.args.talos})`,
     outcome: ({ args }) => ({
       goal: 'roll back NODES',
-      does: ['drain', `reboot from ${args.talos} into the previous Talos`],
+      does: ['drain', `reboot from ${args.talos} into ${args.into ?? 'the previous Talos'}`],
     }),
   },
   // Record only the Talos version, since the installer of the previous image is unknown.

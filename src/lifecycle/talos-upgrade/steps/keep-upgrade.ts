@@ -11,6 +11,7 @@ import { factDigests, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
+import { bypassedDefault } from '../../../observe/facts/boot-entries.ts';
 
 type KeepStep = NodeStep<JoinArguments & { talos: string; schematic?: string; isGivenUp: boolean }>;
 
@@ -32,7 +33,8 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(observation, node.name);
   if (observed === undefined || draft.barred.has(node.name) || valueOf(observed.facts.mayFallBack) !== true) return;
   const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
-  if (talos === undefined) return;
+  // After a choice in the boot menu, Talos' fallback mark belongs to the image that was passed over.
+  if (talos === undefined || bypassedDefault(observed) !== undefined) return;
   // A minor below the file's is an intermediate stage, not an abandoned version.
   const isGivenUp =
     isAtLeastMinor(talos, releaseWithTables(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
@@ -71,6 +73,7 @@ function judge(step: KeepStep, observation: Observation): Judgement {
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
   if (failure !== undefined)
     return pending(`${step.node} to roll back: its first boot of ${wanted} failed: ${failure}`);
+  if (valueOf(node.facts.stage)?.stage === 'booting') return pending(`${step.node} to finish booting`);
   // Without a CNI, Talos never becomes ready and never commits the upgrade, so joining is enough.
   return nodeReady.judge(step, observation);
 }

@@ -11,7 +11,7 @@ import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { readLinks } from '../../../observe/facts/identity.ts';
 import { installerState } from '../../../observe/facts/installer.ts';
 import { readTalosVersion } from '../../../observe/facts/machine.ts';
-import { readyWait } from '../../../observe/facts/node-state.ts';
+import { readyWait, isBootStuck } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
@@ -33,6 +33,8 @@ import { detectDowngrade } from '../../core/step/traits.ts';
 import { withInstallerRecorded } from '../record-installer.ts';
 import { isInstalledForNextBoot, pullInstaller, runInstaller } from '../run-installer.ts';
 import { isCustomInstaller } from '../../../images/same-installer.ts';
+import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
+import { refuseBypassedDefault } from '../last-good-image.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -56,6 +58,8 @@ export type UpgradeStep = NodeStep<
       isResumed?: true;
       /** An earlier run has installed the image, and the node has not booted it yet. */
       isInstalled?: true;
+      /** The node's boot does not finish, and this image may be the cure. */
+      isStuck?: true;
       persistentBoot?: true;
       /** The node's reported facts are the same for both images, so only the installer record distinguishes them. */
       isByRecord?: true;
@@ -80,6 +84,7 @@ export const upgrade = defineStep<UpgradeStep>({
     'mayFallBack',
     'bootFailure',
     'isUpgradeBoot',
+    'bootEntries',
   ],
   readsKubernetes: true,
   // Allows 70 minutes for Talos to revert a failed boot, 20 for the installer pull, and 10 each for the drain and server firmware.
@@ -90,6 +95,7 @@ export const upgrade = defineStep<UpgradeStep>({
     pulls: 'installer',
     mayBreakAddons: true,
     isRoutine: true,
+    repairs: args.isStuck === true,
     sends: args.places,
     followsBoot: args.isAfterBoot === true,
     isOfStage: true,
@@ -169,12 +175,18 @@ function judge(step: UpgradeStep, observation: Observation, before?: Observation
     case 'unknown':
       return pending(`${step.node} to report its Talos image (${image.why})`);
     case 'differs':
-      return stage.stage === 'running' && hasRebooted(node, before)
+      return isUp(step, node) && hasRebooted(node, before)
         ? oldImageFailure(step, node, image.drift.text)
         : due(`${step.node} to run ${step.args.talos} (now: ${runsText(node)})`);
     case 'same':
       return waitsForDocuments(step, node) ? due(`${step.node} to finish booting`) : judgeReturn(step, node);
   }
+}
+
+/** Whether the node's boot has come as far as it can. An image in its first boot must not replace its fallback. */
+function isUp({ args }: UpgradeStep, node: NodeObservation): boolean {
+  if (valueOf(node.facts.stage)?.stage === 'running') return true;
+  return args.isStuck === true && isBootStuck(node) && valueOf(node.facts.mayFallBack) === false;
 }
 
 function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
@@ -196,6 +208,17 @@ function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
 }
 
 function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonly string[]): Judgement {
+  const entries = bypassedDefault(node);
+  // The run ends only when the node is back, so that it can release its Lease on an only control plane.
+  if (entries !== undefined)
+    return (
+      checkNodeHealthy(step, node) ?? {
+        kind: 'failed',
+        code: 'failed',
+        message: `${step.node} was started from its boot menu: ${nextBootText(entries)}`,
+        hint: 'Take the change out of the file or correct it, and run `ichor apply` before the node reboots or loses power. That makes the running image the default again.',
+      }
+    );
   const why = valueOf(node.facts.bootFailure);
   if (why !== undefined)
     return {
@@ -211,7 +234,7 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
     hint:
       step.args.persistentBoot === true
         ? 'The node boots from the network at every start: its boot server may have given it the old version. Run `ichor serve netboot`, which serves the installed version. Otherwise a step of the upgrade failed, and the console says which.'
-        : 'Either a step of the upgrade failed and Talos rebooted the old version, or the new boot entry did not start, or the installer is not the one in the file. The console says which. Up to Talos 1.12, a node whose pods cannot move pulls the installer again while it boots, when no registry in the cluster runs.',
+        : 'Either a step of the upgrade failed and Talos rebooted the old version, or the new boot entry did not start, or the installer is not the one in the file. The console says which. If you chose the old entry in the boot menu, the new one is still the default: `ichor rollback NODE` corrects that. Up to Talos 1.12, a node whose pods cannot move pulls the installer again while it boots, when no registry in the cluster runs.',
   };
 }
 
@@ -220,8 +243,7 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (waitsForDocuments(step, node)) return GO;
-  const stage = valueOf(node.facts.stage);
-  if (stage?.stage !== 'running') return wait(`${step.node} to be running`);
+  if (!isUp(step, node)) return wait(`${step.node} to be running`);
   // Never upgrade a node to the image that it already runs; it may just not be ready yet.
   const image = driftFromTargetImage(step, node);
   if (image.kind !== 'differs')
@@ -234,7 +256,7 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
     return wait(`${step.node} to report its boot id, which shows that it has rebooted`);
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const waitsForCni = step.args.cni === 'none' && kubernetes?.waitsForCni === true;
-  if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return wait(readyWait(node));
+  if (kubernetes?.ready !== true && !waitsForCni && !isBootStuck(node)) return wait(readyWait(node));
   return admitWithVoters(step, observation);
 }
 
@@ -283,6 +305,7 @@ function runsText(node: NodeObservation): string {
 async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const seen = nodeIn(context.observation, node.name);
   if (seen !== undefined && waitsForDocuments(step, seen)) return sendAfterBoot(step, context, node);
+  if (seen !== undefined) refuseBypassedDefault(seen);
   const installer = step.args.installer;
   context.report(`${node.name} pulls ${installer}`);
   const image = await pullInstaller(node, installer);

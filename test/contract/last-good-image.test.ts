@@ -1,0 +1,109 @@
+/** An image that does not boot, or whose boot never finishes, never replaces the last good one, and never stays the default. */
+import { expect, test } from 'vitest';
+import { operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
+
+const PANICS = 'kernelArgs: [rdinit=/missing]';
+const HANGS = 'extensions: [qemu-guest-agent]';
+const OTHER = 'extensions: [util-linux-tools]';
+
+const OPTIONS: WorldOptions = {
+  confirmed: ['reboot:cp-1'],
+  latencies: { bootTimeout: Infinity },
+  machine: (one) => ({ ...one, hasSystemdBoot: true }),
+};
+
+function file(image: string, planes = [1]): string {
+  const nodes = planes.map(
+    (n) =>
+      `  cp-${n}: { role: controlplane, address: 10.0.4.10${n}, mac: "00:23:24:00:01:0${n}", install: { disk: nvme } }`,
+  );
+  return `ichor: 1
+name: lab
+endpoint: https://10.0.4.101:6443
+talos: v1.13.9
+kubernetes: v1.36.3
+scheduling: true
+network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1 }
+image: { ${image} }
+accept: [{ rule: extension-wrong-platform, reason: a test }]
+nodes:
+${nodes.join('\n')}
+`;
+}
+
+async function applied(text: string, options: WorldOptions = {}): Promise<OperatorWorld> {
+  const world = await operatorWorld(text, { ...OPTIONS, ...options });
+  const result = await world.apply();
+  expect(result, result.message).toMatchObject({ exit: 0 });
+  return world;
+}
+
+const machineOf = ({ simulation }: OperatorWorld) => simulation.view('cp-1').machine;
+
+/** A cluster whose upgrade is killed once its installer runs. */
+async function installed(image: string): Promise<OperatorWorld> {
+  const world = await operatorWorld(file(image), { ...OPTIONS, inside: await applied(file('')) });
+  const kill = new AbortController();
+  const stop = world.simulation.onChange(() => void (machineOf(world).run?.installer && kill.abort()));
+  await world.apply(kill.signal);
+  stop();
+  await world.clock.advance(600_000);
+  return world;
+}
+
+const BOOTS = {
+  'is never booted': undefined,
+  'is passed over in the boot menu': { kind: 'boot-entry', entry: 'previous' },
+  'is booted': { kind: 'restart' },
+} as const;
+
+test.each([
+  [PANICS, 'is never booted', ''],
+  [PANICS, 'is passed over in the boot menu', ''],
+  [PANICS, 'is passed over in the boot menu', OTHER],
+  [HANGS, 'is booted', ''],
+] as const)('the image with %s %s, and the file then asks for { %s }', async (bad, boot, wanted) => {
+  const inside = await installed(bad);
+  const good = machineOf(inside).run?.image;
+  const fault = BOOTS[boot];
+  if (fault !== undefined) inside.simulation.fault('cp-1', fault);
+  await inside.clock.advance(900_000);
+
+  const world = await applied(file(wanted), { inside });
+
+  const { run, installation } = machineOf(world);
+  expect(installation?.current).toEqual(run?.image);
+  expect(wanted === '' ? installation?.current : installation?.previous).toEqual(good);
+  expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+test('after a choice in the boot menu, reboot is refused and rollback keeps the running image', async () => {
+  const world = await installed(PANICS);
+  world.simulation.fault('cp-1', { kind: 'boot-entry', entry: 'previous' });
+  await world.clock.advance(900_000);
+  const good = machineOf(world).run?.image;
+
+  expect(await world.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({
+    exit: 4,
+    hint: expect.stringContaining('ichor rollback cp-1'),
+  });
+  expect(await world.work({ verb: 'rollback', node: 'cp-1' })).toMatchObject({ exit: 0 });
+  expect(machineOf(world).installation?.current).toEqual(good);
+});
+
+test.each([[[1]], [[1, 2, 3]]])(
+  'control planes %j that have never finished a boot take a new image',
+  async (planes) => {
+    const kill = new AbortController();
+    const inside = await operatorWorld(file(HANGS, planes), {
+      ...OPTIONS,
+      onEvent: ({ kind }) => void (kind === 'condition' && kill.abort()),
+    });
+    await inside.apply(kill.signal);
+    expect(inside.simulation.inspect().map(({ stage }) => stage)).toEqual(planes.map(() => 'booting'));
+
+    await applied(file('', planes), { inside });
+
+    expect(inside.simulation.inspect().map(({ stage }) => stage)).toEqual(planes.map(() => 'running'));
+  },
+);
