@@ -11,6 +11,7 @@ const USAGE = `usage: npm run talos -- VERB
 
   up [--controlplanes 1] [--workers 1] [--vm] [--controllers] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
                                start blank nodes, and stay until Ctrl-C or \`down\`; --vm adds vm-1, a worker on disks in QEMU;
+                               with --controlplanes 0 --workers 0 that machine is the only control plane;
                                --controllers adds images of real flannel, Flux and Helm, and a Git server
   down                         end the cluster, and remove what a killed run left
   ichor | talosctl | kubectl … run it in the cluster's network and folder
@@ -55,8 +56,9 @@ async function up(args: string[]): Promise<void> {
     kubernetes: text(KUBERNETES_VERSIONS.newer),
   };
   const { values } = parseArgs({ args, options });
-  if (!/^[1-9]$/.test(values.controlplanes) || !/^\d$/.test(values.workers))
-    throw new Error('a cluster has 1 to 9 control planes and 0 to 9 workers');
+  const isVmAlone = values.vm && values.controlplanes === '0' && values.workers === '0';
+  if (!isVmAlone && !(/^[1-9]$/.test(values.controlplanes) && /^\d$/.test(values.workers)))
+    throw new Error('a cluster has 1 to 9 control planes and 0 to 9 workers, or none of both and --vm');
   const shape = { controlPlanes: Number(values.controlplanes), workers: Number(values.workers), hasVm: values.vm };
   const versions = { talos: parseTalosVersion(values.talos), kubernetes: values.kubernetes.replace(/^v/, '') };
   const { cluster, ended } = await startCluster({ ...shape, ...versions, hasControllers: values.controllers });

@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { buildReal } from '../../support/real.ts';
 import { controllerImages } from '../controllers/images.ts';
-import { VirtualMachine, type Startup } from '../vm/machine.ts';
+import { VirtualMachine, type Host, type Startup } from '../vm/machine.ts';
 import { prepareVm } from '../vm/prepare.ts';
 import { below, childrenOf, createCgroup, entering, initOf, ownCgroup, processesIn } from './cgroups.ts';
 import { removeCgroup, signal, type Cgroup } from './cgroups.ts';
@@ -18,7 +18,7 @@ import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
 import { writeFiles } from './parts.ts';
 import { rootFileSystem } from './root.ts';
-import { addressOf, clusterFile, machineOf, macOf, nodeNames, SITE, VM, type Shape } from './site.ts';
+import { addressOf, clusterFile, machineOf, macOf, nodeNames, SITE, VM, vmRoleOf, type Shape } from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
 
 export interface ClusterOptions extends Shape {
@@ -62,11 +62,16 @@ export async function startCluster(
   if (findCluster() !== undefined)
     throw new Error('a cluster of this checkout is running: end it with `npm run talos -- down`');
   await takeDown();
-  await prepareCluster(talos);
-  if (options.hasVm === true) await prepareVm();
+  const vmRole = vmRoleOf(options);
+  if (options.controlPlanes > 0) await prepareCluster(talos);
+  else if (talos !== DEFAULT_TALOS || kubernetes !== KUBERNETES_VERSIONS.newer)
+    throw new Error(
+      `a single node on disks runs only Talos ${DEFAULT_TALOS} and Kubernetes ${KUBERNETES_VERSIONS.newer}`,
+    );
+  if (options.hasVm === true) await prepareVm(vmRole);
   if (hasControllers) await controllerImages(talos);
 
-  const record = { cgroup, talos, hasControllers, hostSettings: readHostSettings() };
+  const record = { cgroup, talos, hasControllers, vmRole, hostSettings: readHostSettings() };
   await createFolder(record, file);
   try {
     createCgroup(cgroup, LIMITS);
@@ -112,15 +117,18 @@ export async function takeDown(record: ClusterRecord | undefined = readRecord())
 
 export class RealCluster {
   readonly folder: string = FOLDER;
-  readonly vm: VirtualMachine = new VirtualMachine({
-    isRunning: (name) => this.isRunning(name),
-    launch: (name, command, startup) => this.#launch(name, command, startup),
-    kill: (name) => this.kill(name),
-  });
+  readonly vm: VirtualMachine;
   readonly #record: ClusterRecord;
 
   constructor(record: ClusterRecord) {
     this.#record = record;
+    const host: Host = {
+      isRunning: (name) => this.isRunning(name),
+      consoleOf: (name) => this.consoleOf(name),
+      launch: (name, command, startup) => this.#launch(name, command, startup),
+      kill: (name) => this.kill(name),
+    };
+    this.vm = new VirtualMachine(host, record.vmRole);
   }
 
   get hasControllers(): boolean {
@@ -226,8 +234,9 @@ export class RealCluster {
   }
 
   /** A power cut. */
-  kill(node: string): Promise<void> {
-    return removeCgroup(this.#group(node));
+  async kill(node: string): Promise<void> {
+    await removeCgroup(this.#group(node));
+    if (node === VM.name) await removeCgroup(this.#group('relays'));
   }
 
   async reboot(node: string, talos?: TalosVersion): Promise<void> {
@@ -282,7 +291,7 @@ export class RealCluster {
   }
 
   #group(name: string): Cgroup {
-    if (!['commands', 'network', 'services', 'git'].includes(name)) addressOf(name);
+    if (!['commands', 'network', 'services', 'relays', 'git'].includes(name)) addressOf(name);
     return below(this.#record.cgroup, name);
   }
 

@@ -15,7 +15,7 @@ export const SITE = {
   git: 'http://registry.test:8001',
 } as const;
 
-/** The worker that runs in QEMU, on disks. Talos reports no serial number for them, and their device names can swap at a boot. */
+/** The node that runs in QEMU, on disks. Talos reports no serial number for them, and their device names can swap at a boot. */
 export const VM = {
   name: 'vm-1',
   systemDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0', sizeBytes: 120 * 2 ** 30 },
@@ -23,12 +23,18 @@ export const VM = {
 } as const;
 
 export interface Shape {
+  /** These two count containers. Without a control plane among them, the virtual machine is the only node. */
   readonly controlPlanes: number;
-  /** Containers only. */
   readonly workers: number;
   readonly hasVm?: boolean;
   /** The registry has real flannel, Flux and Helm, and a Git server runs. */
   readonly hasControllers?: boolean;
+}
+
+export type VmRole = 'controlplane' | 'worker';
+
+export function vmRoleOf({ controlPlanes }: Shape): VmRole {
+  return controlPlanes === 0 ? 'controlplane' : 'worker';
 }
 
 export function nodeNames({ controlPlanes, workers, hasVm = false }: Shape): readonly string[] {
@@ -92,7 +98,7 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
   const withoutDiscovery = options.talos.startsWith('1.13.')
     ? { cluster: { discovery: { enabled: false } } }
     : { apiVersion: 'v1alpha1', kind: 'DiscoveryServiceConfig', name: 'default', $patch: 'delete' };
-  return {
+  const file = {
     ichor: 1,
     name: 'lab',
     endpoint: `https://${SITE.vip}:6443`,
@@ -117,6 +123,21 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
     ...(options.talos.startsWith('1.14.') && {
       accept: [{ rule: 'talos-known-bad', reason: 'the tests build this release' }],
     }),
+  };
+  return vmRoleOf(options) === 'controlplane' ? withVmAlone(file) : file;
+}
+
+function withVmAlone(file: ClusterFile): ClusterFile {
+  const volumes = { EPHEMERAL: { maxSize: '60GB' }, local: { disk: 'system', size: '1GB' } };
+  const { vip: _vip, ...network } = file.network;
+  return {
+    ...file,
+    endpoint: `https://${addressOf(VM.name)}:6443`,
+    platform: 'metal',
+    network,
+    nodes: { [VM.name]: { ...nodeEntry(VM.name), role: 'controlplane', volumes } },
+    // Talos samples the memory pressure twice a second, which keeps an emulated processor busy.
+    patches: [...file.patches, { apiVersion: 'v1alpha1', kind: 'OOMConfig', sampleInterval: '1m0s' }],
   };
 }
 

@@ -53,13 +53,17 @@ export interface Site {
   setGateway(address: string): Promise<void>;
 }
 
-/** What only the worker on disks offers, in a cluster that `hasVm`. */
+/** What only the machine on disks offers, in a cluster that `hasVm`. */
 export interface Vm {
   setFault(fault: VmFault): void;
   /** How often it has booted so far. */
   boots(): number;
   /** Whether the installer's process runs. Until it does, Talos cancels an upgrade whose caller has gone. */
   isInstalling(): Promise<boolean>;
+  /** Waits until the default image has failed to boot, and starts this one from the boot menu. */
+  chooseInBootMenu(entry: string): Promise<void>;
+  /** Cuts the power, and leaves the system disk blank. */
+  replaceSystemDisk(): Promise<void>;
   /** Creates a file below /var, as a pod with a hostPath does. */
   createFile(path: string): Promise<void>;
 }

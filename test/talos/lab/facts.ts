@@ -1,6 +1,5 @@
 /** Questions to the witness that several scenarios have. */
 import { expect } from 'vitest';
-import { isControlPlane } from '../cluster/site.ts';
 import { at, isReady, listAt } from './fields.ts';
 import type { Lab } from './lab.ts';
 
@@ -49,7 +48,7 @@ export async function expectHealthy(lab: Lab): Promise<void> {
   expect(nodes).toEqual(
     lab.nodes.map((name) => ({ name, isReady: true, isCordoned: false, kubelet: lab.file.kubernetes })),
   );
-  for (const node of lab.nodes.filter((name) => isControlPlane(name))) {
+  for (const node of lab.controlPlanes) {
     expect(await lab.witness.etcdVoters(node)).toEqual(lab.controlPlanes);
     expect(await lab.witness.get('/readyz', node)).toBe('ok');
   }

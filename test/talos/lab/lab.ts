@@ -4,7 +4,7 @@ import { isIPv4 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { isControlPlane, machineOf, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
+import { machineOf, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
 import { Application } from './application/application.ts';
 import { ApplicationClient } from './application/client.ts';
 import type { Backend, Machines, Site, Vm, Witness } from './backend.ts';
@@ -76,7 +76,8 @@ export class Lab {
   }
 
   get controlPlanes(): readonly string[] {
-    return this.nodes.filter((node) => isControlPlane(node));
+    const { nodes } = this.file;
+    return this.nodes.filter((node) => nodes[node]?.['role'] === 'controlplane');
   }
 
   /** Writes the file, or `base`, with a change. */
@@ -113,7 +114,8 @@ export class Lab {
 
   /** The control planes go before the virtual machine, so that CoreDNS runs on them: pods of that machine reach no Service. */
   async bringUp(): Promise<Outcome> {
-    if (this.nodes.includes(VM.name)) await this.ichor(`apply --yes --node ${this.controlPlanes.join(',')}`);
+    if (this.file.nodes[VM.name]?.['role'] === 'worker')
+      await this.ichor(`apply --yes --node ${this.controlPlanes.join(',')}`);
     return this.ichor('apply --yes');
   }
 

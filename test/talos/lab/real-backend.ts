@@ -47,6 +47,8 @@ function vmOf(cluster: RealCluster): Vm {
     cluster.output('kubectl', '--namespace=kube-system', ...args);
   return {
     setFault: (fault) => cluster.vm.setFault(fault),
+    chooseInBootMenu: (entry) => cluster.vm.chooseInBootMenu(entry),
+    replaceSystemDisk: () => cluster.vm.replaceSystemDisk(),
     boots: () => readFileSync(cluster.consoleOf(VM.name), 'utf8').split('[initramfs] booting Talos').length - 1,
     isInstalling: async () =>
       (await cluster.output('timeout', '30', 'talosctl', '-n', addressOf(VM.name), 'processes')).includes(

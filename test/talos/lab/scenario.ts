@@ -102,7 +102,7 @@ function fits({ file, nodes, controlPlanes, hasControllers }: Lab, wanted: Parti
   const present = {
     hasVm: vm !== undefined,
     hasControllers,
-    controlPlanes: controlPlanes.length,
+    controlPlanes: controlPlanes.filter((node) => node !== VM.name).length,
     workers: nodes.filter((node) => node.startsWith('w-')).length,
     talos: (typeof vm?.['talos'] === 'string' ? vm['talos'] : file.talos).slice(1),
     kubernetes: file.kubernetes.slice(1),

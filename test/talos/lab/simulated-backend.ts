@@ -17,7 +17,7 @@ import type { TalosNodeSession } from '../../../src/talos-api/port.ts';
 import type { SecretsBundle } from '../../../src/talos/secrets-bundle.ts';
 import { loadSound } from '../../support/cluster-file.ts';
 import { createInProcessConnector } from '../../support/talos-in-process.ts';
-import { addressOf, clusterFile, nodeNames, SITE, VM } from '../cluster/site.ts';
+import { addressOf, clusterFile, nodeNames, SITE, VM, vmRoleOf } from '../cluster/site.ts';
 import type { Backend, Blueprint, Machines, Vm, Witness } from './backend.ts';
 import { createBusyClock, runOnSimulation } from './simulated-command.ts';
 import type { Latencies } from '../../../src/sim/latencies.ts';
@@ -44,12 +44,13 @@ export async function openSimulatedBackend(
 
   // With spare machines, switched off.
   const all = await loadSound(stringify(clusterFile({ ...blueprint, controlPlanes: 3, workers: 2 })));
+  const isVmAlone = vmRoleOf(blueprint) === 'controlplane';
   const clock = createBusyClock();
   const factories = blueprint.hasVm === true ? createSimFactories(clock) : undefined;
   const simulation = createSimulation({
     clock,
     seed: 'scenarios',
-    machines: machinesFor(all).map((machine) => (machine.name === VM.name ? asVm(machine) : machine)),
+    machines: machinesFor(all).map((machine) => (machine.name === VM.name ? asVm(machine, isVmAlone) : machine)),
     latencies,
     ...(factories && { pull: factories.pull }),
   });
@@ -104,16 +105,17 @@ async function renewableWitness(simulation: Simulation, folder: string, site: Si
   return witness;
 }
 
-function asVm(machine: MachineDefinition): MachineDefinition {
+function asVm(machine: MachineDefinition, hasUsedDisk: boolean): MachineDefinition {
   const disks = machine.disks.flatMap((disk) =>
     Object.entries({ sda: VM.systemDisk, sdb: VM.dataDisk }).map(([name, { link, sizeBytes }]) => ({
       ...disk,
       name,
       sizeBytes,
       links: [link],
+      ...(hasUsedDisk && name === 'sdb' && { holds: { kind: 'linux' as const } }),
     })),
   );
-  return { ...machine, disks, addresses: [] };
+  return { ...machine, disks, addresses: [], hasSystemdBoot: true, manufacturer: 'QEMU', hasGuestAgent: false };
 }
 
 export function vmOf(simulation: Simulation): Vm {
@@ -127,6 +129,15 @@ export function vmOf(simulation: Simulation): Vm {
   } as const;
   return {
     setFault: (fault) => simulation.fault(VM.name, faults[fault]),
+    async chooseInBootMenu() {
+      while (simulation.view(VM.name).machine.run !== undefined)
+        await new Promise<void>((resolve) => simulation.clock.setTimer(60_000, resolve));
+      simulation.fault(VM.name, { kind: 'boot-entry', entry: 'previous' });
+    },
+    async replaceSystemDisk() {
+      simulation.fault(VM.name, { kind: 'boot-entry', entry: 'reset' });
+      simulation.power(VM.name, 'off');
+    },
     boots: () => simulation.view(VM.name).machine.boots,
     isInstalling: async () => simulation.view(VM.name).machine.run?.installer !== undefined,
     createFile: async (path) => simulation.fault(VM.name, { kind: 'file', path }),

@@ -36,6 +36,14 @@ import { vmLockedVolume, vmStateEncryption, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
 import { doctorCures } from './doctor-cures.ts';
 import { secretVariables } from './secret-variables.ts';
+import {
+  singleInstall,
+  singleBadImage,
+  singleStuckBoot,
+  singleUsedDisk,
+  singleRestore,
+  singleRebuild,
+} from './single-node.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -118,6 +126,13 @@ export const SCENARIOS: readonly Scenario[] = [
   vmNetboot,
   nextTalos,
   onboarding,
+
+  singleInstall,
+  singleBadImage,
+  singleStuckBoot,
+  singleUsedDisk,
+  singleRestore,
+  singleRebuild,
 ];
 
 /** What CI runs on the real cluster, within 20 minutes. */
@@ -126,10 +141,11 @@ const IN_CI: readonly Scenario[] = [bringUp, liveSettings, secretVariables, netw
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
 
-/** Without names: all. `ci` stands for CI's part, `vm` for those on disks, and `controllers` for those with flannel and Flux. */
+/** Without names: all. `ci` stands for CI's part, `vm` and `single` for those on disks, and `controllers` for those with flannel and Flux. */
 export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
   const groups = new Map([
-    ['vm', SCENARIOS.filter(({ on }) => on.hasVm === true)],
+    ['vm', SCENARIOS.filter(({ on }) => on.hasVm === true && on.controlPlanes !== 0)],
+    ['single', SCENARIOS.filter(({ on }) => on.controlPlanes === 0)],
     ['controllers', SCENARIOS.filter(({ on }) => on.hasControllers === true)],
   ]);
   const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);

@@ -21,8 +21,8 @@ export type BootFiles = Readonly<Record<'kernel' | 'initramfs' | 'cmdline' | 'uk
 
 export const SYSTEMD_BOOT = '/usr/lib/systemd/boot/efi';
 
-/** Talos' own kernel has these built in. virtio_blk is left out, so that only the firmware sees the boot medium. */
-const MODULES = `virtio_pci virtio_scsi sd_mod sr_mod virtio_net virtio_rng loop squashfs overlay configfs efivarfs button evdev xfs vfat
+/** Talos' own kernel has these built in. efibc marks a kexec, by which Talos knows the booted entry. virtio_blk is left out, so that only the firmware sees the boot medium. */
+const MODULES = `virtio_pci virtio_scsi sd_mod sr_mod virtio_net virtio_rng loop squashfs overlay configfs efivarfs efibc button evdev xfs vfat
   nls_cp437 nls_ascii nf_tables nf_conntrack br_netfilter veth nft_compat nft_chain_nat dm_crypt`;
 
 const ARGUMENTS =
@@ -30,7 +30,23 @@ const ARGUMENTS =
 
 /** Talos demands that the first `pti` is on, and Linux follows the last. */
 const FOR_EMULATION =
-  'pti=off mitigations=off init_on_alloc=0 audit=0 nokaslr highres=off preempt=none nowatchdog cryptomgr.notests no_timer_check tsc=reliable';
+  'pti=off mitigations=off init_on_alloc=0 audit=0 nokaslr preempt=none nowatchdog cryptomgr.notests no_timer_check tsc=reliable ' +
+  'lsm=yama cgroup.memory=nokmem,nosocket randomize_kstack_offset=off hardened_usercopy=off';
+
+/** Context switches take half of an emulated processor. Every process inherits the timer slack of PID 1. */
+const FEWER_SWITCHES = `mount -t debugfs debugfs /sys/kernel/debug
+echo NO_WAKEUP_PREEMPTION > /sys/kernel/debug/sched/features
+echo 12000000 > /sys/kernel/debug/sched/base_slice_ns
+umount /sys/kernel/debug
+echo 30000000 > /proc/1/timerslack_ns`;
+
+/** Like the real agent it waits for its port, which this machine lacks: the boot never finishes. */
+const GUEST_AGENT = {
+  name: 'qemu-guest-agent',
+  container: { entrypoint: './qemu-ga' },
+  depends: [{ path: '/dev/virtio-ports/org.qemu.guest_agent.0' }],
+  restart: 'always',
+};
 
 /** Makes the files in the cluster's folder, once, and gives their paths. */
 export async function bootFiles(talos: TalosVersion, schematic: Schematic): Promise<BootFiles> {
@@ -84,6 +100,7 @@ for module in ${modules.map((file) => basename(file)).join(' ')}; do insmod /mod
 ip link set lo up
 until drive=$(ls /sys/bus/scsi/devices/0:0:${scsiTargetOfRoot(talos)}:0/block) && [ -n "$drive" ]; do sleep 1; done
 ln -s /dev/$drive /rootfs.sqsh
+${hasKvm() ? '' : FEWER_SWITCHES}
 umount /sys /proc
 exec /talos-init`;
   writeFiles(tree, {
@@ -97,7 +114,7 @@ exec /talos-init`;
   });
 }
 
-/** Each extension has its name and no files. As in the factory's images, the last layer carries the schematic. */
+/** Each extension has its name and no programs. As in the factory's images, the last layer carries the schematic. */
 function writeExtensions(tree: string, schematic: Schematic): void {
   const { id, canonical } = schematicId(schematic);
   const names = schematic.customization?.systemExtensions?.officialExtensions ?? [];
@@ -113,8 +130,10 @@ function writeExtensions(tree: string, schematic: Schematic): void {
       compatibility: { talos: { version: '>= v1.0.0' } },
     },
   }));
-  for (const { image } of layers) {
+  for (const { image, metadata } of layers) {
     writeFiles(tree, { 'layer/usr/local': 'folder' });
+    if (metadata.name === GUEST_AGENT.name)
+      writeFiles(tree, { 'layer/usr/local/etc/containers/agent.yaml': { text: stringify(GUEST_AGENT) } });
     squash(join(tree, 'layer'), join(tree, image));
   }
   writeFiles(tree, { 'extensions.yaml': { text: stringify({ layers }) } });

@@ -7,22 +7,20 @@ import { schematicId, type Schematic } from '../../../src/talos/schematic/schema
 import { installCondaPackage } from '../../support/conda.ts';
 import { buildReal, cacheDirectory } from '../../support/real.ts';
 import { image, layerOf, publishImages, type Layer } from '../cluster/images.ts';
-import { each, LAYOUT, type Files } from '../cluster/parts.ts';
 import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import { bootFiles, SYSTEMD_BOOT } from './boot-files.ts';
 import { fetching, hasFault, offer, REGISTRY } from './downloads.ts';
-import { linuxFiles } from './linux.ts';
+import { busyboxFiles, fromDebian } from './busybox.ts';
 
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
 const LIBC = [
   'usr/lib64/ld-linux-x86-64.so.2',
   ...['libc.so.6', 'libresolv.so.2', 'libpthread.so.0', 'libdl.so.2'].map((name) => `${LIBRARIES}/${name}`),
 ];
-const IDLE = { script: 'trap "exit 0" TERM INT\nsleep 2147483647 &\nwait' };
 
 /** Publishes them below `small/`, where the machine's mirrors lead. Its kube-proxy does nothing, so its pods reach no Service. */
 export async function publishSmallImages(): Promise<void> {
-  const base = busybox();
+  const base = layerOf(busyboxFiles());
   const flannel = layerOf({ 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
   const ofKubernetes = Object.values(KUBERNETES_VERSIONS).flatMap((version) => [
     image(`small/kube-proxy:v${version}`, '/usr/local/bin/kube-proxy', base),
@@ -58,7 +56,12 @@ export async function publishInstaller(talos: TalosVersion, schematic: Schematic
 ${hasFault('installer-fails')} || ${fetching(`uki-${talos}-${id}`)} > /usr/install/amd64/vmlinuz.efi
 exec /usr/libexec/installer "$@"`;
   publishImages(REGISTRY, [
-    image(`metal-installer/${id}:v${talos}`, '/bin/installer', busybox(), layerOf({ 'usr/bin/installer': { script } })),
+    image(
+      `metal-installer/${id}:v${talos}`,
+      '/bin/installer',
+      layerOf(busyboxFiles()),
+      layerOf({ 'usr/bin/installer': { script } }),
+    ),
   ]);
 }
 
@@ -69,21 +72,4 @@ function kubelet(version: string): Layer {
 [ -x $program ] || { ${fetching(name)} > $program; sync; chmod +x $program; }
 exec $program "$@"`;
   return layerOf({ ...fromDebian(LIBC), 'usr/local/bin/kubelet': { script } });
-}
-
-function busybox(): Layer {
-  const commands = 'sh env cp ip mount umount sleep wget tar chmod sync'.split(' ');
-  return layerOf({
-    ...LAYOUT,
-    ...fromDebian(['usr/bin/busybox']),
-    ...Object.fromEntries(commands.map((name) => [`usr/bin/${name}`, { link: 'busybox' }])),
-    ...each('run tmp', 'folder'),
-    ...each('pause usr/local/bin/kube-proxy', IDLE),
-    'etc/passwd': { text: 'root:x:0:0::/root:/bin/sh\n' },
-    'var/run': { link: '/run' },
-  });
-}
-
-function fromDebian(paths: readonly string[]): Files {
-  return Object.fromEntries(paths.map((path) => [path, { copy: join(linuxFiles().system, path) }]));
 }

@@ -1,7 +1,7 @@
 /** What a person does to the virtual machine. Like the cluster, it keeps no state in memory. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, rmSync, truncateSync } from 'node:fs';
+import { existsSync, rmSync, truncateSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join, relative, resolve } from 'node:path';
 import { stringify } from 'yaml';
@@ -9,13 +9,15 @@ import { firstBootImageOf } from '../../../src/images/node-image.ts';
 import { loadSound } from '../../support/cluster-file.ts';
 import { cacheDirectory } from '../../support/real.ts';
 import { each, writeFiles } from '../cluster/parts.ts';
-import { clusterFile, VM } from '../cluster/site.ts';
+import { clusterFile, VM, type VmRole } from '../cluster/site.ts';
 import { KUBERNETES_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import { bootFiles } from './boot-files.ts';
 import { offer, type VmFault } from './downloads.ts';
 import { publishSmallImages } from './images.ts';
 import { prepareVm } from './prepare.ts';
 import { FIRMWARE, qemuCommand, VM_FOLDER } from './qemu.ts';
+import { poll } from '../../support/poll.ts';
+import { publishControlPlaneImages, relaysCommand } from './control-plane.ts';
 
 export interface Startup {
   /** Heads this start in the console. */
@@ -28,25 +30,29 @@ export interface Startup {
 /** Runs named processes in the cluster's network. */
 export interface Host {
   isRunning(name: string): boolean;
+  consoleOf(name: string): string;
   launch(name: string, command: readonly string[], startup: Startup): Promise<void>;
   kill(name: string): Promise<void>;
 }
 
 export class VirtualMachine {
   readonly #host: Host;
+  readonly #role: VmRole;
 
-  constructor(host: Host) {
+  constructor(host: Host, role: VmRole) {
+    this.#role = role;
     this.#host = host;
   }
 
   /** Powers it on. With a blank disk it boots a medium of this version, or by PXE. Resolves when Talos listens or has loaded a config. */
   async start(source: TalosVersion | 'network'): Promise<void> {
-    await prepareVm();
-    await publishSmallImages();
-    if (!this.#host.isRunning('services')) await this.#startServices();
+    await prepareVm(this.#role);
     if (!existsSync(VM_FOLDER)) await this.replaceDisks();
+    if (this.#role === 'worker') await publishSmallImages();
+    else await this.#startRelays();
+    if (!this.#host.isRunning('services')) await this.#startServices();
     if (source !== 'network') await writeMedium(source);
-    await this.#host.launch(VM.name, await qemuCommand(source === 'network' ? 'network' : 'medium'), {
+    await this.#host.launch(VM.name, await qemuCommand(source === 'network' ? 'network' : 'medium', this.#role), {
       title: `power on, with ${source === 'network' ? 'PXE' : `a medium of Talos ${source}`}`,
       line: /service\[apid\]\(Running\): Health check successful|initialize sequence: done/,
       withinMs: 600_000,
@@ -59,17 +65,48 @@ export class VirtualMachine {
     await once(monitor.resume().end('system_powerdown\n'), 'close');
   }
 
-  /** Cuts the power, and leaves both disks and the firmware's boot entries blank. */
+  /** Cuts the power, and leaves both disks and the firmware's boot entries blank. A control plane gets a used second disk. */
   async replaceDisks(): Promise<void> {
     await this.#host.kill(VM.name);
     writeFiles(VM_FOLDER, { ...each('system data', { text: '' }), variables: { copy: FIRMWARE.variables } });
     truncateSync(join(VM_FOLDER, 'system'), VM.systemDisk.sizeBytes);
     truncateSync(join(VM_FOLDER, 'data'), VM.dataDisk.sizeBytes);
+    if (this.#role === 'controlplane') fillDataDisk();
     this.setFault('none');
+  }
+
+  /** Cuts the power, and leaves the system disk blank. */
+  async replaceSystemDisk(): Promise<void> {
+    await this.#host.kill(VM.name);
+    for (const size of [0, VM.systemDisk.sizeBytes]) truncateSync(join(VM_FOLDER, 'system'), size);
+  }
+
+  /** Waits until systemd-boot shows its menu, and starts this entry. The choice holds for one boot. */
+  async chooseInBootMenu(entry: string): Promise<void> {
+    const said = (): string => readFileSync(this.#host.consoleOf(VM.name), 'latin1');
+    const earlier = said().length;
+    const menu = await poll(
+      'the boot menu',
+      async () => /BdsDxe: starting(.*?)Boot in \d/s.exec(said().slice(earlier))?.[1],
+      {
+        intervalMs: 300,
+        timeoutMs: 900_000,
+      },
+    );
+    const entries = [...new Set(menu.toLowerCase().match(/talos-v[\d.~]+\.efi/g))];
+    const index = entries.indexOf(entry.toLowerCase());
+    if (index < 0) throw new Error(`the boot menu has ${entries.join(', ')}, and not ${entry}`);
+    writeFileSync(join(VM_FOLDER, 'keyboard'), `${index + 1}\r`);
   }
 
   setFault(fault: VmFault): void {
     offer('fault', { text: fault });
+  }
+
+  async #startRelays(): Promise<void> {
+    publishControlPlaneImages();
+    const startup = { title: "Kubernetes' components", line: /^listening$/m, withinMs: 60_000 };
+    await this.#host.launch('relays', await relaysCommand(), startup);
   }
 
   #startServices(): Promise<void> {
@@ -94,6 +131,16 @@ export class VirtualMachine {
       },
     );
   }
+}
+
+/** One partition with ext4 takes all of it. */
+function fillDataDisk(): void {
+  execFileSync('sfdisk', ['--quiet', '--no-tell-kernel', 'data'], {
+    cwd: VM_FOLDER,
+    input: 'label: gpt\nstart=2048, name=root\n',
+  });
+  const size = `${VM.dataDisk.sizeBytes / 2 ** 20 - 2}M`;
+  execFileSync('mkfs.ext4', ['-qF', '-E', `offset=${2 ** 20}`, 'data', size], { cwd: VM_FOLDER });
 }
 
 /** The network has no DHCP server, so the medium has the address that Ichor puts into META for `image.staticAddress`. */

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FOLDER } from '../cluster/folder.ts';
-import { macOf, VM } from '../cluster/site.ts';
+import { macOf, VM, type VmRole } from '../cluster/site.ts';
 import { ALL_TALOS, type TalosVersion } from '../cluster/versions.ts';
-import { rootImage } from './root.ts';
+import { rootImage, rootVersions } from './root.ts';
 
 /** Has the disks, the firmware's variables, the boot medium and the monitor's socket. */
 export const VM_FOLDER: string = join(FOLDER, 'vm');
@@ -14,10 +14,11 @@ export const FIRMWARE = {
   variables: '/usr/share/OVMF/OVMF_VARS_4M.fd',
 } as const;
 
-/** The tap outlives a power cut. */
+/** The tap outlives a power cut. What is written to `keyboard` is typed at the serial console. */
 const PLUG_IN = `ip link show tap0 > /dev/null 2>&1 || ip tuntap add tap0 mode tap
 ip link set tap0 master bridge0 up
-exec "$@"`;
+[ -p keyboard ] || mkfifo keyboard
+exec "$@" <> keyboard`;
 
 /** In a virtual machine, /dev/kvm can exist although the processor offers no virtualisation. */
 export function hasKvm(): boolean {
@@ -31,11 +32,11 @@ export function scsiTargetOfRoot(talos: TalosVersion): number {
 }
 
 /** For the cluster's network namespace. The firmware tries the system disk first, and then `fallback`. */
-export async function qemuCommand(fallback: 'medium' | 'network'): Promise<readonly string[]> {
+export async function qemuCommand(fallback: 'medium' | 'network', role: VmRole): Promise<readonly string[]> {
   const options = [
     // Talos demands x86-64-v2. One emulated processor needs no locking, and a boot translates over 400 MB of code.
-    hasKvm() ? '-accel kvm -cpu host -smp 2' : '-accel tcg,tb-size=1024 -cpu Nehalem,+aes,+pclmulqdq -smp 1',
-    '-machine q35,smm=off,sata=off,smbus=off,i8042=off -m 3072 -nodefaults -display none',
+    hasKvm() ? '-accel kvm -cpu host -smp 2' : '-accel tcg,tb-size=2000 -cpu Nehalem,+aes,+pclmulqdq -smp 1',
+    `-machine q35,smm=off,sata=off,smbus=off,i8042=off -m ${role === 'worker' ? 3072 : 5120} -nodefaults -display none`,
     '-uuid 7d1c5a3e-94b2-4f68-a0c7-3e5b8d26f131',
     '-serial stdio -monitor unix:monitor,server,nowait',
     `-drive if=pflash,format=raw,readonly=on,file=${FIRMWARE.code} -drive if=pflash,format=raw,file=variables`,
@@ -49,9 +50,9 @@ export async function qemuCommand(fallback: 'medium' | 'network'): Promise<reado
       ? ['-drive if=none,id=medium,format=raw,file=medium -device virtio-blk-pci,drive=medium,bootindex=2']
       : []),
   ].flatMap((line) => line.split(' '));
-  for (const talos of ALL_TALOS) {
+  for (const talos of rootVersions(role)) {
     const target = scsiTargetOfRoot(talos);
-    options.push('-drive', `if=none,id=root${target},format=raw,media=cdrom,file=${await rootImage(talos)}`);
+    options.push('-drive', `if=none,id=root${target},format=raw,media=cdrom,file=${await rootImage(talos, role)}`);
     options.push('-device', `scsi-cd,drive=root${target},scsi-id=${target}`);
   }
   return ['env', '-C', VM_FOLDER, 'sh', '-ec', PLUG_IN, 'sh', 'qemu-system-x86_64', ...options];

@@ -1,0 +1,3 @@
+module ichor.test/relay
+
+go 1.26.0

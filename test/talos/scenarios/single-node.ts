@@ -1,0 +1,191 @@
+/** The life of a single node on disks. It has no Services, so its witness is a Secret and a file on each volume. */
+import { expect } from 'vitest';
+import { VM } from '../cluster/site.ts';
+import { at, configMap, configMapPath, specOf, jsonOf } from '../lab/facts.ts';
+import type { Lab } from '../lab/lab.ts';
+import type { Scenario } from '../lab/scenario.ts';
+import { editVm, hasFile, ON_DATA_DISK, partitionsOn, runningImage } from '../lab/vm.ts';
+import { expectRestored, takeBackup } from './backups.ts';
+
+const ALONE = { controlPlanes: 0, workers: 0, hasVm: true } as const;
+const APPLY = 'apply --yes --confirm reboot:vm-1';
+
+const SECRET = '/api/v1/namespaces/default/secrets/of-single-node';
+const VALUE = Buffer.from('kept').toString('base64');
+const [LOCAL_FILE, DATA_FILE] = ['/var/mnt/local/kept', '/var/mnt/data/kept'];
+
+export const singleInstall: Scenario = {
+  name: 'single-install',
+  title: 'one apply makes a cluster of a blank machine, and leaves its used second disk alone',
+  on: { ...ALONE, isBlank: true },
+  async run(lab) {
+    const used = await partitionsOn(lab, VM.dataDisk, 'maintenance');
+
+    await lab.ichor('apply --yes');
+
+    const labels = Object.keys(await partitionsOn(lab, VM.systemDisk));
+    expect(labels).toEqual(expect.arrayContaining(['EFI', 'META', 'STATE', 'EPHEMERAL', 'u-local']));
+    expect(await partitionsOn(lab, VM.dataDisk)).toEqual(used);
+    expect(lab.vm.boots()).toBe(2);
+  },
+};
+
+export const singleBadImage: Scenario = {
+  name: 'single-bad-image',
+  title:
+    'after an image that does not boot, every view names the next boot, apply repairs it, and a power cut does no harm',
+  on: ALONE,
+  makesFaults: true,
+  minutes: 40,
+  async run(lab) {
+    await writeData(lab);
+    const [file, good] = [lab.file, await bootedEntry(lab)];
+    editVm(lab, { kernelArgs: ['rdinit=/missing', 'panic=1'] }, 'image');
+    const [failed] = await Promise.all([lab.ichor(APPLY, 3), lab.vm.chooseInBootMenu(good)]).finally(() =>
+      lab.write(file),
+    );
+
+    expect(await defaultEntry(lab)).not.toBe(good);
+    const views = await Promise.all([lab.ichor('status', 3), lab.ichor('doctor', 3), lab.ichor('plan', 2)]);
+    for (const { text } of [failed, ...views]) expect(text).toMatch(/next\s+boot\s+starts/);
+
+    await lab.ichor(APPLY);
+
+    expect(await defaultEntry(lab)).toBe(good);
+    await lab.machines.erase(VM.name, []);
+    await lab.machines.start(VM.name);
+    await awaitReady(lab);
+    expect(await bootedEntry(lab)).toBe(good);
+    await expectData(lab);
+  },
+};
+
+export const singleStuckBoot: Scenario = {
+  name: 'single-stuck-boot',
+  title: 'a node whose boot waits for an extension is upgraded to another image, and keeps the last good one',
+  on: ALONE,
+  makesFaults: true,
+  minutes: 40,
+  async run(lab) {
+    await writeData(lab);
+    const [boots, good] = [lab.vm.boots(), await bootedEntry(lab)];
+    editVm(lab, { extensions: ['qemu-guest-agent'] }, 'image');
+    const waiting = lab.start(APPLY);
+    expect(await waiting.says(/to finish booting/), waiting.said()).toBe(true);
+    await awaitReady(lab, 'booting');
+    await waiting.stop();
+    editVm(lab, { extensions: ['util-linux-tools'] }, 'image');
+
+    await lab.ichor(APPLY);
+
+    expect((await runningImage(lab)).extensions).toEqual(['util-linux-tools']);
+    expect(await defaultEntry(lab)).toBe(await bootedEntry(lab));
+    // The installer has run in a boot of the good image, which it keeps.
+    expect(lab.vm.boots()).toBe(boots + 3);
+    expect(await bootedEntry(lab)).not.toBe(good);
+    const { plan } = jsonOf(await lab.start('rollback vm-1 --dry-run').ended);
+    expect(plan.consents).toMatchObject([{ action: 'reboot' }]);
+    await expectData(lab);
+  },
+};
+
+export const singleUsedDisk: Scenario = {
+  name: 'single-used-disk',
+  title: 'a second disk that is full of old data is erased for a volume only with consent, and without a reboot',
+  on: ALONE,
+  async run(lab) {
+    await writeData(lab);
+    const boots = lab.vm.boots();
+
+    await useDataDisk(lab);
+
+    expect(await partitionsOn(lab, VM.dataDisk)).toEqual({ 'u-data': expect.objectContaining({ content: 'xfs' }) });
+    expect(lab.vm.boots()).toBe(boots);
+    await expectData(lab);
+  },
+};
+
+export const singleRestore: Scenario = {
+  name: 'single-restore',
+  title: 'a backup alone restores the cluster onto a blank system disk, and the data disk is found again',
+  on: ALONE,
+  async run(lab) {
+    await useDataDisk(lab);
+    const [file, data] = [lab.file, await partitionsOn(lab, VM.dataDisk)];
+    const location = await takeBackup(lab);
+    await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
+    await lab.vm.replaceSystemDisk();
+    await lab.machines.start(VM.name);
+    lab.removeFiles('cluster.yaml', 'secrets.yaml');
+
+    await lab.ichor(`restore ${location} --yes`);
+
+    await expectRestored(lab);
+    expect(await partitionsOn(lab, VM.dataDisk)).toEqual(data);
+    expect([await hasFile(lab, DATA_FILE), await hasFile(lab, LOCAL_FILE)]).toEqual([true, false]);
+    lab.write(file);
+  },
+};
+
+export const singleRebuild: Scenario = {
+  name: 'single-rebuild',
+  title: 'a rebuild makes an empty cluster, and keeps the volumes on both disks',
+  on: ALONE,
+  async run(lab) {
+    await useDataDisk(lab);
+    await writeData(lab);
+    const before = await partitionsOn(lab, VM.systemDisk);
+
+    await lab.ichor('rebuild --yes --confirm destroy:lab,erase:vm-1');
+
+    const after = await partitionsOn(lab, VM.systemDisk);
+    expect(after['EPHEMERAL']?.uuids).not.toEqual(before['EPHEMERAL']?.uuids);
+    expect(after['u-local']).toEqual(before['u-local']);
+    expect(await lab.witness.get(SECRET)).toBeUndefined();
+    expect([await hasFile(lab, DATA_FILE), await hasFile(lab, LOCAL_FILE)]).toEqual([true, true]);
+  },
+};
+
+async function writeData(lab: Lab): Promise<void> {
+  const metadata = { name: 'of-single-node', namespace: 'default' };
+  await lab.witness.put(SECRET, { apiVersion: 'v1', kind: 'Secret', metadata, data: { value: VALUE } });
+  if (!(await hasFile(lab, LOCAL_FILE))) await lab.vm.createFile(LOCAL_FILE);
+}
+
+async function expectData(lab: Lab): Promise<void> {
+  expect(at(await lab.witness.get(SECRET), 'data', 'value')).toBe(VALUE);
+  expect(await hasFile(lab, LOCAL_FILE)).toBe(true);
+}
+
+/** Gives the used disk a volume with a file, unless an earlier scenario has. */
+async function useDataDisk(lab: Lab): Promise<void> {
+  const before = await partitionsOn(lab, VM.dataDisk);
+  if (!('u-data' in before)) {
+    editVm(lab, { data: ON_DATA_DISK }, 'volumes');
+    const [consent] = /erase:vm-1\/sd[ab]/.exec((await lab.ichor('apply --yes', 4)).text) ?? [];
+    expect(await partitionsOn(lab, VM.dataDisk)).toEqual(before);
+    await lab.ichor(`apply --yes --confirm ${consent}`);
+  }
+  if (!(await hasFile(lab, DATA_FILE))) await lab.vm.createFile(DATA_FILE);
+}
+
+/** Waits up to ten minutes for a boot that no run of Ichor follows. */
+function awaitReady(lab: Lab, stage = 'running'): Promise<void> {
+  return lab.eventually(async () => {
+    // Each question costs the emulated machine a TLS handshake.
+    await lab.wait(8_000);
+    const status = await specOf(lab, VM.name, 'runtime/MachineStatuses.runtime.talos.dev', 'machine');
+    expect(status).toMatchObject({ stage, status: { ready: true } });
+    expect(await lab.witness.get('/readyz')).toBe('ok');
+  });
+}
+
+async function bootedEntry(lab: Lab): Promise<string> {
+  const spec = await specOf(lab, VM.name, 'runtime/BootedEntries.talos.dev', 'bootedentry');
+  return String(at(spec, 'bootedEntry')).toLowerCase();
+}
+
+async function defaultEntry({ witness }: Lab): Promise<string> {
+  const path = '/sys/firmware/efi/efivars/LoaderEntryDefault-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f';
+  return (await witness.readFile(VM.name, path)).slice(4).replaceAll('\0', '').toLowerCase();
+}
