@@ -77,6 +77,14 @@ test.each([
   expect((await world.plan()).plan.steps).toEqual([]);
 });
 
+test('a repair of the next boot that has to wait stays in the plan as a difference', async () => {
+  const inside = await installed(PANICS);
+
+  const { plan } = await (await operatorWorld(file(''), { ...OPTIONS, inside, isWithoutKubernetes: true })).plan();
+
+  expect(plan.differences).toMatchObject([{ node: 'cp-1', differences: [{ path: 'next boot' }] }]);
+});
+
 test('after a choice in the boot menu, reboot is refused and rollback keeps the running image', async () => {
   const world = await installed(PANICS);
   world.simulation.fault('cp-1', { kind: 'boot-entry', entry: 'previous' });

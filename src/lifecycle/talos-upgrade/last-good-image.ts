@@ -68,10 +68,15 @@ export function planRevert(
     });
   }
   if (keeps === undefined) return [];
+  if (heldBecause !== undefined) {
+    const from = otherNextBoot(observed)?.next ?? '';
+    const difference = { document: 'image', path: 'next boot', change: 'changed', from, to: keeps } as const;
+    draft.differences.push({ node: node.name, differences: [difference], why: heldBecause });
+  }
   const hint =
     heldBecause === undefined
       ? '`ichor apply` makes the running image the default again, with one reboot.'
-      : `Do not reboot the node. \`ichor apply\` cannot repair this yet: ${heldBecause}`;
+      : 'Do not reboot the node until `ichor apply` has made the running image the default again.';
   return [findingAboutNode(node, { ...byRule('other-next-boot'), message: `${node.name}: ${because}`, hint })];
 }
 

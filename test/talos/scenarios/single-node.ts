@@ -46,7 +46,7 @@ export const singleBadImage: Scenario = {
     );
 
     expect(await defaultEntry(lab)).not.toBe(good);
-    const views = await Promise.all([lab.ichor('status', 3), lab.ichor('doctor', 3), lab.ichor('plan', 2)]);
+    const views = [await lab.ichor('status', 3), await lab.ichor('doctor', 3), await lab.ichor('plan', 2)];
     for (const { text } of [failed, ...views]) expect(text).toMatch(/next\s+boot\s+starts/);
 
     await lab.ichor(APPLY);
