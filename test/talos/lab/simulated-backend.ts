@@ -72,7 +72,10 @@ export async function openSimulatedBackend(
       await wait(5_000);
     },
     stop: async (node) => simulation.power(node, 'off'),
-    erase: async (node, wipe) => simulation.fault(node, { kind: 'recreate', wipe }),
+    erase: async (node, wipe) =>
+      node === VM.name && wipe.length === 0
+        ? simulation.power(node, 'off')
+        : simulation.fault(node, { kind: 'recreate', wipe }),
   };
   await Promise.all(nodeNames(blueprint).map((node) => machines.start(node)));
 
