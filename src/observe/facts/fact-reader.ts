@@ -1,4 +1,5 @@
 /** How a fact is read from a node that answers. */
+import type { LiveObject } from '../../kubernetes/port.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import type { Fact, FactName, FactValues } from './observation.ts';
@@ -14,6 +15,8 @@ export interface FactSource {
   readonly options: CallOptions;
   /** Returns why `/readyz` fails on this machine's API server, or undefined. Absent if the machine is reached only through another node. */
   readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
+  /** The control plane's Pods, from this machine's API server. Empty if that does not answer. */
+  readonly readMirrorPods?: (() => Promise<readonly LiveObject[]>) | undefined;
   /** The rendered config; undefined when there is none to compare with. */
   readonly wantedConfig?: WantedConfig | undefined;
   /** Undefined while the cluster has no bundle. */

@@ -3,12 +3,11 @@ import { runtimeConfigVersions } from '../../catalog/kubernetes-apis.ts';
 import type { ComponentFlags } from '../../catalog/kubernetes-upgrade.ts';
 import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import { readAll } from '../../talos-api/resources/kind.ts';
-import { staticPodStatusKind } from '../../talos-api/resources/kubernetes.ts';
-import type { FactReaders } from './fact-reader.ts';
+import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
+import { KUBELET_SPEC, readStaticPods, type STATIC_POD_COMPONENTS } from './static-pods.ts';
 
-export const STATIC_POD_COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;
+export { STATIC_POD_COMPONENTS } from './static-pods.ts';
 export type KubernetesComponentName = (typeof STATIC_POD_COMPONENTS)[number] | 'kubelet' | 'kube-proxy';
 
 export interface KubernetesComponentState {
@@ -23,9 +22,10 @@ export interface KubernetesComponentState {
 }
 
 export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
-  async kubernetesParts({ node, session, mode, options }) {
+  async kubernetesParts(source) {
+    const { session, mode, options } = source;
     if (mode === 'maintenance') return unread('in maintenance there is no Kubernetes');
-    const statics = node?.role === 'worker' ? Promise.resolve([]) : readStaticPodStates(session, options);
+    const statics = readStaticPodStates(source);
     const components = await Promise.all([
       statics,
       readKubeletState(session, options),
@@ -36,30 +36,15 @@ export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
   },
 };
 
-const STATIC_PODS = { namespace: 'k8s', type: 'StaticPods.kubernetes.talos.dev' } as const;
-const KUBELET_SPEC = { namespace: 'k8s', type: 'KubeletSpecs.kubernetes.talos.dev', id: 'kubelet' } as const;
-
 const COMPONENTS = {
   'kube-apiserver': 'apiServer',
   'kube-controller-manager': 'controllerManager',
   'kube-scheduler': 'scheduler',
 } as const;
 
-async function readStaticPodStates(
-  session: TalosNodeSession,
-  options: CallOptions,
-): Promise<readonly KubernetesComponentState[]> {
-  const pods = await session.listResources(STATIC_PODS, options);
-  const components = STATIC_POD_COMPONENTS.flatMap((name) => {
-    const pod = pods.find(({ metadata }) => metadata.id === name);
-    return pod === undefined
-      ? []
-      : [{ name, container: fieldsOf(listField(fieldsOf(fieldsOf(pod.spec)['spec']), 'containers')[0]) }];
-  });
-  if (components.length === 0) return [];
-  const statuses = await readAll(session, staticPodStatusKind, options);
-  return components.map(({ name, container }) => {
-    const status = statuses.find(({ id }) => id.startsWith(`kube-system/${name}-`));
+async function readStaticPodStates(source: FactSource): Promise<readonly KubernetesComponentState[]> {
+  return (await readStaticPods(source)).map(({ name, wanted, status }) => {
+    const container = fieldsOf(listField(fieldsOf(fieldsOf(wanted.spec)['spec']), 'containers')[0]);
     const why = status?.waiting[0];
     return {
       name,

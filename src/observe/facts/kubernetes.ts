@@ -11,6 +11,7 @@ import {
   type KubernetesCredentials,
   type KubernetesNode,
   type KubernetesSession,
+  type LiveObject,
 } from '../../kubernetes/port.ts';
 import { optional } from '../../base/record.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
@@ -109,6 +110,13 @@ export class KubernetesReader {
       if (!isAnswer || /EHOSTUNREACH|EHOSTDOWN|ENETUNREACH/.test(reason.message)) throw reason;
       return reason.message;
     }
+  }
+
+  /** The Pods of all control plane components, from the API server at that address. Empty if it does not answer. */
+  mirrorPods(address: string, signal: AbortSignal): Promise<readonly LiveObject[]> {
+    const pods = { apiVersion: 'v1', plural: 'pods', namespace: 'kube-system', labelSelector: 'tier=control-plane' };
+    const { objects } = this.#sessionAt(address);
+    return objects.list(pods, { signal, timeoutMs: READY_MS }).catch(() => []);
   }
 
   #sessionAt(address: string): KubernetesSession {

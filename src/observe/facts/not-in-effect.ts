@@ -7,11 +7,11 @@ import { configValues } from '../../talos/config-values.ts';
 import type { CallOptions, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { kernelParamKind } from '../../talos-api/resources/kernel.ts';
-import { staticPodStatusKind, type StaticPodStatus } from '../../talos-api/resources/kubernetes.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
-import type { FactReaders } from './fact-reader.ts';
+import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { serviceStartTime } from './service-start.ts';
+import { KUBELET_SPEC, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
 
 export interface LaggingComponent {
   /** The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as `machine.sysctls.NAME`. */
@@ -26,27 +26,28 @@ export interface LaggingComponent {
 }
 
 export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'> = {
-  async notInEffect({ node, session, mode, options }) {
+  async notInEffect(source) {
+    const { session, mode, options } = source;
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
     const services = await session.serviceList(options);
     const lagging = await Promise.all([
       laggingKernelParameters(session, options),
       laggingKubeletSettings(session, options),
       servicesAwaitingRestart(session, services, options),
-      node?.role === 'worker' ? [] : laggingStaticPods(session, options),
+      laggingStaticPods(source),
     ]);
     return read(
       lagging.flat(),
       'KernelParamStatuses, KubeletSpecs, StaticPods, ExtensionServiceConfigStatuses, ServiceList',
     );
   },
-  async starts({ node, session, mode, options }) {
+  async starts(source) {
+    const { session, mode, options } = source;
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
     const services = (await session.serviceList(options)).map(
       (service) => [service.id, serviceStartTime(service)] as const,
     );
-    const statuses = node?.role === 'worker' ? [] : await readAll(session, staticPodStatusKind, options);
-    const pods = COMPONENTS.map((id) => [id, statusOf(statuses, id)?.startedMs] as const);
+    const pods = (await readStaticPods(source)).map(({ name, status }) => [name, status?.startedMs] as const);
     const running = [...services, ...pods].flatMap(([id, at]) => (at === undefined ? [] : [[id, at] as const]));
     return read(Object.fromEntries(running), 'ServiceList, StaticPodStatuses');
   },
@@ -121,7 +122,6 @@ function parametersIn(config: string): ReadonlyMap<string, string> {
   return parameters;
 }
 
-const KUBELET_SPEC = { namespace: 'k8s', type: 'KubeletSpecs.kubernetes.talos.dev', id: 'kubelet' } as const;
 const EXTENSION_CONFIGS = {
   namespace: 'runtime',
   type: 'ExtensionServiceConfigStatuses.runtime.talos.dev',
@@ -184,33 +184,11 @@ async function servicesAwaitingRestart(
   });
 }
 
-const STATIC_PODS = { namespace: 'k8s', type: 'StaticPods.kubernetes.talos.dev' } as const;
-const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
-/** Kubernetes reports a pod's start time in whole seconds. */
-const SECOND_MS = 1_000;
-
-async function laggingStaticPods(
-  session: TalosNodeSession,
-  options: CallOptions,
-): Promise<readonly LaggingComponent[]> {
-  const wanted = (await session.listResources(STATIC_PODS, options)).filter(({ metadata }) =>
-    COMPONENTS.includes(metadata.id),
-  );
-  if (wanted.length === 0) return [];
-  const pods = await readAll(session, staticPodStatusKind, options);
-  return wanted.flatMap(({ metadata: { id, updatedMs } }) => {
-    const pod = statusOf(pods, id);
-    if (pod === undefined) return [{ part: id, why: 'its pod does not exist' }];
-    if (pod.startedMs !== undefined && pod.startedMs + SECOND_MS <= updatedMs)
-      return [{ part: id, why: 'it has not restarted since the change' }];
-    return pod.isReady && pod.startedMs !== undefined
-      ? []
-      : [{ part: id, why: pod.waiting[0] ?? 'its pod is not Ready' }];
+async function laggingStaticPods(source: FactSource): Promise<readonly LaggingComponent[]> {
+  return (await readStaticPods(source)).flatMap((pod) => {
+    const why = whyPodLags(pod);
+    return why === undefined ? [] : [{ part: pod.name, why }];
   });
-}
-
-function statusOf(statuses: readonly StaticPodStatus[], pod: string): StaticPodStatus | undefined {
-  return statuses.find(({ id }) => id.startsWith(`kube-system/${pod}-`));
 }
 
 /** The node's components that do not run its current config, plus its API server if `/readyz` fails. */

@@ -3,6 +3,7 @@
  * never an error here.
  */
 import { messageOf } from '../../base/errors.ts';
+import { once } from '../../base/once.ts';
 import { monotonic } from '../../base/system.ts';
 import { readNodeKeys } from '../facts/node-keys.ts';
 import type { KubernetesConnector, KubernetesCredentials } from '../../kubernetes/port.ts';
@@ -334,6 +335,7 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
   const { reached } = connection;
   const isDirect = reached.kind === 'secure' && reached.via === undefined;
   const askApiServer = isDirect ? () => reader.kubernetes.whyNotReady(reached.address, signal) : undefined;
+  const readMirrorPods = isDirect ? once(() => reader.kubernetes.mirrorPods(reached.address, signal)) : undefined;
   const [facts] = await withOwnSignal(signal, (own) =>
     Promise.all([
       readFacts({
@@ -343,6 +345,7 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
         digest,
         options: { signal: own },
         askApiServer,
+        readMirrorPods,
         bundle: reader.deps.bundle,
         secretChanges: reader.deps.rotation?.changes,
         wanted: request.facts,

@@ -44,7 +44,7 @@ import { bootEntriesFact } from '../facts/boot-entries.ts';
 
 export const NOT_ASKED = 'not asked for';
 
-export interface FactsRequest extends Pick<FactSource, 'askApiServer' | 'secretChanges' | 'bundle'> {
+export interface FactsRequest extends Pick<FactSource, 'askApiServer' | 'readMirrorPods' | 'secretChanges' | 'bundle'> {
   readonly node: MachineSpec;
   /** A connection with a caching session, since several facts come from the same answers. */
   readonly connection: NodeConnection & { readonly kind: 'open' };
