@@ -1,5 +1,5 @@
 /**
- * Kubernetes upgrades over one or two minors, with calls that fail, runs that are killed and a worker behind a closed window: no part skips a minor or
+ * Kubernetes upgrades to a patch release or over minors, with calls that fail, runs that are killed and a worker behind a closed window: no part skips a minor or
  * gets ahead of the API servers, and the last run finishes. `npm run test:faults` tries thousands of them.
  */
 import fc from 'fast-check';
@@ -49,7 +49,7 @@ test('with any failed call, killed run or closed window, no part of Kubernetes s
   });
   await assertSchedules(
     fc.asyncProperty(
-      fc.constantFrom('v1.36.3', 'v1.36.3', 'v1.35.4'),
+      fc.constantFrom('v1.36.3', 'v1.36.3', 'v1.35.4', 'v1.34.3'),
       fc.array(attempt, { minLength: 1, maxLength: 2 }),
       async (wanted, attempts) => {
         const running = await world(FIRST, '{}', { inside: (await broughtUp())() });

@@ -55,18 +55,9 @@ test('the parts go in order, each on one node after another, and nothing reboots
       "upgrade-kubernetes/cp-2/kube-apiserver",
       "upgrade-kubernetes/cp-3/kube-apiserver",
       "upgrade-kubernetes/cp-1/kube-apiserver",
-      "upgrade-kubernetes/cp-2/kube-controller-manager",
-      "upgrade-kubernetes/cp-3/kube-controller-manager",
-      "upgrade-kubernetes/cp-1/kube-controller-manager",
-      "upgrade-kubernetes/cp-2/kube-scheduler",
-      "upgrade-kubernetes/cp-3/kube-scheduler",
-      "upgrade-kubernetes/cp-1/kube-scheduler",
-      "upgrade-kubernetes/cp-2/kube-proxy",
-      "upgrade-kubernetes/cp-3/kube-proxy",
-      "upgrade-kubernetes/cp-1/kube-proxy",
-      "upgrade-kubernetes/cp-2/kubelet",
-      "upgrade-kubernetes/cp-3/kubelet",
-      "upgrade-kubernetes/cp-1/kubelet",
+      "upgrade-kubernetes/cp-2/components",
+      "upgrade-kubernetes/cp-3/components",
+      "upgrade-kubernetes/cp-1/components",
       "upgrade-kubernetes/w-1/kubelet",
       "sync-manifests",
       "probe-pods/after",
@@ -110,7 +101,7 @@ test('several minors go one by one, and a run that was stopped is continued by t
     {
       inside: before,
       onEvent: (event) => {
-        if (event.kind === 'step-progress' && event.step?.endsWith('/kube-scheduler') === true) stop.abort();
+        if (event.kind === 'step-progress' && event.step?.endsWith('/components') === true) stop.abort();
       },
     },
   );
@@ -128,7 +119,6 @@ test('several minors go one by one, and a run that was stopped is continued by t
   expect(stepsOf(stopped).filter((id) => id !== 'probe-pods/before')).toEqual([
     'pull-kubernetes/cp-1',
     'upgrade-kubernetes/cp-1/kube-apiserver',
-    'upgrade-kubernetes/cp-1/kube-controller-manager',
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(await after.kubernetesNodes()).toMatchObject([{ kubeletVersion: 'v1.35.4' }]);

@@ -175,7 +175,7 @@ test("a kubelet's upgrade is done only when its node's API server answers", asyn
   const answers: boolean[] = [];
   const run: OperatorWorld = await edited(FILE.replace('v1.33.6', 'v1.34.1'), {
     onEvent({ kind, step }) {
-      if (kind === 'step-done' && step === 'upgrade-kubernetes/cp-1/kubelet')
+      if (kind === 'step-done' && step === 'upgrade-kubernetes/cp-1/components')
         answers.push(apiServerAt(run.simulation, '10.0.4.11', 6443) !== undefined);
     },
   });
@@ -183,7 +183,7 @@ test("a kubelet's upgrade is done only when its node's API server answers", asyn
   expect(await run.apply()).toMatchObject({ exit: 0 });
   expect(answers).toEqual([true]);
   expect(run.events).toContainEqual(
-    expect.objectContaining({ evidence: expect.stringMatching(/runs kubelet .*kube-apiserver restarted/) }),
+    expect.objectContaining({ evidence: expect.stringMatching(/runs kubelet .*kube-apiserver.* restarted/) }),
   );
 });
 

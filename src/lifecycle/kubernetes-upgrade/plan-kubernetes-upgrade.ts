@@ -1,6 +1,6 @@
 /**
- * Plans a Kubernetes upgrade in the order of `talosctl upgrade-k8s`: image pulls, API servers, controller managers, schedulers, then kubelets,
- * one node at a time. Upgraded components get no step, so any run resumes the previous one.
+ * Plans a Kubernetes upgrade: image pulls, the components one node at a time (`upgrade-order.ts`), then Talos' manifests. Upgraded components
+ * get no step, so any run resumes the previous one.
  */
 import { retagImage, imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { compareVersions, tagOf } from '../../catalog/version.ts';
@@ -20,17 +20,12 @@ import { changeConfig, requestManifestSyncConsent, syncManifests } from '../conf
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
+import type { Step } from '../core/step/step.ts';
+import { detectDowngrade } from '../core/step/traits.ts';
 import { obstaclesTo, outdatedManifests } from './kubernetes-obstacles.ts';
 import { pullKubernetes } from './steps/pull-kubernetes.ts';
 import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
-
-export const COMPONENT_ORDER: readonly ImageComponent[] = [
-  'kube-apiserver',
-  'kube-controller-manager',
-  'kube-scheduler',
-  'kube-proxy',
-  'kubelet',
-];
+import { changesOf, COMPONENT_ORDER, type Change } from './upgrade-order.ts';
 
 /** Adds the steps of the upgrade to `version`, the next stage. Call it last, since these steps follow all others. */
 export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
@@ -51,9 +46,10 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
   const pulls = planPulls(draft, { due, version, before });
   let last = pulls;
-  for (const component of due) {
-    planComponent(draft, { component, version, after: last });
-    last = [`upgrade-kubernetes/${component.node.name}/${component.name}`];
+  for (const change of changesOf(due, draft.input.reviewedSteps)) {
+    const step = changeStep(draft, { change, version, after: last });
+    draft.steps.push(step);
+    last = [step.id];
   }
   planManifests(draft, version, last.length === 0 ? before : last);
   return [...updatedObjectFindings(manifests, version), ...skippedObjectFindings(draft, manifests)];
@@ -227,15 +223,15 @@ interface ComponentUpgrade {
   readonly seen: KubernetesComponentState;
 }
 
-/** The components to upgrade, in upgrade order. */
+/** The components to upgrade, node by node. */
 function componentsToUpgrade(draft: Draft, version: string): readonly ComponentUpgrade[] {
   const { cluster, observation } = draft.input;
   const nodes = nodesInRolloutOrder(cluster, observation).toSorted(
     (one, other) => Number(one.role === 'worker') - Number(other.role === 'worker'),
   );
   const wanted = new Map(nodes.map(({ name }) => [name, kubernetesImages(configOf(draft, name))]));
-  const due = COMPONENT_ORDER.flatMap((name) =>
-    nodes.flatMap((node): readonly ComponentUpgrade[] => {
+  const due = nodes.flatMap((node) =>
+    COMPONENT_ORDER.flatMap((name): readonly ComponentUpgrade[] => {
       const observed = nodeIn(observation, node.name);
       const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((component) => component.name === name);
       const last = wanted.get(node.name)?.get(name);
@@ -307,33 +303,55 @@ function planPulls(draft: Draft, { due, version, before }: PullStepsInput): read
   });
 }
 
-interface ComponentStepInput {
-  readonly component: ComponentUpgrade;
+interface ChangeStepInput {
+  readonly change: Change<ComponentUpgrade>;
   readonly version: string;
   readonly after: readonly string[];
 }
 
-function planComponent(draft: Draft, { component, version, after }: ComponentStepInput): void {
-  const { name, node, observed, image, from } = component;
-  const differences = valueOf(observed.facts.config)?.differences ?? [];
-  upgradeKubernetes.add(draft, {
+function changeStep(draft: Draft, { change, version, after }: ChangeStepInput): Step {
+  const lead = leadOf(change, version);
+  const { name, node, observed, image, from } = lead;
+  const others = change.filter((component) => component !== lead);
+  const running = change.map((component) => component.name).filter((part) => part !== 'kube-proxy');
+  const differences = (valueOf(observed.facts.config)?.differences ?? []).filter((difference) =>
+    change.some((component) => isImageOf(component.name, difference)),
+  );
+  return upgradeKubernetes.make(draft, {
     node: node.name,
-    item: name,
+    item: others.length === 0 ? name : 'components',
     args: {
       part: name,
-      ...(component.seen.wantedImage === image && from === imageVersion(image) && { isStarting: true }),
-      ...(name === 'kubelet' && node.role === 'controlplane' && { hasApiServer: true }),
+      ...(lead.seen.wantedImage === image && from === imageVersion(image) && { isStarting: true }),
+      ...(running.includes('kubelet') && node.role === 'controlplane' && { hasApiServer: true }),
       from,
       version: imageVersion(image) ?? version,
       image,
-      places: differences.filter((difference) => isImageOf(name, difference)).flatMap(({ place }) => place ?? []),
+      ...(others.length > 0 && {
+        otherParts: others.map((other) => other.name),
+        otherImages: others.map((other) => other.image),
+      }),
+      places: differences.flatMap(({ place }) => place ?? []),
     },
     because: `it is ${from}`,
-    impact: name === 'kube-proxy' ? 'live' : 'restart',
+    impact: running.length === 0 ? 'live' : 'restart',
     preconditions: ['the node accepts the config in a dry run', 'all other control planes are healthy'],
     facts: factDigests(draft, observed, ['kubernetesParts']),
     waitsFor: after,
-    waitingFor: name === 'kube-proxy' ? `the config of ${node.name}` : `${name} ${version} to run on ${node.name}`,
-    estimateMs: name === 'kube-proxy' ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
+    waitingFor:
+      running.length === 0 ? `the config of ${node.name}` : `${running.join(', ')} ${version} to run on ${node.name}`,
+    // Static pods restart side by side, once the kubelet has.
+    estimateMs: running.length === 0 ? ESTIMATES_MS.apply : Math.min(running.length, 2) * ESTIMATES_MS.restart,
   });
+}
+
+/** The component whose versions the step shows. A downgrade comes first, since it needs a consent. */
+function leadOf(change: Change<ComponentUpgrade>, version: string): ComponentUpgrade {
+  const targetOf = ({ image }: ComponentUpgrade): string => imageVersion(image) ?? version;
+  return (
+    change.find((one) => detectDowngrade('Kubernetes', one.from, targetOf(one)) !== undefined) ??
+    change.find((one) => one.from !== targetOf(one)) ??
+    change.find(({ seen, image }) => seen.wantedImage !== image) ??
+    change[0]
+  );
 }

@@ -10,7 +10,7 @@ export const CHANGES = {
   resize: 'The node is drained and its VM is stopped and started, after you confirm it.',
   card: 'Applied on trial, one node at a time. Ichor undoes it if the node stops answering.',
   upgrade: 'Each node is drained, gets a new image and reboots.',
-  kubernetes: 'The Kubernetes components are upgraded one at a time. No node reboots.',
+  kubernetes: 'The Kubernetes components are upgraded one node at a time. No node reboots.',
   manifests: 'The objects that Talos created are updated with `--confirm sync:manifests`.',
   addon: 'The add-on is updated in the cluster. Nodes do not change.',
   volume: 'The volume is erased and recreated, after you confirm it.',

@@ -4,7 +4,7 @@ import { changeText } from '../../../src/lifecycle/config/config-differences.ts'
 import type { RunEvent } from '../../../src/lifecycle/core/engine/event.ts';
 import type { Plan } from '../../../src/lifecycle/core/plan/plan.ts';
 import { outcomeOf } from '../../../src/lifecycle/core/step/step-kind.ts';
-import { upgradeKubernetes } from '../../../src/lifecycle/kubernetes-upgrade/steps/upgrade-kubernetes.ts';
+import { partsOf, upgradeKubernetes } from '../../../src/lifecycle/kubernetes-upgrade/steps/upgrade-kubernetes.ts';
 import { bindStep } from '../../../src/lifecycle/subjects.ts';
 import { diffConfigs, type ConfigDifference } from '../../../src/observe/machine-config/diff.ts';
 import { isImageOf } from '../../../src/observe/machine-config/kubernetes-images.ts';
@@ -55,7 +55,7 @@ function shows({ steps, findings }: Plan, node: string, change: ConfigDifference
     (has('rename-node') && name.endsWith('hostname')) ||
     findings.some((finding) => finding.rule === 'config-rewritten' && finding.node === node) ||
     (has('send-secrets') && SECRETS.test(name)) ||
-    upgradeKubernetes.among(own).some(({ args }) => isImageOf(args.part, change)) ||
+    upgradeKubernetes.among(own).some(({ args }) => partsOf(args).some((part) => isImageOf(part, change))) ||
     texts.some((text) => text.includes(name)) ||
     // The steps of volumes name whole documents, or the id of the volume.
     (change.document.includes('VolumeConfig/') &&

@@ -112,6 +112,11 @@ export function withoutPrecautions(steps: readonly Step[]): readonly Step[] {
   return steps.every(isChange) ? steps : withoutSteps(steps, isChange);
 }
 
+/** Includes the steps that wait for a maintenance window. */
+export function stepIdsOf({ steps, held = [] }: Plan): ReadonlySet<string> {
+  return new Set([...steps, ...held.map(({ step }) => step)].map(({ id }) => id));
+}
+
 /** The steps that prepare the next plan, and their dependencies. */
 export function preparingSteps(steps: readonly Step[]): readonly Step[] {
   const ids = steps.flatMap((step) => (traitsOf(step).preparesPlan ? [step.id, ...step.waitsFor] : []));

@@ -112,6 +112,7 @@ export interface RunDeps extends Pick<
   /** Returns a plan as it would be saved. */
   readonly redactPlan?: (plan: Plan) => Plan;
   readonly hasNewSecrets?: boolean | undefined;
+  readonly reviewedSteps?: PlanInput['reviewedSteps'];
   /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
   /** Set by `--prune`: also removes node settings that were never in the cluster file. */

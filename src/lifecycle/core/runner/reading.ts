@@ -91,6 +91,7 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
     digest,
     confirmed: consents.words,
     hasNewSecrets: deps.hasNewSecrets,
+    reviewedSteps: deps.reviewedSteps,
   };
 }
 

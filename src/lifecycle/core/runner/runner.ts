@@ -7,7 +7,7 @@ import { optional } from '../../../base/record.ts';
 import { sleep } from '../../../base/system.ts';
 import type { SavedFile, VipDrill } from '../step/step-context.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
-import { preparingSteps } from '../plan/plan.ts';
+import { preparingSteps, stepIdsOf } from '../plan/plan.ts';
 import { fleetOf } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -41,8 +41,9 @@ export async function runOperation(
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
   const onVipMoved = (drill: VipDrill): void => void (progress.vipDrill = drill);
   const probes = await openProbeMemory(deps.notes, deps.clock, operation.converges === true);
+  const reviewedSteps = request.expected && stepIdsOf(request.expected);
   const session = {
-    parts: { ...deps, tools: { ...deps.tools, noteSaved, onVipMoved, probes, snapshot: operation.snapshot } },
+    parts: { ...deps, reviewedSteps, tools: { ...deps.tools, noteSaved, onVipMoved, probes, snapshot: operation.snapshot } },
     operation,
     request,
     progress,

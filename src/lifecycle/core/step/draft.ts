@@ -147,6 +147,8 @@ export interface PlanInput {
   readonly confirmed?: Confirmed;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean | undefined;
+  /** The step ids of the saved plan that this run applies. */
+  readonly reviewedSteps?: ReadonlySet<string> | undefined;
 }
 
 export interface NodeDifference {

@@ -83,7 +83,30 @@ testJudge(upgradeKubernetes, { part: 'kubelet', version: 'v1.36.3', image: `${KU
   ],
 ]);
 
-testAdmit(upgradeKubernetes, { part: 'kubelet' }, [
+function serverAndKubelet(running: string, wantedKubelet: string): Facts {
+  const parts: readonly KubernetesComponentState[] = [
+    { name: 'kube-apiserver', wantedImage: `${SERVER}:v1.36.3`, runningImage: `${SERVER}:${running}`, isReady: true },
+    { name: 'kubelet', wantedImage: `${KUBELET}:${wantedKubelet}` },
+  ];
+  return { kubernetesParts: read(parts, 'test'), notInEffect: read([], 'test') };
+}
+
+const [OLD, NEW] = ['v1.36.1', 'v1.36.3'];
+
+testJudge(
+  upgradeKubernetes,
+  { part: 'kube-apiserver', version: NEW, image: `${SERVER}:${NEW}`, otherParts: ['kubelet'], otherImages: [`${KUBELET}:${NEW}`] },
+  [
+    ['both run', seen(secure('cp-1', serverAndKubelet(NEW, NEW), kubelet('healthy'))), 'done', 'is ready; Node'],
+    ['one image is not sent', seen(secure('cp-1', serverAndKubelet(OLD, OLD))), 'pending', `specify ${KUBELET}`],
+    ['the pod is old', seen(secure('cp-1', serverAndKubelet(OLD, NEW), kubelet('healthy'))), 'pending', 'to start'],
+    ['the kubelet fails', seen(secure('cp-1', serverAndKubelet(OLD, NEW), kubelet('unhealthy'))), 'pending', 'healthy'],
+  ],
+);
+
+testAdmit(upgradeKubernetes, { part: 'kubelet', version: NEW }, [
+  ['an API server is a patch behind', seen(secure('cp-1', RUNNING), secure('cp-2', server(NEW, OLD))), 'go'],
+  ['an API server is a minor behind', seen(secure('cp-1', RUNNING), secure('cp-2', server(NEW, 'v1.35.4'))), 'on cp-2'],
   ['it runs', seen(secure('cp-1', RUNNING)), 'go'],
   ['it reboots', seen(secure('cp-1', stage('rebooting'))), 'to be running'],
   ['it is away', seen(away('cp-1')), 'to answer'],

@@ -1,11 +1,8 @@
-/**
- * Upgrades one Kubernetes component on one node, and waits until the new version runs and is healthy. The API servers go first, since no
- * component may be newer than they are.
- */
+/** Upgrades Kubernetes components on one node with one config, and waits until the new versions run and are healthy. */
 import { IchorError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { imageVersion } from '../../../catalog/kubernetes-upgrade.ts';
-import { compareVersions } from '../../../catalog/version.ts';
+import { isAtLeastMinor, minorOf } from '../../../catalog/version.ts';
 import type { KubernetesComponentState } from '../../../observe/facts/kubernetes-components.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import {
@@ -28,6 +25,9 @@ type ComponentStep = NodeStep<{
   from: string;
   version: string;
   image: string;
+  /** Further components that change with the same config, and their images in the same order. */
+  otherParts?: readonly ImageComponent[];
+  otherImages?: Texts;
   places: Texts;
   /** The config has the image, but the component does not report it yet. */
   isStarting?: true;
@@ -42,27 +42,25 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
   readsOfOthers: ['kubernetesParts'],
   readsKubernetes: true,
   deadlineMs: 15 * 60_000,
-  settles: (step, difference) => isImageOf(step.args.part, difference),
+  settles: ({ args }, difference) => partsOf(args).some((part) => isImageOf(part, difference)),
   sendsConfig: 'other',
   traits: ({ args }) => ({
     upgrades: 'kubernetes',
     precedesManifests: true,
     isRoutine: true,
-    needsComponents: [args.part],
+    needsComponents: partsOf(args),
     sends: args.places,
     isOfStage: true,
     goesBack: detectDowngrade('Kubernetes', args.from, args.version),
   }),
   outcome,
-  describe(step) {
-    const { node } = step;
-    const version = step.args.version;
-    // kube-proxy runs in a DaemonSet, which is updated last.
-    if (step.args.part === 'kube-proxy') return `set kube-proxy ${version} in the config of ${node}`;
-    if (step.args.isStarting === true) return `wait for ${step.args.part} ${version} on ${node}`;
-    if (step.args.from === version) return `run ${step.args.part} on ${node} from the image ${step.args.image}`;
-    const verb = detectDowngrade('Kubernetes', step.args.from, version) === undefined ? 'upgrade' : 'downgrade';
-    return `${verb} ${step.args.part} on ${node} from ${step.args.from} to ${version}`;
+  describe({ node, args }) {
+    const { from, version } = args;
+    const names = runningParts(args).join(', ');
+    if (names === '') return `set kube-proxy ${version} in the config of ${node}`;
+    if (args.isStarting === true) return `wait for ${names} ${version} on ${node}`;
+    if (from === version) return `run ${names} on ${node} from ${imagesText(args)}`;
+    return `${verbOf(args)} ${names} on ${node} from ${from} to ${version}`;
   },
   judge,
   action: {
@@ -71,63 +69,85 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
   },
 });
 
-function judge(step: ComponentStep, observation: Observation, before?: Observation): Judgement {
-  const { node: name } = step;
-  const [part, version, image] = [step.args.part, step.args.version, step.args.image];
+type Arguments = ComponentStep['args'];
+
+interface Target {
+  readonly part: ImageComponent;
+  readonly image: string;
+  readonly version: string;
+}
+
+function targetsOf({ part, image, version, otherParts = [], otherImages = [] }: Arguments): readonly Target[] {
+  const others = otherParts.map((other, index) => {
+    const own = otherImages[index] ?? '';
+    return { part: other, image: own, version: imageVersion(own) ?? version };
+  });
+  return [{ part, image, version }, ...others];
+}
+
+export function partsOf(args: Arguments): readonly ImageComponent[] {
+  return targetsOf(args).map(({ part }) => part);
+}
+
+/** Leaves out kube-proxy: it runs in a DaemonSet, which the manifest sync updates. */
+function runningParts(args: Arguments): readonly ImageComponent[] {
+  return partsOf(args).filter((part) => part !== 'kube-proxy');
+}
+
+/** Changing the scheduler's or the kubelet's image also restarts the node's API server. */
+export function restartedWith(args: Arguments): readonly string[] {
+  const parts = runningParts(args);
+  const restartsApi = parts.includes('kube-scheduler') || args.hasApiServer === true;
+  return restartsApi ? [...new Set(['kube-apiserver', ...parts])] : parts;
+}
+
+function judge({ node: name, args }: ComponentStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
   const { kubernetesParts } = node.facts;
   if (kubernetesParts.kind === 'unread')
     return pending(`${name} to report its Kubernetes components (${kubernetesParts.why})`);
-  const seen = kubernetesParts.value.find((one) => one.name === part);
-  if (seen === undefined) return pending(`${part} on ${name} to appear`);
-  if (seen.wantedImage !== image) return due(`the config of ${name} to specify ${image}`);
-  if (part === 'kube-proxy') return done(`its config specifies ${image}; the DaemonSet is updated later`);
-  if (part !== 'kubelet') return judgePod(node, seen, { version, before });
-  const kubelet = judgeKubelet(node, version);
-  if (kubelet.kind !== 'done' || step.args.hasApiServer !== true) return kubelet;
-  return judgeRestarts(node, { components: ['kube-apiserver'], before, evidence: kubelet.evidence });
+  const judgements: Judgement[] = [];
+  for (const { part, image, version } of targetsOf(args)) {
+    const seen = kubernetesParts.value.find((one) => one.name === part);
+    if (seen === undefined) return pending(`${part} on ${name} to appear`);
+    if (seen.wantedImage !== image) return due(`the config of ${name} to specify ${image}`);
+    if (part === 'kubelet') judgements.push(judgeNode(node, version));
+    else if (part !== 'kube-proxy') judgements.push(judgePod(name, seen, version));
+  }
+  if (judgements.length === 0) return done(`its config specifies ${args.image}; the DaemonSet is updated later`);
+  // No pod starts without the kubelet, so its failure is named first.
+  const kubelet = partsOf(args).includes('kubelet') ? checkKubeletHealthy(node) : undefined;
+  const open = kubelet ?? judgements.find(({ kind }) => kind !== 'done');
+  if (open !== undefined) return open;
+  const evidence = judgements.flatMap((one) => (one.kind === 'done' ? one.evidence : [])).join('; ');
+  const components = restartedWith(args).filter((part) => part !== 'kubelet');
+  return components.length === 0 ? done(evidence) : judgeRestarts(node, { components, before, evidence });
 }
 
 /** An image pinned only by digest has no version to compare, so a restarted pod counts as enough. */
-function judgePod(
-  observed: NodeObservation,
-  pod: KubernetesComponentState,
-  { version, before }: { readonly version: string; readonly before: Observation | undefined },
-): Judgement {
-  const { node } = observed;
+function judgePod(node: string, pod: KubernetesComponentState, version: string): Judgement {
   const running = imageVersion(pod.runningImage ?? '');
   if (pod.runningImage === undefined || (running !== undefined && running !== version))
     return pending(`${pod.name} ${version} on ${node} to start`, failedStartHint(node, pod.name));
-  if (pod.isReady === true)
-    return judgeRestarts(observed, {
-      components: restartedWith({ part: pod.name }),
-      before,
-      evidence: `${pod.name} ${version} runs and is ready`,
-    });
+  if (pod.isReady === true) return done(`${pod.name} ${version} runs and is ready`);
   return pending(
     `${pod.name} on ${node} to be Ready${pod.why === undefined ? '' : ` (${pod.why})`}`,
     failedStartHint(node, pod.name),
   );
 }
 
-/** Changing the scheduler's or the kubelet's image also restarts the node's API server. */
-export function restartedWith({
-  part,
-  hasApiServer,
-}: Pick<ComponentStep['args'], 'part' | 'hasApiServer'>): readonly string[] {
-  if (part === 'kube-proxy') return [];
-  return part === 'kube-scheduler' || hasApiServer === true ? ['kube-apiserver', part] : [part];
+function checkKubeletHealthy({ node, facts }: NodeObservation): Judgement | undefined {
+  const service = valueOf(facts.services)?.find(({ id }) => id === 'kubelet');
+  if (service?.state === 'Running' && service.health === 'healthy') return undefined;
+  return pending(
+    `kubelet on ${node} to be healthy${service?.message === undefined ? '' : ` (${service.message})`}`,
+    failedStartHint(node, 'kubelet'),
+  );
 }
 
-function judgeKubelet({ node, facts }: NodeObservation, version: string): Judgement {
-  const service = valueOf(facts.services)?.find(({ id }) => id === 'kubelet');
+function judgeNode({ node, facts }: NodeObservation, version: string): Judgement {
   const kubernetes = valueOf(facts.kubernetesNode);
-  if (service?.state !== 'Running' || service.health !== 'healthy')
-    return pending(
-      `kubelet on ${node} to be healthy${service?.message === undefined ? '' : ` (${service.message})`}`,
-      failedStartHint(node, 'kubelet'),
-    );
   if (kubernetes?.kubelet !== version)
     return pending(`Node ${node} to report kubelet ${version}`, failedStartHint(node, 'kubelet'));
   if (!kubernetes.ready && !kubernetes.waitsForCni) return pending(`Node ${node} to be Ready`);
@@ -142,44 +162,61 @@ function admit(step: ComponentStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
-  return GO;
+  // If a config still has the older API server, waiting does not help, and `run` refuses.
+  if (findSkew(step, observation, 'wantedImage') !== undefined) return GO;
+  const skew = findSkew(step, observation, 'runningImage');
+  return skew === undefined ? GO : wait(`the new API server on ${skew.server} to start`);
 }
 
 async function run(step: ComponentStep, context: StepContext, node: OpenNode): Promise<void> {
-  const component = step.args.part;
-  if (component !== 'kube-apiserver') refuseIfApiServerIsOlder(step, context.observation);
-  const rendered = renderedConfig(context, node.name);
-  const last = kubernetesImages(rendered.config).get(component);
-  const wanted = last === undefined ? rendered : withImage(rendered, last, step.args.image);
+  const skew = findSkew(step, context.observation, 'wantedImage');
+  if (skew !== undefined)
+    throw new IchorError(
+      'refused',
+      `${skew.part} on ${step.node} cannot be upgraded to ${skew.version} yet: the API server on ${skew.server} is older, and no component may be newer than an API server`,
+      { hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.' },
+    );
+  let wanted = renderedConfig(context, node.name);
+  const lastImages = kubernetesImages(wanted.config);
+  for (const { part, image } of targetsOf(step.args)) wanted = withImage(wanted, lastImages.get(part) ?? image, image);
   await sendPlannedChanges(step, context, node, { wanted, restarts: restartedWith(step.args) });
 }
 
-function refuseIfApiServerIsOlder(step: ComponentStep, { nodes }: Observation): void {
-  const version = step.args.version;
-  const behind = nodes.find(({ facts }) => {
+/** Finds a component of the step that would be ahead of an API server. Kubernetes' skew policy counts only minors. */
+function findSkew(
+  { args }: ComponentStep,
+  { nodes }: Observation,
+  by: 'wantedImage' | 'runningImage',
+): (Target & { readonly server: string }) | undefined {
+  const clients = targetsOf(args).filter(({ part }) => part !== 'kube-apiserver');
+  for (const { node, facts } of nodes) {
     const server = valueOf(facts.kubernetesParts)?.find(({ name }) => name === 'kube-apiserver');
-    const running = imageVersion(server?.runningImage ?? '');
-    return running !== undefined && compareVersions(running, version) < 0;
-  });
-  if (behind === undefined) return;
-  throw new IchorError(
-    'refused',
-    `${step.args.part} on ${step.node} cannot be upgraded to ${version} yet: the API server on ${behind.node} is older, and no component may be newer than an API server`,
-    { hint: 'Run the upgrade on all control planes: without `--node`, the API servers go first.' },
-  );
+    const serves = imageVersion(server?.[by] ?? '');
+    const ahead = clients.find(({ version }) => serves !== undefined && !isAtLeastMinor(serves, minorOf(version)));
+    if (ahead !== undefined) return { ...ahead, server: node };
+  }
+  return undefined;
 }
 
-function outcome({ args: { part, from, version, image, isStarting, hasApiServer } }: ComponentStep): Outcome {
-  // kube-proxy runs in a DaemonSet, which the manifest sync updates.
-  if (part === 'kube-proxy') return NO_OUTCOME;
-  if (isStarting === true) return { does: [`wait for ${part}`] };
-  if (from === version) return { does: [`restart ${part} with the image ${image}`] };
-  const verb = detectDowngrade('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
+function outcome({ args }: ComponentStep): Outcome {
+  const { from, version } = args;
+  const parts = runningParts(args);
+  if (parts.length === 0) return NO_OUTCOME;
+  if (args.isStarting === true) return { does: [`wait for ${parts.join(', ')}`] };
+  if (from === version) return { does: [`restart ${parts.join(', ')} with ${imagesText(args)}`] };
+  const kubelet = `the kubelet${args.hasApiServer === true ? ' (may restart the API server)' : ''}`;
+  const subjects = new Set(parts.map((part) => (part === 'kubelet' ? kubelet : 'the control plane')));
   return {
     change: 'upgrade',
-    goal: `${verb} Kubernetes ${from} -> ${version}`,
-    does: [
-      `${verb} ${part === 'kubelet' ? 'the kubelet' : 'the control plane'}${hasApiServer === true ? ' (may restart the API server)' : ''}`,
-    ],
+    goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,
+    does: [...subjects].map((subject) => `${verbOf(args)} ${subject}`),
   };
+}
+
+function verbOf({ from, version }: Arguments): string {
+  return detectDowngrade('Kubernetes', from, version) === undefined ? 'upgrade' : 'downgrade';
+}
+
+function imagesText({ image, otherImages }: Arguments): string {
+  return otherImages === undefined ? `the image ${image}` : `the images ${[image, ...otherImages].join(', ')}`;
 }
