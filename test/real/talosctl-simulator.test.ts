@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
-import { COMPONENT_ORDER } from '../../src/lifecycle/kubernetes-upgrade/plan-kubernetes-upgrade.ts';
+import { COMPONENT_ORDER } from '../../src/lifecycle/kubernetes-upgrade/upgrade-order.ts';
 import type { MachineSummary } from '../../src/sim/simulation.ts';
 import { howToBuild, noteSkip, real } from '../support/real.ts';
 import { makeCluster, makeConfig, makeMachine, talosCredentials, type TestCluster } from '../contract/sim-support.ts';
