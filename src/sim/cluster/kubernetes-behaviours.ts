@@ -58,6 +58,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/k8s/manifest_apply.go',
   },
   {
+    name: 'flannel-stays',
+    what: "A node keeps flannel's files, links and pods until it reboots, even if flannel is deleted. Until then, the test of another CNI fails. A node that boots beside a second CNI gives its pods to that one.",
+    mark: 'assumed',
+    source: 'derived from cilium/cilium Documentation/installation/k8s-install-migration.rst',
+  },
+  {
     name: 'workloads',
     what: 'Pods of Deployments and StatefulSets are scheduled by readiness, cordon, taints, node selector, local volumes and requests. They stay on their node, and stop within their grace period. A DaemonSet has a pod on every node that it selects and whose taints it tolerates. Affinity is ignored. No containers run, and every pod is Ready as soon as its node is.',
     mark: 'assumed',

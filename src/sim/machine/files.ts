@@ -1,4 +1,5 @@
 /** The few files and folders of a simulated machine that tools read or look for. */
+import { flannelFiles } from '../cluster/flannel.ts';
 import { kernelBootId } from './container.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
 import { devicesWithDriver, loadedModules, runningExtensions } from './devices.ts';
@@ -50,7 +51,7 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ...deviceFiles(view),
     ...loaderVariables(view.machine),
     ...kubeletFiles(view),
-    ...[...visibleFiles(view.machine), ...scratchFiles(view)].map((path) => [path, 'simulated\n'] as const),
+    ...[...visibleFiles(view.machine), ...scratchFiles(view), ...flannelFiles(run)].map((path) => [path, 'simulated\n'] as const),
   ]);
 }
 

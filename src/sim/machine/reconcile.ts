@@ -13,6 +13,7 @@ import {
   withoutVips,
   type KubernetesNode,
 } from '../cluster/kubernetes.ts';
+import { reconcileFlannel } from '../cluster/flannel.ts';
 import { reconcileKubeVip } from '../cluster/kube-vip.ts';
 import { applyManifests } from '../cluster/manifests.ts';
 import { applyNodeKeys, NOTHING_OWNED } from '../cluster/node-keys.ts';
@@ -249,6 +250,7 @@ function reconcileNode(turn: Turn): void {
   const written = mayWriteNode(turn) ? applyNodeKeys(node, nodeKeysOf(run), turn.now) : node;
   if (written !== node)
     updateCluster(turn, { ...cluster, kubernetes: updateNode(cluster.kubernetes, node.name, written) });
+  reconcileFlannel(turn);
   if (!node.hasNetwork && cluster.kubernetes.cniInstalledAt !== undefined && !hasJob(turn, 'cni'))
     startJob(turn, 'cni', turn.latencies.cni);
 }

@@ -276,6 +276,8 @@ export interface Run {
   readonly log: readonly { readonly at: number; readonly text: string }[];
   /** True once the node has held the VIP in this boot. Its certificates then include the VIP. */
   readonly hadVip: boolean;
+  /** Set once Talos' flannel has started in this boot: whether it carries the pods, or has only made its links. */
+  readonly flannel?: 'pods' | 'links';
   /** True if no time server has answered in this boot. Absent until the machine has a config. */
   readonly lacksTime?: boolean;
   /** The declared volumes by id, as of the last volume reconciliation. */

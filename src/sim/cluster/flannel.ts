@@ -1,0 +1,35 @@
+/** What Talos' flannel leaves on a node. Its links, and the pods on them, stay until the node reboots, even if its DaemonSet is deleted. */
+import { textAt, type Tree } from '../machine/tree.ts';
+import { clusterOf, runOf, updateRun, type Turn } from '../machine/turn.ts';
+import type { Run } from '../machine/state.ts';
+import { isCniAgent } from './cni-agent.ts';
+import type { KubernetesCluster } from './kubernetes.ts';
+import type { ClusterSnapshot } from './objects.ts';
+
+const DAEMON_SET = 'apps/v1 daemonsets kube-system kube-flannel';
+
+/** Starts flannel on a registered node. If the cluster has a second CNI by then, that one gets the pods. */
+export function reconcileFlannel(turn: Turn): void {
+  const kubernetes = clusterOf(turn)?.kubernetes;
+  if (runOf(turn).flannel !== undefined || kubernetes?.written[DAEMON_SET] === undefined) return;
+  updateRun(turn, { flannel: hasOtherAgent(kubernetes) ? 'links' : 'pods' });
+}
+
+export function flannelFiles({ flannel }: Run): readonly string[] {
+  if (flannel === undefined) return [];
+  return ['/run/flannel/subnet.env', ...(flannel === 'pods' ? ['/sys/class/net/cni0/brif/veth0'] : [])];
+}
+
+/** The status of a pod that tests the pod network while another CNI has replaced flannel, and some nodes still have pods on flannel. */
+export function splitNetworkStatus({ cluster: { kubernetes }, world }: ClusterSnapshot, pod: Tree): Tree {
+  if (textAt(pod, 'metadata', 'name')?.startsWith('ichor-test-network-from-') !== true) return {};
+  if (kubernetes.written[DAEMON_SET] !== undefined || !hasOtherAgent(kubernetes)) return {};
+  const old = Object.values(kubernetes.nodes).filter(({ machine }) => world.machines[machine]?.run?.flannel === 'pods');
+  if (old.length === 0) return {};
+  const message = `pods on ${old.map(({ name }) => name).join(' ')} do not answer on TCP`;
+  return { phase: 'Failed', containerStatuses: [{ state: { terminated: { exitCode: 1, message } } }] };
+}
+
+function hasOtherAgent({ written }: KubernetesCluster): boolean {
+  return Object.entries(written).some(([key, object]) => key !== DAEMON_SET && isCniAgent(object));
+}
