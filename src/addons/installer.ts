@@ -27,6 +27,7 @@ import type { AddonSources } from './sources.ts';
 import { isSyncObject, syncNow } from './sync-now.ts';
 import type { Report } from '../base/report.ts';
 import { withChartLogins } from './helm/login.ts';
+import { listAt, mapAt, textAt } from '../talos/effective/accessors.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -80,6 +81,19 @@ export class AddonInstaller {
       parent.throwIfAborted();
       return { immutable: [], failure: messageOf(reason) };
     }
+  }
+
+  /** The images of the add-on's DaemonSets, without those that only a pod's own credentials can pull. */
+  async agentImages(recipe: Recipe, call: AddonCall): Promise<readonly string[]> {
+    const run = await this.#prepareHelm(call);
+    const rendered = await this.#render(recipe, await this.#read(recipe.name, recipe, call), run);
+    const images = rendered.objects
+      .filter(({ kind }) => kind === 'DaemonSet')
+      .map((set) => mapAt(set, 'spec', 'template', 'spec'))
+      .filter((pod) => listAt(pod, 'imagePullSecrets').length === 0)
+      .flatMap((pod) => [...listAt(pod, 'initContainers'), ...listAt(pod, 'containers')])
+      .flatMap((container) => textAt(container, 'image') ?? []);
+    return [...new Set(images)];
   }
 
   /** Removes Ichor's ownership marks from objects that have a new owner, and returns their count. */

@@ -27,6 +27,8 @@ export interface Evidence {
   readonly run?: ActiveRun | undefined;
   /** Descriptions of the work that earlier runs left unfinished. */
   readonly leftovers?: readonly string[];
+  /** The nodes that still have pods on flannel. Present only during a migration. */
+  readonly nodesOnFlannel?: readonly string[] | undefined;
   /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
   readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
   /** Present only if the cluster file has `backup`. */

@@ -53,6 +53,13 @@ export const RECORDS = {
     holds: 'the last revision that Ichor created',
     removed: 'with the revision',
   },
+  cniMigration: {
+    name: 'ichor-cni-migration',
+    on: 'ConfigMap',
+    version: 1,
+    holds: 'a marker that a move away from flannel has begun, and whether Ichor installs the new CNI',
+    removed: BY_THE_RUN,
+  },
   manifestsDue: {
     name: 'ichor-manifests-due',
     on: 'ConfigMap',

@@ -15,6 +15,7 @@ import { bundlePass } from '../observe/observer/bundle.ts';
 import { createObserver, type LiveObserver } from '../observe/observer/cluster-observer.ts';
 import { cniInGitPass, createCniReader, type ReadCniInGit } from '../observe/observer/cni-in-git.ts';
 import { endpointObservationPass } from '../observe/observer/existing-etcd.ts';
+import { flannelPass } from '../observe/observer/flannel.ts';
 import { formerSettingsPass } from '../observe/observer/former-settings.ts';
 import { withPasses } from '../observe/observer/passes.ts';
 import { seenAddons, type SeenAddons } from '../observe/observer/offline-addons.ts';
@@ -240,6 +241,7 @@ function openObserver(
     otherMachinesPass(deps),
     separateEtcdsPass(deps),
     platformPass({ ...deps, addons, isAdopted: (name) => confirmed.has(`adopt:addon/${name}`) }),
+    flannelPass(deps.cluster),
     manifestsObservationPass(deps.cluster, () => confirmed.has(SYNC_MANIFESTS)),
     missingObjectsPass(deps.cluster),
     removedObjectsPass(deps.cluster),

@@ -2,6 +2,7 @@
 import { ADD_ONS_STEPS } from './add-ons/index.ts';
 import { converge } from './apply/index.ts';
 import { BRING_UP_STEPS } from './bring-up/index.ts';
+import { CNI_MIGRATION_STEPS } from './cni-migration/index.ts';
 import { CONFIG_STEPS } from './config/index.ts';
 import type { RunEvent } from './core/engine/event.ts';
 import { CORE_STEPS } from './core/index.ts';
@@ -45,6 +46,7 @@ export const SUBJECTS: Readonly<Record<string, readonly StepDefinition[]>> = {
   'bring-up': BRING_UP_STEPS,
   'talos-upgrade': TALOS_UPGRADE_STEPS,
   'add-ons': ADD_ONS_STEPS,
+  'cni-migration': CNI_MIGRATION_STEPS,
   power: POWER_STEPS,
   teardown: TEARDOWN_STEPS,
   restore: RESTORE_STEPS,

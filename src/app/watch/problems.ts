@@ -127,6 +127,7 @@ const ALERTS: Readonly<Record<string, PollProblem['name']>> = {
   'etcd-nearly-full': 'EtcdNearlyFull',
   'gitops-not-in-sync': 'GitOpsNotInSync',
   'run-unfinished': 'RunUnfinished',
+  'cni-migration-unfinished': 'RunUnfinished',
   'kubernetes-upgrade-unfinished': 'RunUnfinished',
 };
 

@@ -19,6 +19,7 @@ const HIDDEN_RULES = new Set([
   'extension-missing',
   'check-fails',
   'vm-missing',
+  'cni-migration-unfinished',
   'kubernetes-upgrade-unfinished',
 ]);
 

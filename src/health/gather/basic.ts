@@ -85,6 +85,7 @@ export async function gatherBasics(
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
     networkAgents: observation.platform && valueOf(observation.platform)?.networkAgents,
     leftovers: leftoversIn(observation),
+    nodesOnFlannel: nodesOnFlannel(observation),
     backups: backupsOf(cluster, upkeep?.backups),
     certificates: upkeep?.certificates ?? [],
     unread,
@@ -144,6 +145,11 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
   return [...groupBy(missing, ({ why }) => why)].map(
     ([why, all]) => `${all.map(({ what }) => what).join(', ')} (${why})`,
   );
+}
+
+function nodesOnFlannel({ flannel }: Observation): readonly string[] | undefined {
+  if (flannel?.kind !== 'read' || flannel.value.begun === undefined) return undefined;
+  return Object.entries(flannel.value.nodes).flatMap(([node, state]) => (state === 'pods' ? node : []));
 }
 
 function leftoversIn({

@@ -144,6 +144,7 @@ import { volumeWithoutDisk } from './storage/volume-without-disk.ts';
 import { volumeWithoutRoom } from './storage/volume-without-room.ts';
 import { runActive } from './upkeep/run-active.ts';
 import { nodeStarting } from './machines/node-starting.ts';
+import { cniMigrationUnfinished } from './upkeep/cni-migration-unfinished.ts';
 import { runUnfinished } from './upkeep/run-unfinished.ts';
 import { kubernetesUpgradeUnfinished } from './upkeep/kubernetes-upgrade-unfinished.ts';
 import { kubernetesVersionDiffers } from './upkeep/kubernetes-version-differs.ts';
@@ -311,6 +312,7 @@ export const RULES: readonly Rule[] = [
   runActive,
   nodeStarting,
   runUnfinished,
+  cniMigrationUnfinished,
   kubernetesUpgradeUnfinished,
   kubernetesVersionDiffers,
   backupOld,

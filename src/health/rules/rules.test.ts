@@ -311,6 +311,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'run-active': both((run) => cluster({ run }), { holder: 'apply', nodes: 'any' }, undefined),
   'node-starting': both((upMs) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } }), 60_000, HOUR),
   'run-unfinished': both((leftovers) => cluster({ leftovers }), ['Application a/b is paused'], []),
+  'cni-migration-unfinished': [cluster({ nodesOnFlannel: ['w-1'] }), cluster({})],
   'kubernetes-upgrade-unfinished': [halfUpgraded, notUpgraded],
   'kubernetes-version-differs': [notUpgraded, halfUpgraded],
   'backup-old': both((ageMs) => backups({ kind: 'read', value: [{ takenAt: NOW - ageMs }] }), 2 * HOUR, HOUR / 2),

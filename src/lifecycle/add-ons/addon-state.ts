@@ -77,6 +77,16 @@ export function isApplied(wanted: WantedAddon, state: AddonState): boolean {
   return !needsWrite(wanted, state) && (state.installed?.handedOver.length ?? 0) === 0;
 }
 
+/** The first object that a step still waits for. With `awaitsOnlyAgent`, only the CNI's agent counts. */
+export function unreadyObject(
+  { addon, awaitsOnlyAgent }: { readonly addon: string; readonly awaitsOnlyAgent?: true },
+  observation: Observation,
+): string | undefined {
+  if (awaitsOnlyAgent !== true) return addonState(addon, observation).installed?.unready[0];
+  const agent = (observation.platform && valueOf(observation.platform))?.networkAgents.find(({ isReady }) => !isReady);
+  return agent && `${agent.object} (${agent.why ?? 'not ready'})`;
+}
+
 export function podsHint(object: string): string {
   const [, namespace = 'kube-system'] = /^\S+ ([^/\s]+)\//.exec(object) ?? [];
   return `\`kubectl get pods -n ${namespace} -o wide\` and \`kubectl get events -n ${namespace}\` show details.`;

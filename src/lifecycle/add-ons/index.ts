@@ -9,6 +9,7 @@ export { addonState, wantedRecipes } from './addon-state.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
 export { planAddons } from './plan-addons.ts';
 export { removalsFirst } from './removals-first.ts';
+export { readCniImages } from './steps/install-addon.ts';
 export { planAddonRemovals, undecidedFeatures } from './steps/remove-addon.ts';
 
 export const ADD_ONS_STEPS: readonly StepDefinition[] = [installAddon, removeAddon, restartAddon, tryAddon];

@@ -5,6 +5,7 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
 import {
+  disablesFlannel,
   isKubernetesImage,
   replacesCni,
   affectsTalosManifests,
@@ -178,8 +179,10 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'network':
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':
+      if (disablesFlannel(difference))
+        return whyBlocked ?? 'flannel is switched off only when Cilium replaces it (`cni: cilium`), or another CNI is ready';
       if (replacesCni(difference))
-        return 'the CNI of a running cluster cannot be replaced: set the running CNI in the file';
+        return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
       if (!affectsTalosManifests(difference))
         return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
       if (isInlineManifestChange(difference) && change === 'removed')

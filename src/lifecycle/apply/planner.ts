@@ -22,6 +22,7 @@ import {
   planBringUp,
   planKubeletRestarts,
 } from '../bring-up/index.ts';
+import { afterFlannel, planCniMigration, planCniSettings } from '../cni-migration/index.ts';
 import {
   firecrackerFindings,
   oneConfigAtATime,
@@ -97,12 +98,13 @@ const PASSES: readonly Pass[] = [
   planNetworkChanges,
   planMetaWrites,
   planNodeWrites,
+  planCniSettings,
   planConfigChanges,
   planConfigReboots,
   planDisarming,
   planManifestRestore,
   planAddonRemovals,
-  planAddons,
+  (draft) => planAddons(afterFlannel(draft)),
   orderingPass(ciliumBeforeKernel),
   planVolumes,
   newClusterFindings,
@@ -115,6 +117,7 @@ const PASSES: readonly Pass[] = [
   orderingPass(volumesAroundReboots),
   orderingPass(sequenceDisruptions),
   orderingPass(unknownOnOneNodeFirst),
+  planCniMigration,
   planKubernetesStage,
   ciliumKernelFindings,
   requestConsentOfLaterStages,

@@ -24,10 +24,12 @@ export { EFFECT_FACTS, firecrackerFindings, notInEffectOn, notInEffectText, plan
 export { oneConfigAtATime } from './one-config-at-a-time.ts';
 export {
   changeConfig,
+  configChangeSketch,
   planConfigChanges,
   addsOnlyExistingKernelArgs,
   sendPlannedChanges,
   withPlannedChanges,
+  type ChangeStep,
 } from './steps/change-config.ts';
 export { isImageRelated, neededNames, planImageMatches } from './steps/match-image.ts';
 export {

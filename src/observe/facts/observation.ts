@@ -4,6 +4,8 @@
  */
 import type { HeldCniSummary } from '../../addons/git/held-cni.ts';
 import type { BalancerReport } from '../../kubernetes/inspect-balancer.ts';
+import type { CniInstaller } from '../../kubernetes/flannel.ts';
+import type { NetworkUsers } from '../../kubernetes/network-users.ts';
 import type { PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { SuspendedBudget } from '../../kubernetes/drain/suspend.ts';
 import type { AddonObservation, ForeignAddon, RunningProduct } from '../../kubernetes/addons/observe.ts';
@@ -45,6 +47,8 @@ export interface Observation {
   readonly platform?: Fact<PlatformObservation>;
   /** The CNI declared in the GitOps repository, or null. Read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
+  /** Present only if the file turns away from Talos' flannel, or a migration has begun. */
+  readonly flannel?: Fact<FlannelObservation>;
   /** The status of the objects in Talos' manifests. Present only while the Kubernetes version differs from the cluster file. */
   readonly manifests?: Fact<readonly ManifestStatus[]>;
   /** Objects of Talos' built-in manifests that the cluster lacks, if any. Read only in a full observation. */
@@ -454,6 +458,23 @@ export interface KubeletObservation {
   readonly joinedAt: number | null;
   /** The current cluster's creation time. Absent while no API server answers. */
   readonly clusterBornAt?: number;
+}
+
+/** What flannel has set up on a node since its boot. */
+export type FlannelOnNode = 'pods' | 'links' | 'nothing';
+
+export interface FlannelObservation {
+  /** Set while the cluster has the record of a migration. */
+  readonly begun?: CniInstaller;
+  /** The DaemonSet that Talos created exists. */
+  readonly hasAgent: boolean;
+  /** Any of its objects or pods exists. */
+  readonly hasObjects: boolean;
+  readonly hasProxy: boolean;
+  /** Lacks the nodes that could not be read. */
+  readonly nodes: Readonly<Record<string, FlannelOnNode>>;
+  /** Read only in a full observation. */
+  readonly users?: NetworkUsers;
 }
 
 /** Software that runs in the cluster beside Kubernetes itself. */

@@ -91,6 +91,13 @@ export function replacesCni({ document, path }: ConfigDifference): boolean {
     : document === 'KubeFlannelCNIConfig' && path === '';
 }
 
+/** Whether the difference switches Talos' flannel off, and has Talos install nothing in its place. */
+export function disablesFlannel(difference: ConfigDifference): boolean {
+  const { document, change, from = 'flannel', to = '' } = difference;
+  if (!replacesCni(difference)) return false;
+  return document === 'v1alpha1' ? from.includes('flannel') && /\bnone\b/.test(to) : change === 'removed';
+}
+
 /** Caps the config's Kubernetes images at `version`. An empty version changes nothing. */
 export function withKubernetesAtMost(config: string, version: string): string {
   if (version === '') return config;

@@ -2,6 +2,7 @@
 import { cniAndRepository, findCni, type CniInGit } from '../../addons/git/held-cni.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { messageOf } from '../../base/errors.ts';
+import { FLANNEL_AGENT } from '../../kubernetes/flannel.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, valueOf, type Observation } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
@@ -49,5 +50,7 @@ export async function readCniFact(
 
 function hasCni({ platform }: Observation): boolean {
   const found = platform === undefined ? undefined : valueOf(platform);
-  return found !== undefined && (found.networkAgents.length > 0 || found.addons.some(({ name }) => name === 'cni'));
+  if (found === undefined) return false;
+  // Talos' flannel does not count: the file's CNI is to replace it.
+  return found.networkAgents.some(({ object }) => object !== FLANNEL_AGENT) || found.addons.some(({ name }) => name === 'cni');
 }

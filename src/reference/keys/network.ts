@@ -52,7 +52,7 @@ export const NETWORK_KEYS: KeyEntries = {
     '`flannel`',
     'cilium',
     'addon',
-    'Ichor does not replace one CNI with another.',
+    'From `flannel` to `cilium` is an experimental migration with an outage, and reboots every node. Ichor replaces no other CNI.',
   ],
   'network.cni.urls': [
     'URLs of manifests that Talos fetches itself.',

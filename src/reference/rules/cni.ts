@@ -20,6 +20,36 @@ export const CNI_RULES = {
     'Set `checkout` to a local clone.',
     'in-plan',
   ],
+  'cni-migration': [
+    'warning',
+    'The plan moves the cluster from flannel to another CNI, which is experimental.',
+    'Plan for an outage of all pods, and back up their data.',
+    'in-plan',
+  ],
+  'cni-migration-waits': [
+    'error or warning',
+    'The move from flannel needs every node, a healthy etcd, and the other network changes of the file.',
+    'Resolve what the message names, and run `ichor apply` again.',
+    'in-plan',
+  ],
+  'cni-enforces-policies': [
+    'warning',
+    'NetworkPolicies that flannel has ignored take effect with the new CNI.',
+    'Check that they allow the traffic that your applications need.',
+    'in-plan',
+  ],
+  'cni-interrupts-stateful': [
+    'warning',
+    'Stateful workloads are running, and would lose their peers and network volumes during the move from flannel.',
+    'Stop them first, and start them again afterwards.',
+    'in-plan',
+  ],
+  'cni-blocked-by-webhooks': [
+    'warning',
+    'Admission webhooks for pods cannot answer during the move from flannel.',
+    'Make them leave out kube-system, or set `failurePolicy: Ignore` for that time.',
+    'in-plan',
+  ],
   'cni-waits-for-kube-proxy': [
     'warning',
     'The CNI still routes Service traffic, so Ichor does not change it until kube-proxy runs.',

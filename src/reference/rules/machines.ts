@@ -197,7 +197,7 @@ export const MACHINE_RULES = {
   'other-cni': [
     'error',
     'The cluster runs a different CNI from the one in the cluster file.',
-    'Set `network.cni` to the running CNI. Ichor does not replace a CNI.',
+    'Set `network.cni` to the running CNI. Ichor replaces only flannel, and only with Cilium.',
   ],
   'other-gitops': [
     'error',

@@ -2,6 +2,8 @@
  * Installs an add-on from the cluster file, or waits for an installed one. The step is done only when the add-on works: for a CNI, its agent
  * is ready on every node and no Node waits for a network.
  */
+import type { CniInGit } from '../../../addons/git/held-cni.ts';
+import type { Recipe } from '../../../addons/recipe.ts';
 import { recipeFromGit } from '../../../addons/recipes.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { foreignText } from '../../../kubernetes/addons/apply.ts';
@@ -21,6 +23,7 @@ import {
   needsUpdate,
   needsWrite,
   podsHint,
+  unreadyObject,
   wantedRecipes,
   type AddonState,
   type WantedAddon,
@@ -46,6 +49,7 @@ export type InstallStep = ClusterStep<
     from?: string;
     to?: string;
     disruptsPods?: true;
+    awaitsOnlyAgent?: true;
     /** Rollback advice, shown if the update fails. */
     wayBack?: string;
   }
@@ -107,6 +111,8 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   const title = step.args.title;
   if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
   if (platform?.kind !== 'read') return pending(`the objects of ${title} (${platform?.why ?? 'not read'})`);
+  if (step.args.isUnseen === true && observation.flannel !== undefined)
+    return { kind: 'replan', why: 'the move away from flannel comes first' };
   const other = findProductConflict(step, platform.value);
   if (other !== undefined) return { kind: 'failed', code: 'refused', ...other };
   const agent = runningProductsFor(step, platform.value).find(({ product }) => product === step.args.product);
@@ -123,7 +129,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
   const unready =
-    installed?.unready[0] ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
+    unreadyObject(step.args, observation) ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
   if (agent === undefined && RECOGNISED_CNIS.has(step.args.product))
     return pending(`the agent of ${title} to be created`);
@@ -160,10 +166,8 @@ function admit({ args }: InstallStep, observation: Observation): Admission {
 
 async function run({ args }: InstallStep, context: StepContext): Promise<ActionOutcome> {
   const { addons, cluster, observation, signal, report } = context;
-  const own = wantedRecipes(cluster, observation).find(({ name }) => name === args.addon);
   const inGit = args.digest.startsWith(FROM_GIT) ? await context.cniInGit?.(signal) : undefined;
-  const chartInGit = inGit?.kind === 'held' ? inGit.chart : undefined;
-  const recipe = own === undefined || chartInGit === undefined ? own : recipeFromGit(own, chartInGit);
+  const recipe = recipeToInstall(args.addon, inGit, context);
   const session = context.kubernetes?.();
   if (session === undefined || addons === undefined || recipe === undefined)
     return { kind: 'retry', why: 'the Kubernetes API to answer' };
@@ -172,18 +176,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   const given = state.installed?.handedOver.length && !args.adopts ? await addons.handOver(recipe, call) : 0;
   if (given > 0) report(`${given} objects now have another owner, so Ichor no longer manages them`);
   if (!args.adopts && !needsWrite(args, state)) return { kind: 'accepted' };
-  const missing =
-    recipe.name === 'cni'
-      ? await missingLinks({ ...context, ...(chartInGit && { values: chartInGit.source.values }) })
-      : undefined;
-  if (missing !== undefined)
-    throw new IchorError(
-      'refused',
-      `${recipe.title} would find no network interface to use: in its values, ${missing}`,
-      {
-        hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
-      },
-    );
+  if (recipe.name === 'cni') await refuseMissingLinks(recipe, inGit, context);
   const obstacle = await findUnmetPrerequisite(recipe.name, context);
   if (obstacle !== undefined) return { kind: 'retry', why: obstacle };
   if (state.installed === undefined && !args.adopts && (await runsAlready(recipe.name, cluster, session, signal))) {
@@ -208,6 +201,29 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
   for (const foreign of outcome.leftAlone) report(`left alone: ${foreignText(foreign)}`, 'notice');
   return { kind: 'accepted' };
+}
+
+/** Checks and renders the file's CNI without installing it, and returns the images that it needs before pods have a network. */
+export async function readCniImages(context: StepContext, session: KubernetesSession): Promise<readonly string[]> {
+  // The plan has warned of a repository that cannot be read, and uses the file's values.
+  const inGit = await context.cniInGit?.(context.signal).catch(() => undefined);
+  const recipe = recipeToInstall('cni', inGit, context);
+  if (recipe === undefined || context.addons === undefined) return [];
+  await refuseMissingLinks(recipe, inGit, context);
+  return context.addons.agentImages(recipe, addonCall(context, session));
+}
+
+function recipeToInstall(addon: string, inGit: CniInGit | undefined, { cluster, observation }: StepContext): Recipe | undefined {
+  const own = wantedRecipes(cluster, observation).find(({ name }) => name === addon);
+  return own !== undefined && inGit?.kind === 'held' ? recipeFromGit(own, inGit.chart) : own;
+}
+
+async function refuseMissingLinks({ title }: Recipe, inGit: CniInGit | undefined, context: StepContext): Promise<void> {
+  const missing = await missingLinks({ ...context, ...(inGit?.kind === 'held' && { values: inGit.chart.source.values }) });
+  if (missing === undefined) return;
+  throw new IchorError('refused', `${title} would find no network interface to use: in its values, ${missing}`, {
+    hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',
+  });
 }
 
 export function addonCall(context: StepContext, session: KubernetesSession): AddonCall {

@@ -2,7 +2,7 @@
 import { recipesOf } from '../../../addons/recipes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { addonState, podsHint } from '../addon-state.ts';
+import { addonState, podsHint, unreadyObject } from '../addon-state.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 
@@ -12,6 +12,7 @@ type RestartStep = ClusterStep<{
   /** Absent if the restart follows an update, since the workloads are known only afterwards. */
   workloads?: Texts;
   disruptsPods?: true;
+  awaitsOnlyAgent?: true;
   wayBack?: string;
 }>;
 
@@ -32,7 +33,7 @@ function judge({ args }: RestartStep, observation: Observation): Judgement {
   const { installed } = addonState(args.addon, observation);
   if (installed === undefined) return pending(`the objects of ${args.title}`);
   if (installed.stale !== undefined) return due(`${installed.stale.join(', ')} to restart`);
-  const [first] = installed.unready;
+  const first = unreadyObject(args, observation);
   if (first !== undefined) return pending(first, [podsHint(first), args.wayBack].filter(Boolean).join(' '));
   if (installed.edits !== undefined)
     return done(`no pod of ${args.title} is restarted while its objects have manual edits`);

@@ -41,7 +41,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { nodeImageDrift } from '../image-drift.ts';
 import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
-import { factDigests, plannedStepIds, type Draft } from '../../core/step/draft.ts';
+import { factDigests, plannedStepIds, type Draft, type Sketch } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
 import { isRepair, mayRepair, acceptsConfigChanges } from '../../core/step/repairs.ts';
@@ -64,7 +64,7 @@ import type { ConfigChanges, NodeStep, Step, Texts } from '../../core/step/step.
 import { requestManifestSyncConsent } from './sync-manifests.ts';
 import type { LaggingComponent } from '../../../observe/facts/not-in-effect.ts';
 
-type ChangeStep = NodeStep<
+export type ChangeStep = NodeStep<
   ConfigChanges & {
     restarts: Texts;
     /** Labels, annotations or taints change. */
@@ -159,7 +159,8 @@ export function planConfigChanges(draft: Draft): void {
       ...planServiceWaits(draft, failing, { node, differences }),
     ];
     const before = [...waves].findLast(([number]) => number < wave)?.[1] ?? [];
-    planNode(draft, { node, observed, differences, after: [...new Set([...plannedStepIds(draft, after), ...before])] });
+    const waitsFor = [...new Set([...plannedStepIds(draft, after), ...before])];
+    changeConfig.add(draft, configChangeSketch(draft, { node, observed, differences, after: waitsFor }));
     waves.set(wave, [...(waves.get(wave) ?? []), `change-config/${node.name}`]);
     if (node.role === 'controlplane' || node.name === canary) last = `change-config/${node.name}`;
   }
@@ -172,12 +173,13 @@ interface PendingChange {
   readonly after: readonly string[];
 }
 
-function planNode(draft: Draft, { node, observed, differences, after }: PendingChange): void {
+export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<ChangeStep> {
+  const { node, observed, differences, after } = change;
   const restarts = servicesRestartedBy(differences, node, observed);
   const unreported = differences.filter(
     (one) => one.effect?.kind !== 'restart' && confirmingComponent(one) === undefined,
   );
-  changeConfig.add(draft, {
+  return {
     node: node.name,
     args: {
       changes: differences.map(shownChange),
@@ -196,7 +198,7 @@ function planNode(draft: Draft, { node, observed, differences, after }: PendingC
     waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
     estimateMs: restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart,
-  });
+  };
 }
 
 function shownChange(difference: ConfigDifference): string {

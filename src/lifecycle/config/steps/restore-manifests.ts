@@ -41,7 +41,9 @@ const LEFTOVER_PROXY: Finding = {
 
 export function planManifestRestore(draft: Draft): readonly Finding[] {
   const { observation } = draft.input;
-  const { missingObjects, hasLeftoverProxy } = observation;
+  const { missingObjects, hasLeftoverProxy, flannel } = observation;
+  // A move away from flannel deletes such objects on purpose.
+  if (flannel?.kind === 'read') return [];
   if (missingObjects?.kind === 'unread') {
     const message = `Ichor cannot tell whether the cluster has all objects of Talos' manifests: ${missingObjects.why}`;
     return [{ ...byRule('effect-unread'), message }];

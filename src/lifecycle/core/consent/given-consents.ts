@@ -126,6 +126,8 @@ function namesSomething(token: string, { cluster, machines, addons, gates, facto
       return head === 'budget' && more.length === 1;
     case 'skip':
       return head === 'gate' ? gates.includes(name) : ['backup', 'way-back'].includes(head) && machines.includes(name);
+    case 'interrupt':
+      return subject === 'pod-network' || machines.includes(head);
     case 'sync':
       return false;
     default:

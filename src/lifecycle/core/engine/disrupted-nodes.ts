@@ -15,7 +15,8 @@ export class DisruptionLog {
   constructor(steps: readonly Step[]) {
     this.#remainingStepCounts = new Map();
     for (const step of steps) {
-      if (step.node !== undefined)
+      // An outage of all nodes waits for the other nodes' steps, so its own must not keep a node counted until then.
+      if (step.node !== undefined && traitsOf(step).continuesOutage !== true)
         this.#remainingStepCounts.set(step.node, (this.#remainingStepCounts.get(step.node) ?? 0) + 1);
     }
   }
@@ -32,6 +33,7 @@ export class DisruptionLog {
   settle(step: Step, hasFailed = false): void {
     if (step.node === undefined) return;
     if (hasFailed && this.#activeDisruptions.get(step.node) === step) this.#failedStepId ??= step.id;
+    if (traitsOf(step).continuesOutage === true) return void this.#activeDisruptions.delete(step.node);
     const left = (this.#remainingStepCounts.get(step.node) ?? 1) - 1;
     this.#remainingStepCounts.set(step.node, left);
     if (left === 0 || (traitsOf(step).endsOutage === true && this.#activeDisruptions.get(step.node) === step))

@@ -24,7 +24,12 @@ export interface WindowInput {
 
 /** Whether the step may begin now, so that it ends while its window is open. */
 export function stepWindowState(step: Step, { cluster, observation, confirmed, now, begun }: WindowInput): WindowState {
-  if (begun?.has(step.node ?? '') === true) return { kind: 'open' };
+  const { beginsOutageMs, continuesOutage } = traitsOf(step);
+  if (begun?.has(step.node ?? '') === true || continuesOutage === true) return { kind: 'open' };
+  if (beginsOutageMs !== undefined && confirmed?.has(SKIP_WINDOW) !== true) {
+    const states = observation.nodes.map(({ node }) => windowStateAt(windowsOf(cluster, node), now, beginsOutageMs));
+    return states.find(({ kind }) => kind === 'closed') ?? { kind: 'open' };
+  }
   if (
     step.node === undefined ||
     confirmed?.has(SKIP_WINDOW) === true ||
@@ -88,6 +93,6 @@ function untilText(
 ): string {
   const [window] = windowsOf(cluster, step.node ?? '');
   return opensAt === undefined
-    ? `no window is long enough for about ${Math.ceil(step.estimateMs / 60_000)} min`
+    ? `no window is long enough for about ${Math.ceil((traitsOf(step).beginsOutageMs ?? step.estimateMs) / 60_000)} min`
     : momentText(opensAt, window?.timezone ?? 'UTC');
 }

@@ -1,4 +1,5 @@
 /** Handles `--node` in a multi-stage upgrade: the next stage begins only when all nodes, selected or not, have finished the current one. */
+import { IchorError } from '../../../base/errors.ts';
 import { compareVersions } from '../../../catalog/version.ts';
 import { isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
@@ -12,6 +13,7 @@ import { subplanForNodes, type Plan } from './plan.ts';
 
 /** Restricts the plan to these nodes. A node that must wait for unselected nodes is listed under `differences`. */
 export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster, observation }: PlanInput): Plan {
+  refusePartialOutage(whole, names);
   const findings = whole.findings.map((finding) =>
     isUnrelatedDiskError(finding, names, { cluster, observation })
       ? { ...finding, severity: 'warning' as const }
@@ -45,6 +47,15 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     difference.differences.every(isKubernetesImage) ? { ...difference, why } : difference,
   );
   return { ...plan, differences: [...waiting, ...others] };
+}
+
+function refusePartialOutage({ steps }: Plan, names: ReadonlySet<string>): void {
+  const needed = steps.flatMap((step) => (traitsOf(step).continuesOutage === true ? (step.node ?? []) : []));
+  const omitted = [...new Set(needed)].filter((node) => !names.has(node));
+  if (omitted.length === 0) return;
+  throw new IchorError('refused', `the plan changes the network of all pods, and cannot leave out ${omitted.join(', ')}`, {
+    hint: 'Nothing was changed. Run it without `--node`.',
+  });
 }
 
 /** True for a disk error on an unselected node, which should not fail the run. False if etcd may be waiting for that node. */

@@ -110,7 +110,9 @@ const OUTAGE_CONSENTS: ReadonlySet<string> = new Set(['reboot', 'interrupt', 'mo
 
 /** Any reboot counts: a kept machine serves nothing in this cluster, but may still matter to someone. */
 export function isHighImpact(step: Step, observation: Observation): boolean {
-  return isDisruption(step, observation) || step.impact === 'reboot' || traitsOf(step).givesUpQuorum === true;
+  const { givesUpQuorum, beginsOutageMs } = traitsOf(step);
+  if (givesUpQuorum === true || beginsOutageMs !== undefined) return true;
+  return isDisruption(step, observation) || step.impact === 'reboot';
 }
 
 function isChange(step: Step): boolean {

@@ -21,6 +21,10 @@ export interface Traits {
   readonly restartsService?: boolean;
   /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */
   readonly disruptsPods?: boolean;
+  /** The step begins an outage of all nodes' pods that lasts this long, so every node's maintenance window must have room for it. */
+  readonly beginsOutageMs?: number;
+  /** Such an outage ends only after this step, so no window holds it, and `--node` cannot leave it out. */
+  readonly continuesOutage?: boolean;
   /** The node has recovered when the step ends, so the next node need not wait for this node's later steps. */
   readonly endsOutage?: boolean;
   /** The node's pods are evicted first. */

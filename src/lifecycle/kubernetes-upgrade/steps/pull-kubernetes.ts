@@ -1,7 +1,6 @@
 /** Pulls a Kubernetes version's images before anything is changed, so that an unreachable registry is detected early. */
-import { IchorError, messageOf } from '../../../base/errors.ts';
-import { isTalosError } from '../../../talos-api/errors.ts';
 import { changeNode, type OpenNode } from '../../core/step/change-node.ts';
+import { pullImage } from '../../core/step/pull-image.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due } from '../../core/step/step-kind.ts';
 import type { NodeStep, Texts } from '../../core/step/step.ts';
@@ -34,19 +33,6 @@ async function run(step: PullStep, { report }: StepContext, node: OpenNode): Pro
   for (const image of imagesOf(step)) {
     report(`${node.name} pulls ${image}`);
     // Talos keeps the kubelet's image in a different store from pod images.
-    await pull(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri');
-  }
-}
-
-async function pull({ name, session, options }: OpenNode, image: string, store: 'cri' | 'system'): Promise<void> {
-  try {
-    await session.imagePull(image, store, options);
-  } catch (reason) {
-    options.signal.throwIfAborted();
-    if (isTalosError(reason, 'unreachable', 'in-progress', 'not-available-yet')) throw reason;
-    throw new IchorError('failed', `${name} cannot pull ${image}: ${messageOf(reason)}`, {
-      cause: reason,
-      hint: 'Nothing was changed. Check that the version exists, and that the node reaches the registry: its name servers, its route there, `machine.registries`.',
-    });
+    await pullImage(node, image, step.args.kubelet.includes(image) ? 'system' : 'cri');
   }
 }
