@@ -18,7 +18,7 @@ import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
 import { writeFiles } from './parts.ts';
 import { rootFileSystem } from './root.ts';
-import { addressOf, clusterFile, machineOf, macOf, nodeNames, SITE, VM, vmRoleOf, type Shape } from './site.ts';
+import { addressOf, clusterFile, machineOf, macOf, nodeNames, SITE, VM, vmRoleOf, type Controllers, type Shape } from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
 
 export interface ClusterOptions extends Shape {
@@ -69,7 +69,7 @@ export async function startCluster(
       `a single node on disks runs only Talos ${DEFAULT_TALOS} and Kubernetes ${KUBERNETES_VERSIONS.newer}`,
     );
   if (options.hasVm === true) await prepareVm(vmRole);
-  if (hasControllers) await controllerImages(talos);
+  await controllerImages(talos, hasControllers);
 
   const record = { cgroup, talos, hasControllers, vmRole, hostSettings: readHostSettings() };
   await createFolder(record, file);
@@ -78,7 +78,7 @@ export async function startCluster(
     createCgroup(below(cgroup, 'commands'));
     const { ended } = await startNetwork(below(cgroup, 'network'));
     const cluster = new RealCluster(record);
-    if (hasControllers) await cluster.startGitServer();
+    if (hasControllers === true) await cluster.startGitServer();
     await Promise.all([...nodeNames(options).map((node) => cluster.start(node)), writeCredentials(cluster, talos)]);
     return { cluster, ended };
   } catch (reason) {
@@ -131,7 +131,7 @@ export class RealCluster {
     this.vm = new VirtualMachine(host, record.vmRole);
   }
 
-  get hasControllers(): boolean {
+  get hasControllers(): Controllers {
     return this.#record.hasControllers;
   }
 
@@ -209,7 +209,7 @@ export class RealCluster {
     if (this.isRunning(node)) throw new Error(`${node} is running already`);
     if (node === VM.name) return this.vm.start(talos);
     const root = await rootFileSystem(talos);
-    const images = [...(await imagesFor(talos)), ...(this.hasControllers ? await controllerImages(talos) : [])];
+    const images = [...(await imagesFor(talos)), ...(await controllerImages(talos, this.hasControllers))];
     publishImages(join(FOLDER, 'registry'), images);
     writeFileSync(join(FOLDER, 'nodes', `${node}.version`), talos);
     const controllers = Object.keys(this.#group(node)).join(' ');

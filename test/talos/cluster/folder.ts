@@ -8,7 +8,7 @@ import type { Cgroup } from './cgroups.ts';
 import type { HostSettings } from './host-settings.ts';
 import { writeFiles } from './parts.ts';
 import type { TalosVersion } from './versions.ts';
-import type { VmRole } from './site.ts';
+import type { Controllers, VmRole } from './site.ts';
 
 export const FOLDER: string = resolve('tmp/talos');
 
@@ -17,7 +17,7 @@ export interface ClusterRecord {
   readonly cgroup: Cgroup;
   /** For nodes that have not run yet. */
   readonly talos: TalosVersion;
-  readonly hasControllers: boolean;
+  readonly hasControllers: Controllers;
   readonly vmRole: VmRole;
   readonly hostSettings: HostSettings;
 }

@@ -22,13 +22,16 @@ export const VM = {
   dataDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1', sizeBytes: 8 * 2 ** 30 },
 } as const;
 
+/** Flux takes most of the time to build. */
+export type Controllers = boolean | 'without-flux';
+
 export interface Shape {
   /** These two count containers. Without a control plane among them, the virtual machine is the only node. */
   readonly controlPlanes: number;
   readonly workers: number;
   readonly hasVm?: boolean;
   /** The registry has real flannel, Flux and Helm, and a Git server runs. */
-  readonly hasControllers?: boolean;
+  readonly hasControllers?: Controllers;
 }
 
 export type VmRole = 'controlplane' | 'worker';

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { buildReal } from '../../support/real.ts';
 import { baseLayer, image, layerOf, type Image } from '../cluster/images.ts';
+import type { Controllers } from '../cluster/site.ts';
 import { TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 
 const FLUX_CONTROLLERS = ['source-controller', 'kustomize-controller'];
@@ -17,7 +18,8 @@ const FLANNELD = `cd /run/flannel
 exec /usr/libexec/flanneld "$@"`;
 
 /** Builds what is missing. Flannel also has the name that Talos asks for, so it replaces the stand-in if it is published later. */
-export async function controllerImages(talos: TalosVersion): Promise<readonly Image[]> {
+export async function controllerImages(talos: TalosVersion, wanted: Controllers): Promise<readonly Image[]> {
+  if (wanted === false) return [];
   const base = baseLayer();
   const flannel = layerOf({
     'opt/bin/flanneld': { script: FLANNELD },
@@ -29,6 +31,7 @@ export async function controllerImages(talos: TalosVersion): Promise<readonly Im
     image('library/flannel:0.27.4', '/opt/bin/flanneld', base, flannel),
     image('library/helm:latest', '/usr/bin/helm', base, helm),
   ];
+  if (wanted === 'without-flux') return images;
   for (const name of FLUX_CONTROLLERS) {
     const layer = layerOf({ [name]: { copy: await buildReal(`${name}-${CONTROLLER_VERSION}`) } });
     images.push({ ...image(`fluxcd/${name}:v${CONTROLLER_VERSION}`, `/${name}`, base, layer), user: '65534:65534' });

@@ -4,7 +4,7 @@ import { isIPv4 } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { machineOf, nodeEntry, VM, type ClusterFile } from '../cluster/site.ts';
+import { machineOf, nodeEntry, VM, type ClusterFile, type Controllers } from '../cluster/site.ts';
 import { Application } from './application/application.ts';
 import { ApplicationClient } from './application/client.ts';
 import type { Backend, Machines, Site, Vm, Witness } from './backend.ts';
@@ -67,8 +67,8 @@ export class Lab {
     return this.#backend.real !== undefined;
   }
 
-  get hasControllers(): boolean {
-    return this.#backend.real?.hasControllers === true;
+  get hasControllers(): Controllers {
+    return this.#backend.real?.hasControllers ?? false;
   }
 
   get nodes(): readonly string[] {

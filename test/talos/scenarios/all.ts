@@ -2,6 +2,7 @@
 import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreMajority } from './backups.ts';
 import { bringUp, grow } from './bring-up.ts';
+import { cniMigration } from './cni-migration.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
@@ -111,6 +112,7 @@ export const SCENARIOS: readonly Scenario[] = [
   fluxCredentials,
   fluxRebuild,
   helmPod,
+  cniMigration,
 
   vmInstall,
   vmUpgrade,
@@ -146,7 +148,7 @@ export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
   const groups = new Map([
     ['vm', SCENARIOS.filter(({ on }) => on.hasVm === true && on.controlPlanes !== 0)],
     ['single', SCENARIOS.filter(({ on }) => on.controlPlanes === 0)],
-    ['controllers', SCENARIOS.filter(({ on }) => on.hasControllers === true)],
+    ['controllers', SCENARIOS.filter(({ on }) => Boolean(on.hasControllers))],
   ]);
   const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);
   const known = SCENARIOS.map(({ name }) => name);
