@@ -137,6 +137,15 @@ test('`status` reports a migration that has stopped halfway, and no window delay
   await expectFinished(await edited(MIGRATED + closedWindow(stopped), { inside: stopped }));
 });
 
+test('a resumed run fails if DNS does not work at its end, although it did not work at its start either', async () => {
+  const stopped = await stoppedAt('install-addon/cni', 'step-done');
+  await stopped.withKubernetes(({ objects }) => objects.merge({ ...SETS, plural: 'deployments', name: 'coredns' }, { spec: { replicas: 0 } }));
+
+  const result = await (await edited(MIGRATED, { inside: stopped })).apply();
+
+  expect(result).toMatchObject({ exit: 3, message: expect.stringMatching(/^pods on .* cannot/) });
+});
+
 test('flannel comes back if the file asks for it before Cilium is installed', async () => {
   const stopped = await stoppedAt('remove-flannel', 'step-done');
   const world = await edited(fileOf(SMALL), { inside: stopped, confirmed: [] });

@@ -31,7 +31,7 @@ export function planCniSettings(draft: Draft): void {
   if (kind === undefined || kind === 'migration' || whyClusterNotReady(cluster, observation) !== undefined) return;
   const isCancelled = kind === 'cancellation';
   const steps = settingSketches(draft, isCancelled).map((sketch) => changeConfig.make(draft, { ...sketch, item: 'cni' }));
-  draft.steps.push(...inSequence([steps, isCancelled ? [endStep(draft)] : []]));
+  draft.steps.push(...inSequence([steps, isCancelled ? [endStep(draft, false)] : []]));
 }
 
 /** Call it after the passes that order steps: it puts the migration between them. */
@@ -54,7 +54,7 @@ export function planCniMigration(draft: Draft): readonly Finding[] {
     installs.map((step) => ({ ...step, args: { ...step.args, awaitsOnlyAgent: true } })),
     rebootSteps(draft, migration),
     tests,
-    [endStep(draft)],
+    [endStep(draft, isResumed(migration))],
   ]);
   const rest = later.filter((step) => !installs.includes(step) && !tests.includes(step));
   draft.steps.splice(0, Infinity, ...inSequence([earlier, beginSteps(draft, migration, own), own, rest]));
@@ -84,8 +84,13 @@ function inSequence(groups: readonly (readonly Step[])[]): readonly Step[] {
 }
 
 /** A run that was stopped before it deleted flannel begins again, with a new backup. */
-function beginSteps(draft: Draft, { flannel, installer, title, reboots }: Migration, own: readonly Step[]): readonly Step[] {
-  if (flannel.begun !== undefined && !flannel.hasAgent) return [];
+function isResumed({ flannel }: Migration): boolean {
+  return flannel.begun !== undefined && !flannel.hasAgent;
+}
+
+function beginSteps(draft: Draft, migration: Migration, own: readonly Step[]): readonly Step[] {
+  if (isResumed(migration)) return [];
+  const { installer, title, reboots } = migration;
   const step = beginMigration.make(draft, {
     args: { title, installer, outageMs: criticalPathMs(own), reboots },
     because: `${title} replaces flannel`,
@@ -155,8 +160,9 @@ function rebootSteps(draft: Draft, { flannel, installer, title, reboots }: Migra
   return orderDisruptions(steps, cluster, { isDisruptive: () => true, nodes, groupOf: rolloutGroupsOf(cluster, observation) });
 }
 
-function endStep(draft: Draft): Step {
+function endStep(draft: Draft, resumes: boolean): Step {
   return endMigration.make(draft, {
+    args: { isResumed: resumes },
     because: 'later runs continue a migration until its record is deleted',
     impact: 'live',
     waitingFor: 'the record to be deleted',

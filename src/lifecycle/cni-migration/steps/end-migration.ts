@@ -4,14 +4,14 @@ import { requireKubernetes } from '../../core/step/cluster-task.ts';
 import { defineStep, done, due, pending } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
 
-export const endMigration = defineStep<ClusterStep>({
+export const endMigration = defineStep<ClusterStep<{ isResumed: boolean }>>({
   kind: 'end-cni-migration',
   scope: 'control-planes',
   reads: [],
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 10 * 60_000,
-  traits: () => ({ affectsTraffic: true }),
+  traits: ({ args }) => ({ affectsTraffic: true, restoresTraffic: args.isResumed }),
   describe: () => 'end the CNI migration',
   judge(step, { platform, flannel }) {
     if (platform?.kind !== 'read' || flannel?.kind === 'unread') return pending('the Kubernetes API');

@@ -12,7 +12,7 @@ import type { ActionOutcome, ProbeMemory, StepContext } from '../step/step-conte
 import { defineStep, done, due } from '../step/step-kind.ts';
 import type { ClusterStep } from '../step/step.ts';
 
-type ProbeStep = ClusterStep<{ when: 'before' | 'after' }>;
+type ProbeStep = ClusterStep<{ when: 'before' | 'after'; mustPass?: true }>;
 
 const SUBJECT = 'pod traffic, Services and DNS';
 /** How long proxies, CNI agents and CoreDNS may take to recover from the change. */
@@ -31,7 +31,7 @@ export const probePods = defineStep<ProbeStep>({
   outcome: ({ args }) => (args.when === 'after' ? { does: ['test Services and DNS'] } : NO_OUTCOME),
   judge: (step, _observation, _before, accepted = 0) => (accepted > 0 ? done : due)(step.waitingFor),
   action: {
-    run: ({ args }, context) => (args.when === 'before' ? probeBefore : probeAfter)(context, context.probes ?? {}),
+    run: ({ args }, context) => args.when === 'before' ? probeBefore(context, context.probes ?? {}) : probeAfter(context, context.probes ?? {}, args.mustPass),
   },
 });
 
@@ -45,7 +45,7 @@ async function probeBefore(context: StepContext, memory: ProbeMemory): Promise<A
   return { kind: 'accepted', evidence: summaryOf(results, probeFaults([], results)) };
 }
 
-async function probeAfter(context: StepContext, memory: ProbeMemory): Promise<ActionOutcome> {
+async function probeAfter(context: StepContext, memory: ProbeMemory, mustPass = false): Promise<ActionOutcome> {
   const { clock, signal, report } = context;
   const { baseline = memory.inherited ?? [] } = memory;
   memory.since ??= monotonic(clock);
@@ -56,7 +56,7 @@ async function probeAfter(context: StepContext, memory: ProbeMemory): Promise<Ac
   const wasTested = new Set(testedNodes(baseline));
   const mayImprove =
     results.length === 0 ||
-    faults.some(({ history }) => history !== 'old') ||
+    faults.some(({ history }) => mustPass || history !== 'old') ||
     results.some(({ kind, node }) => kind !== 'tested' && wasTested.has(node));
   if (mayImprove && !isLastTry) {
     await sleep(clock, PAUSE_MS, signal);
@@ -64,9 +64,9 @@ async function probeAfter(context: StepContext, memory: ProbeMemory): Promise<Ac
   }
   memory.since = undefined;
   memory.isDue = false;
-  const broken = faults.filter(({ history }) => history === 'broke');
+  const broken = faults.filter(({ history }) => mustPass || history === 'broke');
   if (broken.length > 0)
-    throw new IchorError('failed', `${faultsText(broken)}. That worked before the change`, {
+    throw new IchorError('failed', `${faultsText(broken)}${mustPass ? '' : '. That worked before the change'}`, {
       hint: 'The changes stay in place. `ichor doctor --probe` repeats the test and looks for the cause.',
     });
   await memory.keep?.([]);

@@ -12,11 +12,12 @@ import { probePods } from './probe-pods.ts';
 export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {}): Plan {
   const isNeeded = memory.isDue === true || plan.steps.some(affectsTraffic);
   if (!isNeeded || plan.steps.some(startsOrEndsCluster)) return plan;
+  const mustPass = plan.steps.some((step) => traitsOf(step).restoresTraffic === true);
   const draft = draftOf(input);
   const probe = (when: 'before' | 'after', earlier: readonly Step[]): Step =>
     probePods.make(draft, {
       item: when,
-      args: { when },
+      args: { when, ...(mustPass && { mustPass }) },
       because: 'the change may break pod traffic, Services or DNS',
       waitsFor: earlier.map(({ id }) => id),
       waitingFor: 'the test pods',
@@ -28,7 +29,7 @@ export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {
     (step) => traitsOf(step).endsEarlierRun === true && traitsOf(step).affectsTraffic === true,
   );
   const takesBaseline =
-    memory.baseline === undefined && !isRepair && !isLate && whyNoLease(input.observation) === undefined;
+    memory.baseline === undefined && !isRepair && !isLate && !mustPass && whyNoLease(input.observation) === undefined;
   const changes = takesBaseline ? afterBaseline(plan.steps, probe('before', [])) : plan.steps;
   const awaited = new Set(changes.flatMap(({ waitsFor }) => waitsFor));
   const last = changes.filter(({ id }) => !awaited.has(id));
