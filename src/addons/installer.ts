@@ -27,7 +27,7 @@ import type { AddonSources } from './sources.ts';
 import { isSyncObject, syncNow } from './sync-now.ts';
 import type { Report } from '../base/report.ts';
 import { withChartLogins } from './helm/login.ts';
-import { listAt, mapAt, textAt } from '../talos/effective/accessors.ts';
+import { map, objects as objectsIn, text as textIn } from '../kubernetes/objects.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -89,10 +89,10 @@ export class AddonInstaller {
     const rendered = await this.#render(recipe, await this.#read(recipe.name, recipe, call), run);
     const images = rendered.objects
       .filter(({ kind }) => kind === 'DaemonSet')
-      .map((set) => mapAt(set, 'spec', 'template', 'spec'))
-      .filter((pod) => listAt(pod, 'imagePullSecrets').length === 0)
-      .flatMap((pod) => [...listAt(pod, 'initContainers'), ...listAt(pod, 'containers')])
-      .flatMap((container) => textAt(container, 'image') ?? []);
+      .map((set) => map(map(map(set, 'spec'), 'template'), 'spec'))
+      .filter((pod) => objectsIn(pod['imagePullSecrets']).length === 0)
+      .flatMap((pod) => [...objectsIn(pod['initContainers']), ...objectsIn(pod['containers'])])
+      .flatMap((container) => textIn(container, 'image') ?? []);
     return [...new Set(images)];
   }
 

@@ -30,7 +30,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   ],
   'start:NODE': ['Powering the machine on during `apply`, although it may have been shut down on purpose.'],
   'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
-  'interrupt:pod-network': ['The move from flannel to another CNI. Pods, Services and DNS are down until every node has rebooted.'],
+  'interrupt:pod-network': [
+    'The move from flannel to another CNI. Pods, Services and DNS are down until every node has rebooted.',
+  ],
   'interrupt:SECRET': [
     'The interruptions and revocations that `ichor rotate SECRET` causes. `interrupt:all` is for `ichor rotate all`.',
   ],

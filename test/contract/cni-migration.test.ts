@@ -27,7 +27,9 @@ async function edited(file = MIGRATED, options: WorldOptions = {}): Promise<Oper
 }
 
 async function daemonSets(world: OperatorWorld): Promise<readonly string[]> {
-  return (await world.withKubernetes(({ objects }) => objects.list(SETS))).map(({ metadata }) => metadata.name).toSorted();
+  return (await world.withKubernetes(({ objects }) => objects.list(SETS)))
+    .map(({ metadata }) => metadata.name)
+    .toSorted();
 }
 
 async function expectFinished(world: OperatorWorld, sets = ['cilium']): Promise<void> {
@@ -55,7 +57,10 @@ function putWorkload(world: OperatorWorld, path: string, pod: object = {}): void
   const name = path.split('/').at(-1);
   const labels = { app: name };
   const template = { metadata: { labels }, spec: { containers: [{ name, image: 'example.org/app:1' }], ...pod } };
-  world.put(`/apis/apps/v1/namespaces/${path}`, { metadata: { name }, spec: { selector: { matchLabels: labels }, template } });
+  world.put(`/apis/apps/v1/namespaces/${path}`, {
+    metadata: { name },
+    spec: { selector: { matchLabels: labels }, template },
+  });
 }
 
 function closedWindow({ clock }: OperatorWorld): string {
@@ -66,18 +71,39 @@ function closedWindow({ clock }: OperatorWorld): string {
 test('the plan names the policies, the stateful workloads and the webhooks, and nothing changes without the consent', async () => {
   const world = await edited(MIGRATED, { confirmed: ['reboot:cp-1'] });
   putWorkload(world, 'default/statefulsets/db');
-  putWorkload(world, 'default/deployments/photos', { volumes: [{ name: 'a', persistentVolumeClaim: { claimName: 'a' } }] });
+  putWorkload(world, 'default/deployments/photos', {
+    volumes: [{ name: 'a', persistentVolumeClaim: { claimName: 'a' } }],
+  });
   putWorkload(world, 'default/deployments/web');
   world.put('/apis/networking.k8s.io/v1/namespaces/default/networkpolicies/closed', { metadata: { name: 'closed' } });
   for (const failurePolicy of ['Fail', 'Ignore']) {
     const name = failurePolicy.toLowerCase();
-    const webhooks = [{ failurePolicy, clientConfig: { service: { name } }, rules: [{ apiGroups: [''], resources: ['pods'] }] }];
-    world.put(`/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/${name}`, { metadata: { name }, webhooks });
+    const webhooks = [
+      { failurePolicy, clientConfig: { service: { name } }, rules: [{ apiGroups: [''], resources: ['pods'] }] },
+    ];
+    world.put(`/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/${name}`, {
+      metadata: { name },
+      webhooks,
+    });
   }
 
   const { exit, hint, plan } = await world.apply();
 
-  expect(plan?.steps.map(({ id }) => id)).toMatchInlineSnapshot();
+  expect(plan?.steps.map(({ id }) => id)).toMatchInlineSnapshot(`
+    [
+      "probe-pods/before",
+      "save-etcd",
+      "begin-cni-migration",
+      "disable-flannel/cp-1",
+      "remove-flannel",
+      "install-addon/cni",
+      "reboot-for-cni/cp-1",
+      "reboot-for-cni/w-1",
+      "try-addon/cni",
+      "end-cni-migration",
+      "probe-pods/after",
+    ]
+  `);
   expect(plan?.findings.filter(({ rule }) => rule.startsWith('cni-')).map(({ message }) => message)).toEqual([
     expect.stringContaining('experimental'),
     expect.stringMatching(/NetworkPolicies.*: default\/closed$/),
@@ -93,7 +119,9 @@ test.each([
   ['v1.14.1', true, ['cilium', 'kube-proxy']],
 ])('a single node on Talos %s with kubeProxy: %s moves in one run', async (talos, kubeProxy, sets) => {
   const shape = { controlPlanes: 1, talos };
-  const world = await edited(fileOf({ ...shape, cni: 'cilium', network: { kubeProxy } }), { inside: await broughtUp(shape) });
+  const world = await edited(fileOf({ ...shape, cni: 'cilium', network: { kubeProxy } }), {
+    inside: await broughtUp(shape),
+  });
 
   await expectFinished(world, sets);
   expectOneRebootEach(world);
@@ -102,7 +130,6 @@ test.each([
 test.each<[string, RunEvent['kind']]>([
   ['begin-cni-migration', 'step-done'],
   ['disable-flannel/cp-1', 'step-progress'],
-  ['disable-flannel/w-1', 'step-done'],
   ['remove-flannel', 'step-progress'],
   ['install-addon/cni', 'step-progress'],
   ['reboot-for-cni/cp-1', 'step-progress'],
@@ -119,13 +146,16 @@ test.each<[string, RunEvent['kind']]>([
 
 test('three control planes take a network change first, and go on after a stop while one of them is down', async () => {
   const shape = { controlPlanes: 3 };
-  const rule = '{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: vxlan, portSelector: { ports: [8472], protocol: udp }, ingress: [{ subnet: 10.0.4.0/24 }] }';
+  const rule =
+    '{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: vxlan, portSelector: { ports: [8472], protocol: udp }, ingress: [{ subnet: 10.0.4.0/24 }] }';
   const file = `${fileOf({ ...shape, ...CILIUM })}patches: [${rule}]\n`;
   const stopped = await stoppedAt('reboot-for-cni', 'step-progress', file, { inside: await broughtUp(shape) });
   await stopped.clock.advance(20_000);
   const world = await edited(file, { inside: stopped });
 
-  expect(stopped.events.filter(({ kind, step }) => kind === 'step-done' && step?.startsWith('change-network'))).toHaveLength(3);
+  expect(
+    stopped.events.filter(({ kind, step }) => kind === 'step-done' && step?.startsWith('change-network')),
+  ).toHaveLength(3);
   await expectFinished(world);
   expectOneRebootEach(world);
 });
@@ -139,7 +169,9 @@ test('`status` reports a migration that has stopped halfway, and no window delay
 
 test('a resumed run fails if DNS does not work at its end, although it did not work at its start either', async () => {
   const stopped = await stoppedAt('install-addon/cni', 'step-done');
-  await stopped.withKubernetes(({ objects }) => objects.merge({ ...SETS, plural: 'deployments', name: 'coredns' }, { spec: { replicas: 0 } }));
+  await stopped.withKubernetes(({ objects }) =>
+    objects.merge({ ...SETS, plural: 'deployments', name: 'coredns' }, { spec: { replicas: 0 } }),
+  );
 
   const result = await (await edited(MIGRATED, { inside: stopped })).apply();
 
@@ -157,12 +189,27 @@ test('flannel comes back if the file asks for it before Cilium is installed', as
 const helm = (): Promise<never> => Promise.reject(new IchorError('failed', 'the chart does not exist'));
 
 test.each<[string, (world: OperatorWorld) => Promise<{ message: string }>, RegExp]>([
-  ['the chart cannot be read', async (inside) => (await edited(MIGRATED, { inside, addonSources: { helm } })).apply(), /does not exist/],
-  ["one node's window is closed", async (inside) => (await edited(MIGRATED + closedWindow(inside), { inside })).apply(), /maintenance window/],
-  ['no CNI takes its place', async (inside) => (await edited(fileOf({ ...SMALL, cni: 'none' }), { inside })).apply(), /still differ/],
+  [
+    'the chart cannot be read',
+    async (inside) => (await edited(MIGRATED, { inside, addonSources: { helm } })).apply(),
+    /does not exist/,
+  ],
+  [
+    "one node's window is closed",
+    async (inside) => (await edited(MIGRATED + closedWindow(inside), { inside })).apply(),
+    /maintenance window/,
+  ],
+  [
+    'no CNI takes its place',
+    async (inside) => (await edited(fileOf({ ...SMALL, cni: 'none' }), { inside })).apply(),
+    /still differ/,
+  ],
   [
     '`--node` leaves a node out',
-    (world) => world.using((opened) => opened.run(operations.apply({ nodes: new Set(['cp-1']) }), {}, new AbortController().signal)),
+    (world) =>
+      world.using((opened) =>
+        opened.run(operations.apply({ nodes: new Set(['cp-1']) }), {}, new AbortController().signal),
+      ),
     /cannot leave out w-1/,
   ],
 ])('flannel stays if %s', async (_, run, message) => {
@@ -194,7 +241,9 @@ describe('a migration by hand', () => {
     putWorkload(world, 'kube-system/daemonsets/cilium', { volumes, tolerations: [{ operator: 'Exists' }] });
     const flannel = { ...SETS, name: 'kube-flannel' };
     if (row.isDeleted)
-      await world.withKubernetes(async ({ objects }) => objects.remove(flannel, (await objects.get(flannel))?.metadata.uid ?? ''));
+      await world.withKubernetes(async ({ objects }) =>
+        objects.remove(flannel, (await objects.get(flannel))?.metadata.uid ?? ''),
+      );
     for (const node of row.hasRebooted ? world.simulation.names : []) {
       world.simulation.power(node, 'off');
       world.simulation.power(node, 'on');

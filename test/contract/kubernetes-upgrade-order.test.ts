@@ -67,19 +67,19 @@ test.each([PATCH, MINOR])('a plan for %s with a step for each component runs as 
   );
 });
 
-test.each([
-  [PATCH, 'kube-apiserver'],
-  ...PARTS.map((part) => [MINOR, part]),
-])('an upgrade to %s in that order, stopped at the first %s, is finished in the new order', async (version, part) => {
-  const stop = new AbortController();
-  const stopped = await edited(version, {
-    onEvent({ kind, step }) {
-      if (kind === 'step-progress' && step?.endsWith(`/${part}`) === true) stop.abort();
-    },
-  });
-  expect(await applySaved(stopped, await earlierPlan(stopped), stop.signal)).toMatchObject({ exit: 130 });
-  const world = await operatorWorld(fileWith(version), { inside: stopped });
+test.each([[PATCH, 'kube-apiserver'], ...PARTS.map((part) => [MINOR, part])])(
+  'an upgrade to %s in that order, stopped at the first %s, is finished in the new order',
+  async (version, part) => {
+    const stop = new AbortController();
+    const stopped = await edited(version, {
+      onEvent({ kind, step }) {
+        if (kind === 'step-progress' && step?.endsWith(`/${part}`) === true) stop.abort();
+      },
+    });
+    expect(await applySaved(stopped, await earlierPlan(stopped), stop.signal)).toMatchObject({ exit: 130 });
+    const world = await operatorWorld(fileWith(version), { inside: stopped });
 
-  expect(await world.apply()).toMatchObject(FINISHED);
-  expect(await world.kubernetesNodes()).toMatchObject([{ kubeletVersion: version }, { kubeletVersion: version }]);
-});
+    expect(await world.apply()).toMatchObject(FINISHED);
+    expect(await world.kubernetesNodes()).toMatchObject([{ kubeletVersion: version }, { kubeletVersion: version }]);
+  },
+);

@@ -84,8 +84,7 @@ export async function gatherBasics(
     ...observed,
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
     networkAgents: observation.platform && valueOf(observation.platform)?.networkAgents,
-    leftovers: leftoversIn(observation),
-    nodesOnFlannel: nodesOnFlannel(observation),
+    ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
     certificates: upkeep?.certificates ?? [],
     unread,
@@ -147,9 +146,11 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
   );
 }
 
-function nodesOnFlannel({ flannel }: Observation): readonly string[] | undefined {
-  if (flannel?.kind !== 'read' || flannel.value.begun === undefined) return undefined;
-  return Object.entries(flannel.value.nodes).flatMap(([node, state]) => (state === 'pods' ? node : []));
+function unfinishedWork(observation: Observation): Pick<Evidence, 'leftovers' | 'nodesOnFlannel'> {
+  const leftovers = leftoversIn(observation);
+  const flannel = observation.flannel && valueOf(observation.flannel);
+  if (flannel?.begun === undefined) return { leftovers };
+  return { leftovers, nodesOnFlannel: Object.keys(flannel.nodes).filter((node) => flannel.nodes[node] === 'pods') };
 }
 
 function leftoversIn({

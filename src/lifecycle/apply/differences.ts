@@ -180,9 +180,10 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
       return whyBlocked ?? (needsConsent ? interruptReason(node) : whyNotReady);
     case 'kubernetes':
       if (disablesFlannel(difference))
-        return whyBlocked ?? 'flannel is switched off only when Cilium replaces it (`cni: cilium`), or another CNI is ready';
-      if (replacesCni(difference))
-        return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
+        return (
+          whyBlocked ?? 'flannel is switched off only when Cilium replaces it (`cni: cilium`), or another CNI is ready'
+        );
+      if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
       if (!affectsTalosManifests(difference))
         return 'this document cannot be added or deleted on a running node: keep it, and toggle it with `enabled`';
       if (isInlineManifestChange(difference) && change === 'removed')

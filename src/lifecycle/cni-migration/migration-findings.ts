@@ -50,7 +50,9 @@ export function whyMigrationWaits(draft: Draft, { flannel, installer, agent }: M
   const error = draft.findings.find(({ severity }) => severity === 'error');
   if (error !== undefined) return `the plan reports an error (${error.rule})`;
   // The change may be the firewall rule for the new CNI.
-  const unsent = observation.nodes.find((seen) => networkChanges(seen).some((one) => !isPlannedChange(draft, seen.node, one)));
+  const unsent = observation.nodes.find((seen) =>
+    networkChanges(seen).some((one) => !isPlannedChange(draft, seen.node, one)),
+  );
   return unsent && `a change of the network or firewall of ${unsent.node} must be applied first`;
 }
 

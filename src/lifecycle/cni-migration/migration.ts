@@ -61,7 +61,9 @@ export function needsReboot(state: FlannelOnNode | undefined, installer: CniInst
 /** An offline plan has no such observation, and assumes that flannel runs as the configs say. */
 function flannelIn({ cluster, observation }: PlanInput): FlannelObservation | undefined {
   if (observation.flannel !== undefined) return valueOf(observation.flannel);
-  return leavesFlannel(cluster, observation) ? { hasAgent: true, hasObjects: true, hasProxy: true, nodes: {} } : undefined;
+  return leavesFlannel(cluster, observation)
+    ? { hasAgent: true, hasObjects: true, hasProxy: true, nodes: {} }
+    : undefined;
 }
 
 /** The draft for planning add-ons, which are installed only when flannel is gone. */

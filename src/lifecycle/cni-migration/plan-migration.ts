@@ -30,7 +30,9 @@ export function planCniSettings(draft: Draft): void {
   const kind = cniChangeOf(draft)?.kind;
   if (kind === undefined || kind === 'migration' || whyClusterNotReady(cluster, observation) !== undefined) return;
   const isCancelled = kind === 'cancellation';
-  const steps = settingSketches(draft, isCancelled).map((sketch) => changeConfig.make(draft, { ...sketch, item: 'cni' }));
+  const steps = settingSketches(draft, isCancelled).map((sketch) =>
+    changeConfig.make(draft, { ...sketch, item: 'cni' }),
+  );
   draft.steps.push(...inSequence([steps, isCancelled ? [endStep(draft, false)] : []]));
 }
 
@@ -157,7 +159,11 @@ function rebootSteps(draft: Draft, { flannel, installer, title, reboots }: Migra
       estimateMs: rebootMs(node),
     });
   });
-  return orderDisruptions(steps, cluster, { isDisruptive: () => true, nodes, groupOf: rolloutGroupsOf(cluster, observation) });
+  return orderDisruptions(steps, cluster, {
+    isDisruptive: () => true,
+    nodes,
+    groupOf: rolloutGroupsOf(cluster, observation),
+  });
 }
 
 function endStep(draft: Draft, resumes: boolean): Step {

@@ -52,5 +52,8 @@ function hasCni({ platform }: Observation): boolean {
   const found = platform === undefined ? undefined : valueOf(platform);
   if (found === undefined) return false;
   // Talos' flannel does not count: the file's CNI is to replace it.
-  return found.networkAgents.some(({ object }) => object !== FLANNEL_AGENT) || found.addons.some(({ name }) => name === 'cni');
+  return (
+    found.networkAgents.some(({ object }) => object !== FLANNEL_AGENT) ||
+    found.addons.some(({ name }) => name === 'cni')
+  );
 }

@@ -7,7 +7,14 @@ import { readNetworkUsers } from '../../kubernetes/network-users.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
-import { read, unread, valueOf, type FlannelObservation, type FlannelOnNode, type Observation } from '../facts/observation.ts';
+import {
+  read,
+  unread,
+  valueOf,
+  type FlannelObservation,
+  type FlannelOnNode,
+  type Observation,
+} from '../facts/observation.ts';
 import { disablesFlannel } from '../machine-config/kubernetes-images.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 
@@ -34,7 +41,10 @@ export function flannelPass(cluster: Cluster): ObservationPass {
 /** True if a config or the cluster has Talos' flannel, and the file asks for its end. */
 export function leavesFlannel(cluster: Cluster, { nodes, platform }: Observation): boolean {
   const runs = (platform && valueOf(platform))?.networkAgents.some(({ object }) => object === FLANNEL_AGENT) === true;
-  return (runs && wantsCilium(cluster)) || nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(disablesFlannel));
+  return (
+    (runs && wantsCilium(cluster)) ||
+    nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(disablesFlannel))
+  );
 }
 
 export function wantsCilium({ network: { cni } }: Cluster): boolean {

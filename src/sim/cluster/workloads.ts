@@ -211,7 +211,9 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
     isReady: isRunning,
   });
   const over =
-    isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...splitNetworkStatus(snapshot, pod), ...probeStatus(snapshot, pod) } : {};
+    isRunning && hasCompleted(pod, snapshot.now)
+      ? { ...COMPLETED_STATUS, ...splitNetworkStatus(snapshot, pod), ...probeStatus(snapshot, pod) }
+      : {};
   return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...treeAt(pod, 'status') } };
 }
 

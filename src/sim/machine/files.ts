@@ -51,7 +51,9 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ...deviceFiles(view),
     ...loaderVariables(view.machine),
     ...kubeletFiles(view),
-    ...[...visibleFiles(view.machine), ...scratchFiles(view), ...flannelFiles(run)].map((path) => [path, 'simulated\n'] as const),
+    ...[...visibleFiles(view.machine), ...scratchFiles(view), ...flannelFiles(run)].map(
+      (path) => [path, 'simulated\n'] as const,
+    ),
   ]);
 }
 

@@ -13,6 +13,8 @@ export const cniMigrationUnfinished: Rule = {
   normalDuring: ['run'],
   find: onCluster(
     ({ nodesOnFlannel }) =>
-      nodesOnFlannel !== undefined && { evidence: [`nodes with pods on flannel: ${nodesOnFlannel.join(', ') || 'none'}`] },
+      nodesOnFlannel !== undefined && {
+        evidence: [`nodes with pods on flannel: ${nodesOnFlannel.join(', ') || 'none'}`],
+      },
   ),
 };

@@ -129,7 +129,8 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
   const unready =
-    unreadyObject(step.args, observation) ?? (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
+    unreadyObject(step.args, observation) ??
+    (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
   if (agent === undefined && RECOGNISED_CNIS.has(step.args.product))
     return pending(`the agent of ${title} to be created`);
@@ -213,13 +214,20 @@ export async function readCniImages(context: StepContext, session: KubernetesSes
   return context.addons.agentImages(recipe, addonCall(context, session));
 }
 
-function recipeToInstall(addon: string, inGit: CniInGit | undefined, { cluster, observation }: StepContext): Recipe | undefined {
+function recipeToInstall(
+  addon: string,
+  inGit: CniInGit | undefined,
+  { cluster, observation }: StepContext,
+): Recipe | undefined {
   const own = wantedRecipes(cluster, observation).find(({ name }) => name === addon);
   return own !== undefined && inGit?.kind === 'held' ? recipeFromGit(own, inGit.chart) : own;
 }
 
 async function refuseMissingLinks({ title }: Recipe, inGit: CniInGit | undefined, context: StepContext): Promise<void> {
-  const missing = await missingLinks({ ...context, ...(inGit?.kind === 'held' && { values: inGit.chart.source.values }) });
+  const missing = await missingLinks({
+    ...context,
+    ...(inGit?.kind === 'held' && { values: inGit.chart.source.values }),
+  });
   if (missing === undefined) return;
   throw new IchorError('refused', `${title} would find no network interface to use: in its values, ${missing}`, {
     hint: 'Specify a link that every node has, or a pattern. The add-on was not applied.',

@@ -47,7 +47,9 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
   if (closed !== undefined) return { kind: 'retry', why: `the gates: ${closed} ${WITHOUT_GATES}` };
   for (const image of args.installer === 'ichor' ? await readCniImages(context, session) : []) {
     report(`all nodes pull ${image}`);
-    const pulls = cluster.nodes.map(({ name }) => changeNode({ node: name }, context, (node) => pullImage(node, image, 'cri')));
+    const pulls = cluster.nodes.map(({ name }) =>
+      changeNode({ node: name }, context, (node) => pullImage(node, image, 'cri')),
+    );
     const retry = (await Promise.all(pulls)).find(({ kind }) => kind === 'retry');
     if (retry !== undefined) return retry;
   }

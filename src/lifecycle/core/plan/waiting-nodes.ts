@@ -53,9 +53,13 @@ function refusePartialOutage({ steps }: Plan, names: ReadonlySet<string>): void 
   const needed = steps.flatMap((step) => (traitsOf(step).continuesOutage === true ? (step.node ?? []) : []));
   const omitted = [...new Set(needed)].filter((node) => !names.has(node));
   if (omitted.length === 0) return;
-  throw new IchorError('refused', `the plan changes the network of all pods, and cannot leave out ${omitted.join(', ')}`, {
-    hint: 'Nothing was changed. Run it without `--node`.',
-  });
+  throw new IchorError(
+    'refused',
+    `the plan changes the network of all pods, and cannot leave out ${omitted.join(', ')}`,
+    {
+      hint: 'Nothing was changed. Run it without `--node`.',
+    },
+  );
 }
 
 /** True for a disk error on an unselected node, which should not fail the run. False if etcd may be waiting for that node. */

@@ -31,7 +31,10 @@ export const probePods = defineStep<ProbeStep>({
   outcome: ({ args }) => (args.when === 'after' ? { does: ['test Services and DNS'] } : NO_OUTCOME),
   judge: (step, _observation, _before, accepted = 0) => (accepted > 0 ? done : due)(step.waitingFor),
   action: {
-    run: ({ args }, context) => args.when === 'before' ? probeBefore(context, context.probes ?? {}) : probeAfter(context, context.probes ?? {}, args.mustPass),
+    run: ({ args }, context) =>
+      args.when === 'before'
+        ? probeBefore(context, context.probes ?? {})
+        : probeAfter(context, context.probes ?? {}, args.mustPass),
   },
 });
 

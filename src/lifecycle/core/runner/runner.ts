@@ -43,7 +43,11 @@ export async function runOperation(
   const probes = await openProbeMemory(deps.notes, deps.clock, operation.converges === true);
   const reviewedSteps = request.expected && stepIdsOf(request.expected);
   const session = {
-    parts: { ...deps, reviewedSteps, tools: { ...deps.tools, noteSaved, onVipMoved, probes, snapshot: operation.snapshot } },
+    parts: {
+      ...deps,
+      reviewedSteps,
+      tools: { ...deps.tools, noteSaved, onVipMoved, probes, snapshot: operation.snapshot },
+    },
     operation,
     request,
     progress,

@@ -3,7 +3,11 @@ import { IchorError, messageOf } from '../../../base/errors.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import type { OpenNode } from './change-node.ts';
 
-export async function pullImage({ name, session, options }: OpenNode, image: string, store: 'cri' | 'system'): Promise<void> {
+export async function pullImage(
+  { name, session, options }: OpenNode,
+  image: string,
+  store: 'cri' | 'system',
+): Promise<void> {
   try {
     await session.imagePull(image, store, options);
   } catch (reason) {

@@ -95,7 +95,13 @@ const [OLD, NEW] = ['v1.36.1', 'v1.36.3'];
 
 testJudge(
   upgradeKubernetes,
-  { part: 'kube-apiserver', version: NEW, image: `${SERVER}:${NEW}`, otherParts: ['kubelet'], otherImages: [`${KUBELET}:${NEW}`] },
+  {
+    part: 'kube-apiserver',
+    version: NEW,
+    image: `${SERVER}:${NEW}`,
+    otherParts: ['kubelet'],
+    otherImages: [`${KUBELET}:${NEW}`],
+  },
   [
     ['both run', seen(secure('cp-1', serverAndKubelet(NEW, NEW), kubelet('healthy'))), 'done', 'is ready; Node'],
     ['one image is not sent', seen(secure('cp-1', serverAndKubelet(OLD, OLD))), 'pending', `specify ${KUBELET}`],
