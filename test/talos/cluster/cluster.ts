@@ -18,7 +18,18 @@ import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
 import { writeFiles } from './parts.ts';
 import { rootFileSystem } from './root.ts';
-import { addressOf, clusterFile, machineOf, macOf, nodeNames, SITE, VM, vmRoleOf, type Controllers, type Shape } from './site.ts';
+import {
+  addressOf,
+  clusterFile,
+  machineOf,
+  macOf,
+  nodeNames,
+  SITE,
+  VM,
+  vmRoleOf,
+  type Controllers,
+  type Shape,
+} from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
 
 export interface ClusterOptions extends Shape {
