@@ -160,11 +160,12 @@ test('three control planes take a network change first, and go on after a stop w
   expectOneRebootEach(world);
 });
 
-test('`status` reports a migration that has stopped halfway, and no window delays its end', async () => {
+test('`status` reports a migration that has stopped halfway, which ends with corrected values and outside a window', async () => {
   const stopped = await stoppedAt('install-addon/cni', 'step-done');
 
   expect((await stopped.status()).causes).toMatchObject([{ rule: 'cni-migration-unfinished', fails: 'status' }]);
-  await expectFinished(await edited(MIGRATED + closedWindow(stopped), { inside: stopped }));
+  const corrected = MIGRATED.replace('cni: cilium', 'cni: { cilium: { values: { MTU: 1400 } } }');
+  await expectFinished(await edited(corrected + closedWindow(stopped), { inside: stopped }));
 });
 
 test('a resumed run fails if DNS does not work at its end, although it did not work at its start either', async () => {

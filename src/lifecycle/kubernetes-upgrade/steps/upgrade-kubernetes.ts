@@ -205,7 +205,8 @@ function outcome({ args }: ComponentStep): Outcome {
   if (args.isStarting === true) return { does: [`wait for ${parts.join(', ')}`] };
   if (from === version) return { does: [`restart ${parts.join(', ')} with ${imagesText(args)}`] };
   const kubelet = `the kubelet${args.hasApiServer === true ? ' (may restart the API server)' : ''}`;
-  const subjects = new Set(parts.map((part) => (part === 'kubelet' ? kubelet : 'the control plane')));
+  const pods = parts.join() === 'kube-apiserver' ? 'the API server' : 'the control plane';
+  const subjects = new Set(parts.map((part) => (part === 'kubelet' ? kubelet : pods)));
   return {
     change: 'upgrade',
     goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,
