@@ -35,7 +35,9 @@ export function planDiskErasure(work: VolumeWork, need: VolumeNeed): string | un
 function hasOldData(disk: ObservedDisk, { facts }: NodeObservation): boolean {
   const system = valueOf(facts.systemDisk);
   if (system == null || system.devPath === disk.devPath || oldDataOn(disk).length === 0) return false;
-  return valueOf(facts.volumes)?.every((volume) => volume.disk !== disk.devPath) === true;
+  const disksInUse = (valueOf(facts.volumes) ?? []).map((volume) => volume.disk);
+  // A list without the system's own volumes is incomplete, and does not prove that no volume uses the disk.
+  return disksInUse.includes(system.devPath) && !disksInUse.includes(disk.devPath);
 }
 
 /** A partition needs a GPT. A whole-disk volume needs its own format, and then finds its data again. */
