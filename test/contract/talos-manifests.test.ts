@@ -69,7 +69,7 @@ test('a run that is stopped after the configs leaves the objects to the next, wh
   const stopped = await world('two', '2', {
     inside: before,
     confirmed: ['manifests'],
-    onEvent: ({ kind }) => (kind === 'step-done' ? stop.abort() : undefined),
+    onEvent: ({ kind, node }) => (kind === 'step-done' && node !== undefined ? stop.abort() : undefined),
   });
   const next = await world('two', '2', { inside: before });
 
