@@ -17,7 +17,8 @@ export class Lab {
   readonly vm: Vm;
   readonly application: Application;
   readonly #backend: Backend;
-  readonly #log: (line: string) => void;
+  /** Adds a line to the scenario's transcript. */
+  readonly log: (line: string) => void;
   readonly #runs: Run[] = [];
   readonly #audits: Promise<readonly string[]>[] = [];
   #running = 0;
@@ -26,7 +27,7 @@ export class Lab {
     this.witness = backend.witness;
     this.vm = backend.vm;
     this.#backend = backend;
-    this.#log = log;
+    this.log = log;
     const { real, machines } = backend;
     // Pods of a machine on disks reach no Service.
     const hasServices = real !== undefined && isAllContainers(this.file);
@@ -135,7 +136,7 @@ export class Lab {
 
   /** `words` as typed after `ichor`, without quotes. Another `computer` has its own lock and journal. */
   start(words: string, computer?: string): Run {
-    const run = startRun(this.#backend, words.trim().split(/ +/), this.#log, computer);
+    const run = startRun(this.#backend, words.trim().split(/ +/), this.log, computer);
     this.#runs.push(run);
     const audit = this.#audit(run, words);
     this.#audits.push(audit);

@@ -37,7 +37,8 @@ const WITH_EVENTS = [
 
 /** Whether the command changes something, and is asked for its events. */
 export function hasEvents(args: readonly string[]): boolean {
-  return (WITH_EVENTS.includes(args[0] ?? '') || args.includes('--clear')) && !args.includes('--output');
+  const isNodeDrill = args[0] === 'drill' && args[1] === 'node';
+  return (WITH_EVENTS.includes(args[0] ?? '') || isNodeDrill || args.includes('--clear')) && !args.includes('--output');
 }
 
 export function startRun(

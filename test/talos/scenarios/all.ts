@@ -45,6 +45,7 @@ import {
   singleRestore,
   singleRebuild,
 } from './single-node.ts';
+import { longRun } from '../long-run/long-run.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -143,8 +144,9 @@ const IN_CI: readonly Scenario[] = [bringUp, liveSettings, secretVariables, netw
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
 
-/** Without names: all. `ci` stands for CI's part, `vm` and `single` for those on disks, and `controllers` for those with flannel and Flux. */
+/** Without names: all but the long run, which runs alone. `ci` stands for CI's part, `vm` and `single` for those on disks, and `controllers` for those with flannel and Flux. */
 export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
+  if (words.join() === longRun.name) return [longRun];
   const groups = new Map([
     ['vm', SCENARIOS.filter(({ on }) => on.hasVm === true && on.controlPlanes !== 0)],
     ['single', SCENARIOS.filter(({ on }) => on.controlPlanes === 0)],
