@@ -21,6 +21,7 @@ const NVME = { sizeBytes: 100 * GIB, transport: 'nvme' } as const;
 const DISKS: readonly DiskDefinition[] = [
   { name: 'sda', sizeBytes: 100 * GIB, transport: 'ata' },
   { ...NVME, name: 'nvme0n1', serial: 'blank' },
+  { ...NVME, name: 'sdc', serial: 'longhorn', transport: 'iscsi', holds: { kind: 'linux' } },
   ...USED.map(([kind, name]) => ({ ...NVME, name, serial: kind, holds: { kind } })),
 ];
 
@@ -72,6 +73,7 @@ test.each(USED)('a disk with %s is named, and erased only with its consent', asy
 });
 
 test.each([
+  ["is a workload's network volume", on('longhorn'), 'volume-without-room'],
   ['is too small anyway', on('linux', 200), 'volume-without-room'],
   ['is the system disk', 'data: { disk: /dev/sda, size: 10GiB }', 'volume-without-room'],
   ['is one of two used ones', on('"lvm*"'), 'volume-disk-ambiguous'],

@@ -35,9 +35,16 @@ export function planDiskErasure(work: VolumeWork, need: VolumeNeed): string | un
 function hasOldData(disk: ObservedDisk, { facts }: NodeObservation): boolean {
   const system = valueOf(facts.systemDisk);
   if (system == null || system.devPath === disk.devPath || oldDataOn(disk).length === 0) return false;
-  const disksInUse = (valueOf(facts.volumes) ?? []).map((volume) => volume.disk);
+  if (isNetworkVolume(disk)) return false;
+  const disksInUse = (valueOf(facts.volumes) ?? []).flatMap((volume) => [volume.disk, volume.location]);
+  const devices = [disk.devPath, ...(disk.heldBy ?? []).map((name) => `/dev/${name}`)];
   // A list without the system's own volumes is incomplete, and does not prove that no volume uses the disk.
-  return disksInUse.includes(system.devPath) && !disksInUse.includes(disk.devPath);
+  return disksInUse.includes(system.devPath) && !devices.some((path) => disksInUse.includes(path));
+}
+
+/** Longhorn, Ceph and LINSTOR attach a workload's live data as such a disk. */
+function isNetworkVolume({ transport, name }: ObservedDisk): boolean {
+  return transport === 'iscsi' || /^(rbd|nbd|drbd)/.test(name);
 }
 
 /** A partition needs a GPT. A whole-disk volume needs its own format, and then finds its data again. */
