@@ -36,6 +36,8 @@ async function testNameServers(source: Source): Promise<Partial<NodeReadings>> {
   const { resolvers } = await readResolvers(source);
   // A site without internet may need no DNS, and leaves Talos' public servers in place.
   if (resolvers === undefined || resolvers.layer === 'default') return {};
+  // Nor does a site whose mirrors all have IP addresses.
+  if (source.mirrors.length > 0 && mirrorNames(source).length === 0) return {};
   return { resolvers, dnsError: await whyNoDnsAnswer(source) };
 }
 
@@ -45,9 +47,12 @@ async function testNameServers(source: Source): Promise<Partial<NodeReadings>> {
  */
 export async function whyNoDnsAnswer(source: Source): Promise<string> {
   if ((await queryDns(source, source.now)).failure === undefined) return '';
-  const hosts = source.mirrors.flatMap((url) => /^https?:\/\/([\w.-]+)/.exec(url)?.[1] ?? []);
-  const domain = hosts.find((host) => isIP(host) === 0 && host.includes('.'));
+  const domain = mirrorNames(source).find((name) => name.includes('.'));
   return (await queryDns(source, source.now + 1, domain)).failure ?? '';
+}
+
+function mirrorNames({ mirrors }: Source): readonly string[] {
+  return mirrors.flatMap((url) => /^https?:\/\/([\w.-]+)/.exec(url)?.[1] ?? []).filter((host) => isIP(host) === 0);
 }
 
 /** How client-go reports the status 401, with and without a body. */
