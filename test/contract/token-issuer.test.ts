@@ -11,11 +11,12 @@ test.each(['v1.11.6', 'v1.14.1'])(
   async (talos) => {
     const inside = await homeLab({ talos });
     await (await homeLab({ talos, planes: 1 }, { inside })).apply();
-    const grown = await homeLab({ talos }, { inside, confirmed });
+    const grown = await homeLab({ talos }, { inside });
 
     const { plan } = await grown.plan();
     const result = await grown.apply();
 
+    expect(plan.steps.map(({ id }) => id)).toContain('probe-pods/before');
     expect(plan.findings.map(({ rule }) => rule)).not.toContain('issuer-changes');
     expect(result, result.message).toMatchObject(CONVERGED);
     expect(acceptingToken(grown, FIRST)).toEqual(['cp-1', 'cp-2', 'cp-3']);

@@ -1,5 +1,6 @@
 /** Plans the steps that create a node's machine, find it, send its config and install Talos. */
 import { optional } from '../../base/record.ts';
+import { joiningEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
 import { hasNoKnownContent } from '../../observe/facts/disks.ts';
@@ -81,6 +82,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...(target?.kind === 'found' && hasNoKnownContent(target.disk) && { hasNoKnownContent: true }),
       ...(kubernetes === undefined ? {} : { kubernetes }),
       ...(without.length > 0 && { without }),
+      ...optional('endpoint', joiningEndpoint(draft.input.cluster, draft.input.observation)),
       ...optional('form', olderConfigVersion(draft, node)),
       ...(mayRunAlready(draft, observed) && { mayRun: true }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),

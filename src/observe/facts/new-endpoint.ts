@@ -40,6 +40,17 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   };
 }
 
+/**
+ * The running cluster's endpoint, while the new one does not exist. A joining node gets it for now: without the discovery service, the endpoint
+ * is its only way to find the cluster.
+ */
+export function joiningEndpoint(cluster: Cluster, observation: Observation): string | undefined {
+  if (observation.kubernetes.kind === 'unread') return undefined;
+  const differences = observation.nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
+  const running = differences.find(isEndpointChange)?.from ?? '';
+  return URL.canParse(running) && missingEndpoint(cluster, observation) !== undefined ? running : undefined;
+}
+
 export function isEndpointChange({ document, path }: ConfigDifference): boolean {
   return document === 'v1alpha1'
     ? path === 'cluster.controlPlane.endpoint'

@@ -13,3 +13,11 @@ export function editConfig(config: string, talos: string, edit: (documents: Edit
   const edited = writeDocuments([...documents].map(([name, document]) => ({ name, document })));
   return withSettings(config, edited, { talos, takes: () => true });
 }
+
+export function withEndpoint(config: string, url: string, talos: string): string {
+  return editConfig(config, talos, (documents) => {
+    const cluster = documents.get('KubeClusterConfig');
+    if (cluster === undefined) documents.get('v1alpha1')?.setIn(['cluster', 'controlPlane', 'endpoint'], url);
+    else cluster.set('endpoint', url);
+  });
+}

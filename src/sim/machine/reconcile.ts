@@ -123,7 +123,7 @@ export function storePulledImage(turn: Turn, image: string): void {
 
 function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   const run = runOf(turn);
-  if (run.etcd === 'waiting' && hasQuorum(cluster.etcd) && canDiscoverPeers(run) && !hasJob(turn, 'etcd-join'))
+  if (run.etcd === 'waiting' && hasQuorum(cluster.etcd) && canDiscoverPeers(run, cluster) && !hasJob(turn, 'etcd-join'))
     startJob(turn, 'etcd-join', turn.latencies.etcdJoin);
   if (
     run.etcd === 'running' &&
@@ -153,9 +153,14 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
-/** Real members find each other through discovery or the endpoint. The simulator only requires a config. */
-function canDiscoverPeers(run: Run): boolean {
-  return run.config !== undefined;
+/** Members find each other through discovery or the endpoint. An endpoint other than Talos' VIP is assumed to work. */
+function canDiscoverPeers({ config }: Run, { kubernetes }: ClusterState): boolean {
+  if (config === undefined) return false;
+  const { isDiscoveryOn, endpoint = '', network } = config.facts;
+  const vip = network.vip?.ip;
+  return (
+    isDiscoveryOn || vip === undefined || !endpoint.includes(`//${vip}:`) || kubernetes.vips[vip]?.owner !== undefined
+  );
 }
 
 export function staticPodStarted(turn: Turn, pod: Component): void {

@@ -19,7 +19,7 @@ export const growToVip: Scenario = {
     lab.edit((file) => (file['scheduling'] = true), withVip);
     await lab.addNodes('cp-2', 'cp-3');
 
-    await lab.ichor('apply --yes --confirm interrupt:cp-1');
+    await lab.ichor('apply --yes');
 
     await lab.renewCredentials();
     for (const node of lab.nodes) {
@@ -41,6 +41,7 @@ export const newAddress: Scenario = {
     lab.site.setAddress('cp-3', address);
 
     await lab.ichor('apply --yes --confirm move:cp-3');
+    await lab.ichor('talosconfig');
 
     await expectAddressesOfFile(lab);
   },

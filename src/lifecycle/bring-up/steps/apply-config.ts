@@ -14,6 +14,7 @@ import {
   type NodeObservation,
   type Observation,
 } from '../../../observe/facts/observation.ts';
+import { withEndpoint } from '../../../observe/machine-config/edit-config.ts';
 import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes-images.ts';
 import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
 import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
@@ -44,6 +45,8 @@ type ApplyStep = NodeStep<
     rebuilds?: RebuildScope;
     mayRun?: true;
     form?: string;
+    /** The endpoint to use until that of the file exists. */
+    endpoint?: string;
   } & Partial<Erasure>
 >;
 
@@ -52,7 +55,9 @@ export const applyConfig = defineStep<ApplyStep>({
   scope: 'node',
   reads: ['stage'],
   deadlineMs: INSTALL_DEADLINE_MS,
-  traits: ({ args: { destroys, confirm, rebuilds } }) => ({
+  traits: ({ args: { destroys, confirm, rebuilds, endpoint } }) => ({
+    // The endpoint changes in a later round, whose pod probe needs a baseline from before the run.
+    affectsTraffic: endpoint !== undefined,
     enrollsMachine: true,
     pulls: 'installer',
     continuesRebuild: rebuilds === 'cluster',
@@ -141,10 +146,12 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
     step,
     context,
     async (node) => {
-      const { kubernetes = '', without = [], form } = step.args;
+      const { kubernetes = '', without = [], form, endpoint } = step.args;
       const wanted = renderedConfig(context, node.name);
       const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
-      const own = withoutDefaults(whole, without, form ?? specOf(context, node.name).talos);
+      const talos = form ?? specOf(context, node.name).talos;
+      const joining = endpoint === undefined ? whole : withEndpoint(whole, endpoint, talos);
+      const own = withoutDefaults(joining, without, talos);
       const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
       const identity = await assertIdentity(context, node);
       await assertLinks(context, node);
@@ -248,6 +255,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
     goal: 'add NODES',
     does: [
       impact === 'live' ? 'apply the machine config' : install,
+      ...(args.endpoint === undefined ? [] : ['join through the old endpoint']),
       ...(kubernetes === undefined ? [] : [`join with Kubernetes ${kubernetes}`]),
       ...(without.length === 0
         ? []
