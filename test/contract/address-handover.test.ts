@@ -25,13 +25,13 @@ function peerUrls({ simulation }: OperatorWorld): readonly string[] {
   return simulation.views().flatMap(({ member }) => (member === undefined ? [] : peerUrlsOf(member)));
 }
 
-/** Stops a run on three control planes after so many accepted calls. */
+/** Stops a run after so many accepted calls. */
 async function interrupted(calls: number, lab: HomeLab, options: WorldOptions): Promise<OperatorWorld> {
   const stop = new AbortController();
   let accepted = 0;
   const world = await homeLab(lab, {
     ...options,
-    inside: saved(),
+    inside: options.inside ?? saved(),
     onEvent(event) {
       if (event.kind === 'step-progress' && event.message === 'accepted') accepted += 1;
       if (accepted === calls) stop.abort();
@@ -139,6 +139,8 @@ describe('a cluster moves house', () => {
 
     expect(await plain.apply()).toMatchObject({ exit: 4, hint: expect.stringContaining('move:home/offline') });
     expect(await plain.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({ exit: 4, outcomes: [] });
+    const reset = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: true, off: false } as const;
+    expect((await plain.work(reset)).message).toContain('the network of another place');
     expect(await old.apply()).toMatchObject(CONVERGED);
     expect(await old.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({ exit: 0 });
     expect(peerUrls(old)).toEqual(hints.map((ip) => `https://${ip}:2380`));
@@ -152,6 +154,38 @@ describe('a cluster moves house', () => {
     for (const name of off) world.simulation.power(name, 'off');
 
     expect(await world.apply()).toMatchObject({ exit: 4, outcomes: [], message: expect.stringMatching(why) });
+  });
+
+  test.each([
+    ['advertisedSubnets', 'move:home/offline'],
+    ['listenSubnets', 'move:cp-1'],
+  ])('the old subnet in %s stops %s', async (key, consent) => {
+    const patches = [{ cluster: { etcd: { [key]: ['10.0.4.0/24'] } } }];
+    const world = await homeLab({ net: NEW, patches }, { inside: saved(), hints, confirmed: [consent] });
+
+    expect(await world.apply()).toMatchObject({ exit: 4, outcomes: [], message: expect.stringContaining(key) });
+  });
+
+  test('a resumed run stops for a node that went off before it was prepared', async () => {
+    const inside = await interrupted(4, { net: NEW }, OFFLINE);
+    inside.simulation.power('cp-3', 'off');
+    await inside.clock.advance(120_000);
+
+    const result = await (await homeLab({ net: NEW }, { inside, ...OFFLINE })).apply();
+
+    expect(result).toMatchObject({ exit: 4, outcomes: [], message: expect.stringContaining('cp-3 does not answer') });
+  });
+
+  test('the old file cancels the new address in META too', async () => {
+    const lab = { planes: 1, nodes: { 'cp-1': { image: { staticAddress: true } } } };
+    const inside = await interrupted(3, { ...lab, net: NEW }, { ...OFFLINE, inside: await running(lab) });
+    const meta = (): string => JSON.stringify(inside.simulation.view('cp-1').machine.meta);
+    expect(meta()).toContain(NEW);
+
+    const { outcomes } = await (await homeLab(lab, { inside })).apply();
+
+    expect(outcomes.map(({ step }) => step.kind)).not.toContain('write-meta');
+    expect(meta()).not.toContain(NEW);
   });
 
   test('without the preparation, etcd has no quorum at the new place', async () => {

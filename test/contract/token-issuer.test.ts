@@ -45,7 +45,10 @@ test('the issuer survives an upgrade and the rewrite for Talos 1.14, and changes
 });
 
 test('a cluster with an issuer of its own keeps its audience', async () => {
-  const patches = [{ cluster: { apiServer: { extraArgs: { 'service-account-issuer': 'https://id.example' } } } }];
+  const patches = [
+    { cluster: { apiServer: { extraArgs: { 'service-account-issuer': 'https://id.example' } } } },
+    { machine: { nodeAnnotations: { note: 'issuerURL' } } },
+  ];
   const inside = await homeLab({ planes: 1, patches });
   await inside.apply();
 

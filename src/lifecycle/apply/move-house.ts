@@ -19,7 +19,7 @@ export function planHouseMove(draft: Draft): Plan | undefined {
   findings.unshift(...blockers);
   if (blockers.length > 0 || barred.size > 0) return planOf({ ...draft, steps: [] });
   const preparations = steps.map(({ id }) => id);
-  const shutdown = planShutdownAll(input);
+  const shutdown = planShutdownAll(input, true);
   steps.push(...shutdown.steps.map((step) => ({ ...step, waitsFor: [...preparations, ...step.waitsFor] })));
   findings.push(...shutdown.findings);
   return planOf(draft);

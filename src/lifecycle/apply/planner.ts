@@ -3,6 +3,7 @@
  * since each step observes again before it acts.
  */
 import { triesConfig } from '../../observe/facts/config-trial.ts';
+import { handoverOf } from '../../observe/facts/node-moves.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { separateEtcds } from '../../observe/inventory/etcd.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -190,9 +191,10 @@ function requestConsentOfLaterStages(draft: Draft, { path, lastTalos }: PlannedV
   requestConsent(draft, { action: 'reboot', subject: name, node: name, loss, need: 'required' });
 }
 
-/** A node with a config in try mode gets no other steps until the try ends; the next round plans the rest. */
+/** A node with a config in try mode, or between two addresses, gets no other steps until that ends; the next round plans the rest. */
 function deferStepsDuringTryMode({ steps, input }: Draft): readonly Step[] {
-  const trying = new Set(input.observation.nodes.filter(triesConfig).map(({ node }) => node));
+  const temporary = input.observation.nodes.filter((seen) => triesConfig(seen) || handoverOf(seen) !== undefined);
+  const trying = new Set(temporary.map(({ node }) => node));
   if (trying.size === 0) return steps;
   return withoutSteps(
     steps,

@@ -20,7 +20,13 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { wrongMachineMessage } from '../core/step/wrong-machine.ts';
-import { checkLinks, rangeFindings, renumberingFindings, usedAddressFindings } from '../network/index.ts';
+import {
+  checkLinks,
+  outdatedSubnetFindings,
+  rangeFindings,
+  renumberingFindings,
+  usedAddressFindings,
+} from '../network/index.ts';
 import { isOff, machineFindings, unseenMachines } from '../vms/index.ts';
 import {
   diskSlotFindings,
@@ -49,6 +55,7 @@ export function observationFindings(
           ...containerFindings(node, observed),
           ...diskFindings(cluster, { node, observed, config: rendered.get(node.name)?.config ?? '' }),
           ...linkFindings(cluster, node, observed),
+          ...outdatedSubnetFindings(node, observed, rendered.get(node.name)?.config ?? ''),
           ...usedAddressFindings(cluster, node, observed),
           ...configFindings(node, observed),
           ...pressureFindings(node, observed),

@@ -11,6 +11,7 @@ export { renumberingFindings } from './changed-addresses.ts';
 export { rangeFindings } from './changed-ranges.ts';
 export { checkLinks } from './link-checks.ts';
 export { isPrepared, movesOffline, planOfflineMove, planPreparedNodes } from './offline-move.ts';
+export { outdatedSubnetFindings } from './outdated-subnets.ts';
 export { planMoveEndings } from './steps/finish-move.ts';
 export { planNetworkChanges } from './steps/change-network.ts';
 export { planMoves } from './steps/move-node.ts';

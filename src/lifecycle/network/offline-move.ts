@@ -1,5 +1,7 @@
 /** Plans the preparation of a whole cluster for a network that never exists beside its old one. */
+import { nextBootText, otherNextBoot } from '../../observe/facts/boot-entries.ts';
 import { whyClusterNotReady } from '../../observe/facts/holds.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { addressesOf, handoverOf, movesOf, platformAddressSource, SUBNETS } from '../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -71,9 +73,7 @@ function whyNodeStays(
 ): { readonly message: string; readonly hint: string } | undefined {
   const { name } = node;
   const seen = nodeIn(observation, name);
-  // An interrupted run may have powered the node off, but only after it had prepared all nodes.
-  const areAllPrepared = observation.nodes.every((one) => one.reached.kind !== 'secure' || isPrepared(one));
-  if (seen?.reached.kind === 'unreachable' && areAllPrepared) return undefined;
+  if (seen?.reached.kind === 'unreachable' && wasPoweredOff(node, { cluster, observation })) return undefined;
   if (seen?.reached.kind !== 'secure' || seen.facts.config.kind === 'unread')
     return {
       message: `${name} does not answer with its config, so it cannot be prepared for the new network`,
@@ -84,6 +84,12 @@ function whyNodeStays(
     return {
       message: `${name} is already prepared for another address, ${handover.to || 'from DHCP'}`,
       hint: 'Restore the old network in the cluster file, and run `ichor apply` to cancel that move first.',
+    };
+  const entries = otherNextBoot(seen);
+  if (entries !== undefined)
+    return {
+      message: `${name} may not boot at the new place: ${nextBootText(entries)}`,
+      hint: 'Finish or roll back that upgrade first, with the old network in the cluster file.',
     };
   if (hasEtcdPeers(seen) && wantedIp(node) === undefined)
     return {
@@ -99,6 +105,16 @@ function whyNodeStays(
   return why === undefined
     ? undefined
     : { message: `${name} cannot be prepared: ${why}`, hint: '`ichor doctor` looks for the cause.' };
+}
+
+/** Whether an interrupted run explains the node's silence. It prepares all nodes first, and powers the control planes off last. */
+function wasPoweredOff(node: NodeSpec, { cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>): boolean {
+  const answering = observation.nodes.filter(({ reached }) => reached.kind === 'secure');
+  const hasWorker = cluster.nodes.some(
+    ({ name, role }) => role === 'worker' && answering.some((one) => one.node === name),
+  );
+  if (!answering.every(isPrepared) || (node.role === 'controlplane' && hasWorker)) return false;
+  return observation.kubernetes.kind === 'unread' || registeredNode(node.name, observation)?.formerPlace !== undefined;
 }
 
 export function isPrepared(seen: NodeObservation): boolean {

@@ -9,7 +9,7 @@ import { releaseAllVolumes } from './steps/release-volumes.ts';
 import { shutDown } from './steps/shut-down.ts';
 
 export { planNetworkWipe, whyNoNetworkWipe } from './plan-power-control.ts';
-export { planBoot, planShutdownAll } from './plan-power.ts';
+export { planBoot, planShutdownAll, refuseRiskyBoot } from './plan-power.ts';
 export { powerBoot, powerCycle, powerOff, powerOn } from './power-control-operation.ts';
 export { planPowerForInstalls, planStartIfOff } from './power-for-install.ts';
 export { wouldRepeatHint, reboot, rebootAll, rollback, RUN_AGAIN, shutdown, shutdownAll } from './power-operation.ts';

@@ -25,7 +25,7 @@ import { requestConsent, configOf, plannedStepIds, reachedDigest, type Draft } f
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { stalePeerFindings } from '../membership/index.ts';
 import { planSystemVolumeWipe } from '../volumes/index.ts';
-import { requestConsentIfApiIsDown, refuseStagedHostname } from './plan-power.ts';
+import { requestConsentIfApiIsDown, refuseRiskyBoot, refuseStagedHostname } from './plan-power.ts';
 import { captureBootState } from './steps/boot-again.ts';
 import { bootWiped, wipeByNetwork } from './steps/network-wipe.ts';
 import { bootMarkOf, powerCycleStep } from './steps/power-cycle.ts';
@@ -98,6 +98,7 @@ export function planPowerCycle(
   const methodArgs = choice === undefined ? restarts() : bootMethodArguments(machine, choice);
   if (choice !== undefined && (force || !isTarget(machine))) restarts();
   if (isTarget(machine)) refuseStagedHostname(seen);
+  if (isTarget(machine) && !force && choice === undefined) refuseRiskyBoot(seen);
   const { args, findings } = preparePowerCut(draft, machine, { action: 'reboot', force });
   // A hung node may not report its boot id.
   const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? captureBootState(draft, machine) : {};

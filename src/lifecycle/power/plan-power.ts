@@ -186,6 +186,12 @@ export function refuseStagedHostname({ node, facts }: NodeObservation): void {
   });
 }
 
+/** Throws if the node's next boot has a network or an image with which it may not come back. */
+export function refuseRiskyBoot(seen: NodeObservation): void {
+  refusePreparedMove(seen);
+  refuseBypassedDefault(seen);
+}
+
 function refusePreparedMove({ node, facts }: NodeObservation): void {
   const handover = valueOf(facts.config)?.handover;
   if (handover?.isOffline !== true || !handover.isKept) return;

@@ -12,7 +12,7 @@ import { etcdVolumes, resetMediaFindings } from '../bring-up/index.ts';
 import { GIVE_UP_HINT } from '../core/plan/invariants.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
-import { captureBootState } from '../power/index.ts';
+import { captureBootState, refuseRiskyBoot } from '../power/index.ts';
 import { findTarget, SYSTEM_VOLUMES, type Target } from './reset-target.ts';
 import { resetNode, type ResetEnd } from './steps/reset-node.ts';
 
@@ -38,10 +38,8 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   const { spec: node, seen } = found;
   const isPlane = node.role === 'controlplane';
   if (isContainer(node)) refuseContainerTargets(work);
-  const target = findTarget(
-    seen,
-    what.length === 0 ? ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])] : what,
-  );
+  const byDefault = ['STATE', ...(isPlane ? etcdVolumes(seen) : ['EPHEMERAL'])];
+  const target = findTarget(seen, what.length === 0 ? byDefault : what);
   // Check for Proxmox HA, which would restart the wiped VM after it powers off.
   const underHa = off && 'machine' in found.vm ? whyUnderHa(found.vm.machine, name) : undefined;
   if (underHa !== undefined) throw underHa;
@@ -53,6 +51,7 @@ export function planReset(draft: Draft, work: ResetWork): readonly Finding[] {
   const mayEndEtcd = losesEtcd && !endsEtcd && lacksQuorum(draft, seen);
   const losesConfig = target.systemDisk || target.lostVolumes.includes('STATE');
   const end: ResetEnd = off ? 'off' : losesConfig ? 'maintenance' : 'back';
+  if (end === 'back') refuseRiskyBoot(seen);
   const rebootMs = node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual;
   resetNode.add(draft, {
     node: name,

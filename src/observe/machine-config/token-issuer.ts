@@ -4,6 +4,7 @@
  */
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { configValues } from '../../talos/config-values.ts';
 import { valueAt } from '../../talos/effective/accessors.ts';
 import { parseConfig } from './canonical.ts';
 import { editConfig } from './edit-config.ts';
@@ -65,7 +66,11 @@ export function withKeptIssuer(
 }
 
 function patchesIssuerUrl({ patches }: NodeSpec): boolean {
-  return patches.some(({ text }) => text.includes('issuerURL'));
+  return patches
+    .flatMap(({ text }) => configValues(text) ?? [])
+    .some(
+      (document) => valueAt(document, 'kind') === ACCOUNTS && valueAt(document, 'issuer', 'issuerURL') !== undefined,
+    );
 }
 
 function issuerIn(running: string, wanted: string): KeptIssuer {

@@ -234,7 +234,7 @@ export const RUN_RULES = {
     'Check for other machines before you cut the power.',
     'in-plan',
   ],
-  'move-blocked': ['error', 'A move to another place cannot begin, or is unfinished.', "Follow the finding's hint."],
+  'move-blocked': ['error', 'A move to another network cannot begin, or is unfinished.', "Follow the finding's hint."],
   'move-outside': [
     'notice',
     "Something outside the cluster may still use a node's old address.",

@@ -44,7 +44,7 @@ export const prepareMove = defineStep<PrepareStep>({
 export const cancelMove = defineStep<NodeStep<ConfigChanges>>({
   kind: 'cancel-move',
   scope: 'node',
-  reads: ['stage', 'config'],
+  reads: ['stage', 'config', 'metaNetwork'],
   deadlineMs: 10 * 60_000,
   sendsConfig: 'other',
   traits: ({ args }) => ({ sends: args.places }),
@@ -56,9 +56,13 @@ export const cancelMove = defineStep<NodeStep<ConfigChanges>>({
     return handoverOf(seen) === undefined ? done(`${node} stays on its network`) : due(`${node} to cancel its move`);
   },
   action: {
-    run: onNode(async (step, context, node) =>
-      sendConfig(node, await nextBootConfig(step, node, context), 'no-reboot'),
-    ),
+    run: onNode(async (step, context, node) => {
+      const seen = nodeIn(context.observation, node.name);
+      const to = (seen && handoverOf(seen)?.to) ?? '';
+      // META goes first, since nothing shows the move once the config is back.
+      if (seen !== undefined && platformAddressSource(seen, to) === 'META') await moveMetaAddress(to, node, context);
+      await sendConfig(node, await nextBootConfig(step, node, context), 'no-reboot');
+    }),
   },
 });
 
