@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, onTestFinished, vi } from 'vitest';
 import {
   all,
   cluster,
@@ -41,6 +41,18 @@ test('the remedy for a dead machine is a restore if it was the only control plan
   expect(remedy(onePlane, port('no-host', 'cp-1'), port('no-host', 'w-1'))).toContain('ichor restore');
   expect(remedy(onePlane, port('no-host', 'w-1'))).toContain('To replace a dead machine');
   expect(remedy(port('no-host', 'cp-1'))).toContain('To replace a dead machine');
+});
+
+test('on macOS, a silent cluster gets the hint at the Local Network permission beside its remedy', () => {
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
+  onTestFinished(() => platform.mockRestore());
+
+  const causes = diagnose(evidenceWith((evidence) => evidence.nodes.splice(1), port('no-host', 'cp-1')));
+
+  expect(causes.find(({ rule }) => rule === 'node-down')).toMatchObject({
+    summary: expect.stringContaining('Local Network'),
+    remedy: expect.stringContaining('ichor restore'),
+  });
 });
 
 test('a fault on one node does not explain a fault on another, and causes are listed in boot order', () => {

@@ -1,6 +1,6 @@
 /** Helpers for the rules about unreachable nodes. */
 import { optional } from '../../base/record.ts';
-import { describePort, mayLackPermission, portHint } from '../../observe/facts/port-state.ts';
+import { describePort, mayLackPermission, portHint, LOCAL_NETWORK_HINT } from '../../observe/facts/port-state.ts';
 import type { Evidence, NodeEvidence } from '../evidence.ts';
 import { isDisruptedByRun, powerOf, quorumNote } from '../facts.ts';
 import type { Detection } from '../rule.ts';
@@ -15,13 +15,13 @@ export function asUnreachable(
   const [first] = ports;
   const power = powerOf(node);
   const isOn = power?.state === 'on';
-  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it is booting or hung.` : ''}${quorumNote(node, evidence)}`;
+  const areAllSilent = evidence.nodes.every(({ reached }) => reached.kind === 'unreachable');
+  // The machines may just as well be dead, so this only adds to the rule's remedy.
+  const permission =
+    first !== undefined && mayLackPermission(first.state) && areAllSilent ? ` ${LOCAL_NETWORK_HINT}` : '';
+  const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it is booting or hung.` : ''}${quorumNote(node, evidence)}${permission}`;
   // These port states suggest a problem on this computer, so override the rule's remedy, which assumes a fault on the node.
-  const isBarred =
-    first !== undefined &&
-    (first.state === 'no-route' ||
-      first.state === 'barred' ||
-      (mayLackPermission(first.state) && evidence.nodes.every(({ reached }) => reached.kind === 'unreachable')));
+  const isBarred = first !== undefined && (first.state === 'no-route' || first.state === 'barred');
   return {
     ...(isOn && { subject: node.name }),
     summary: (nodes, isPlural) =>
