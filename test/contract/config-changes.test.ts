@@ -214,5 +214,5 @@ test('an upgrade goes on without a change that only the new version knows, and t
   const result = await after.apply();
 
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(doneSteps(after)).toEqual(probed(['save-etcd', 'upgrade/cp-1', 'reboot-for-config/cp-1']));
+  expect(doneSteps(after)).toEqual([...probed(['save-etcd', 'upgrade/cp-1']), 'reboot-for-config/cp-1']);
 });

@@ -101,7 +101,7 @@ describe('volumes of one node, one after another', () => {
       expect.stringMatching(/configure the volumes of cp-1: UserVolumeConfig\/more +live/),
     ]);
     expect(plan.stdout).toMatch(
-      /cp-1 \/dev\/nvme1n1: 42\.0 GB \(39\.1 GiB\) of 43\.1 GB .*\n.*\n.*u-more 2\.0 GB \(1\.9 GiB\) .*u-data 40\.0 GB \(37\.3 GiB\)/,
+      /cp-1 \/dev\/nvme1n1 \(planned\): 42\.0 GB \(39\.1 GiB\) of 43\.1 GB .*\n.*\n.*u-more 2\.0 GB \(1\.9 GiB\) .*u-data 40\.0 GB \(37\.3 GiB\)/,
     );
     expect(done.code, done.stderr).toBe(0);
     expect(await status()).toContain('cp-1 u-more ready 2.0 GB (1.9 GiB) /dev/nvme1n1p2 /var/mnt/more');
