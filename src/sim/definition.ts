@@ -7,7 +7,7 @@ export interface DiskDefinition {
   /** The disk's kernel name, such as `sda`. */
   readonly name: string;
   readonly sizeBytes: number;
-  readonly transport: 'ata' | 'sata' | 'nvme' | 'virtio' | 'usb' | 'mmc' | 'sas';
+  readonly transport: 'ata' | 'sata' | 'nvme' | 'virtio' | 'usb' | 'mmc' | 'sas' | 'iscsi';
   readonly model?: string;
   readonly serial?: string;
   readonly wwid?: string;
