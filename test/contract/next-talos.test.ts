@@ -70,10 +70,11 @@ test('an unknown kind needs a consent', async () => {
 test.each([KIND, FIELD, KEY, VALUE])('%s goes to one worker first', async (patch) => {
   const text = `${file('v1.15.0').replaceAll('worker,', `worker, patches: [${patch}],`)}limits: { maxUnavailable: 2 }\n`;
 
-  const { steps } = (await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan()).plan;
+  const { plan } = await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan();
+  const steps = plan.steps.filter(({ kind }) => kind !== 'probe-pods');
 
-  expect(steps.map(({ node }) => node)).toEqual([undefined, 'w-1', 'w-2', undefined]);
-  expect(steps[2]?.waitsFor).toContain(steps[1]?.id);
+  expect(steps.map(({ node }) => node)).toEqual(['w-1', 'w-2']);
+  expect(steps[1]?.waitsFor).toContain(steps[0]?.id);
 });
 
 test('a volume of an unknown type is ready on one worker before the next gets it', async () => {
