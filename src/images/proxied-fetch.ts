@@ -8,7 +8,8 @@ import { rootCauseMessage, type Fetch } from './http.ts';
 export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
   const direct = once(() => directRoute(ca));
   const routes = new Map<string, Promise<object>>();
-  return async (url, init) => {
+  return async (url, request) => {
+    const init = withoutLength(request);
     const target = new URL(url);
     const proxy = proxyFor(target);
     if (proxy === undefined) return fetch(url, { ...init, ...(await direct()) });
@@ -17,13 +18,23 @@ export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
     try {
       return await fetch(url, { ...init, ...(await route) });
     } catch (reason) {
-      if (init?.signal?.aborted === true) throw reason;
+      if (init.signal?.aborted === true) throw reason;
       throw new IchorError('unreachable', `${url}, through the proxy ${proxy.origin}: ${rootCauseMessage(reason)}`, {
         cause: reason,
         hint: PROXY_HINT,
       });
     }
   };
+}
+
+/**
+ * The built-in fetch appends the body's length to a Content-Length that is already there, and undici's dispatchers refuse the doubled value. This
+ * concerns direct requests too: once loaded, undici is the default dispatcher.
+ */
+function withoutLength(init: RequestInit = {}): RequestInit {
+  const headers = new Headers(init.headers);
+  headers.delete('content-length');
+  return { ...init, headers };
 }
 
 /** Loads undici on first use of a proxy, because loading takes 70 ms. */

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
+import { rootCertificates } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
 import { S3mini } from 's3mini';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -11,12 +12,15 @@ import { createS3Place } from '../../src/backup/places/s3.ts';
 import { tryInEtcd } from '../../src/backup/trial-etcd.ts';
 import { verifySnapshot } from '../../src/backup/verify-snapshot.ts';
 import { wallClock } from '../../src/base/system.ts';
+import { proxiedFetch } from '../../src/images/proxied-fetch.ts';
 import { describeBackupPlace } from '../contract/backup-place.ts';
 import { openBackedUp, type BackedUp } from '../support/backed-up.ts';
 import { real } from '../support/real.ts';
 
 const [weed, etcd] = [real('weed'), real('etcd-of-talos-1.13.9')];
 const KEYS = { accessKeyId: 'test-key', secretAccessKey: 'test-secret' };
+// With a CA, requests go through undici, as do all of a command that has already talked to Kubernetes.
+const fetch = proxiedFetch(() => undefined, rootCertificates[0]);
 const signal = new AbortController().signal;
 
 describe.skipIf(weed === undefined || etcd === undefined)('backups with real programs', () => {
@@ -51,7 +55,7 @@ describe.skipIf(weed === undefined || etcd === undefined)('backups with real pro
     };
     await vi.waitFor(
       async () => {
-        await new S3mini({ ...KEYS, endpoint: `${endpoint}/backups`, region: 'us-east-1' }).createBucket();
+        await new S3mini({ ...KEYS, endpoint: `${endpoint}/backups`, region: 'us-east-1', fetch }).createBucket();
         await open('').write('first', Readable.from([Buffer.from('x')]));
       },
       { timeout: 120_000, interval: 1_000 },
