@@ -10,7 +10,9 @@ export default class FileTimes {
     if (module.state() !== 'failed') return;
     const tests = [...module.children.allTests('failed')];
     for (const test of tests) noteFailure(`${module.relativeModuleId} > ${test.fullName}`, test.result().errors);
-    if (tests.length === 0) noteFailure(module.relativeModuleId, module.errors());
+    // A hook that fails leaves its error on its suite.
+    const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
+    if (tests.length === 0) noteFailure(module.relativeModuleId, errors);
   }
 
   onTestRunEnd(_, unhandled) {
