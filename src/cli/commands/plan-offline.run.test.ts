@@ -90,7 +90,12 @@ test.each([
     2,
     'which evicts pods',
   ],
-  ['a newer Kubernetes is an upgrade', ['v1.36.3', 'v1.36.4'], 2, 'kube-apiserver on cp-1'],
+  [
+    'a newer Kubernetes is an upgrade',
+    ['v1.36.3', 'v1.36.4'],
+    2,
+    'kube-apiserver, kube-controller-manager, kube-scheduler, kubelet on cp-1',
+  ],
   ['another name is a rename', ['w-1:', 'w-9:'], 2, '--confirm rename:w-9'],
   ['a changed MAC means a different machine', ['00:00:11"', '00:00:99"'], 4, 'switch the old machine off first'],
   ['a node deleted from the file gets a hint to run `ichor remove`', [`  ${WORKER}\n`, ''], 4, 'ichor remove w-1'],
