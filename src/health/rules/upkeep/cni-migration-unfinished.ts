@@ -8,7 +8,7 @@ export const cniMigrationUnfinished: Rule = {
   reads: ['observation'],
   title: 'The move away from flannel is incomplete',
   why: 'Pods on flannel and pods on the new CNI cannot reach each other, although all Nodes may be Ready.',
-  remedy: ['Run ', cure('ichor apply --confirm interrupt:pod-network'), '.'],
+  remedy: ['Run ', cure('ichor apply'), ', which asks before it interrupts the pod network again.'],
   fails: 'status',
   normalDuring: ['run'],
   find: onCluster(
