@@ -37,10 +37,12 @@ function normalizeWord(word: string): string {
  * after all misspellings.
  */
 function distanceTo(wanted: string, candidate: string): number | undefined {
-  const distance = editDistance(wanted, candidate);
   const longer = Math.max(wanted.length, candidate.length);
-  if (distance <= Math.max(1, Math.floor(longer / 3))) return distance / longer;
+  const limit = Math.max(1, Math.floor(longer / 3));
   const isPart = wanted.length >= 3 && (candidate.startsWith(wanted) || candidate.endsWith(wanted));
+  if (!isPart && Math.abs(wanted.length - candidate.length) > limit) return undefined;
+  const distance = editDistance(wanted, candidate);
+  if (distance <= limit) return distance / longer;
   return isPart ? 1 + distance / longer : undefined;
 }
 
