@@ -25,7 +25,13 @@ const withProcesses = { ...common, maxWorkers: 3, sequence: { groupOrder: 1 } };
 const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'];
 /** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
 const quick = {
-  test: { name: 'quick', include: [...UNIT, ...Object.keys(SAMPLE)], ...inProcess, setupFiles: [...common.setupFiles, 'test/support/take-sample.ts'] },
+  test: {
+    name: 'quick',
+    include: [...UNIT, ...Object.keys(SAMPLE)],
+    ...inProcess,
+    env: { ...common.env, ICHOR_SAMPLE: '1', ICHOR_RUNS: '1' },
+    setupFiles: [...common.setupFiles, 'test/support/take-sample.ts'],
+  },
 };
 /** Only `npm run test:talos` starts a real cluster. */
 const realCluster = { test: { name: 'talos', include: ['test/talos/requested.test.ts'], ...withProcesses } };

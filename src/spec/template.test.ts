@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { inCi } from '../../test/support/runs.ts';
 import { load, loadSound } from '../../test/support/cluster-file.ts';
 import { hasErrors } from './load.ts';
 import { renderTemplate } from './template.ts';
@@ -92,6 +93,6 @@ test('the template loads for any number of machines in any private subnet', asyn
         return !hasErrors(findings);
       },
     ),
-    { numRuns: 25 },
+    { numRuns: inCi(25, 5) },
   );
 });

@@ -1,6 +1,9 @@
-/** A setup file that skips the tests which `SAMPLE` does not choose. */
+/** A setup file that skips the tests which `SAMPLE` does not choose, and gives properties fewer cases. */
+import fc from 'fast-check';
 import { beforeAll, type RunnerTask } from 'vitest';
 import { SAMPLE } from './sample.ts';
+
+fc.configureGlobal({ ...fc.readConfigureGlobal(), numRuns: 20 });
 
 // oxlint-disable-next-line no-empty-pattern -- Vitest reads the names of fixtures from this pattern.
 beforeAll(({}, file) => {

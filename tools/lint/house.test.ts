@@ -100,19 +100,20 @@ describe('the lint rules of the house', () => {
     expect(others).toEqual([]);
   });
 
-  it.each(['Date.now()', 'Date.now', 'new Date()', 'Date()', 'performance.now()', 'AbortSignal.timeout(1)'])(
-    'allows %s in base/system.ts only',
-    (reading) => {
-      const text = `export const time = ${reading};\n`;
-      const report = lint({
-        'src/app/bare.ts': text,
-        'src/base/system.ts': text,
-        'src/app/given.ts': 'export const time = new Date(0);\n',
-      });
+  it('allows each way to read the clock in base/system.ts only', () => {
+    const ways = ['Date.now()', 'Date.now', 'new Date()', 'Date()', 'performance.now()', 'AbortSignal.timeout(1)'];
+    const text = ways.map((way, index) => `export const time${index} = ${way};\n`).join('');
 
-      expect(report.match(/^src[^:]+(?=.*no-bare-clock)/gm)).toEqual(['src/app/bare.ts']);
-    },
-  );
+    const report = lint({
+      'src/app/bare.ts': text,
+      'src/base/system.ts': text,
+      'src/app/given.ts': 'export const time = new Date(0);\n',
+    });
+
+    expect(report.match(/^src[^:]+:\d+(?=.*no-bare-clock)/gm)?.toSorted()).toEqual(
+      ways.map((_, index) => `src/app/bare.ts:${index + 1}`),
+    );
+  });
 
   it('lets output leave only through the listed exits', () => {
     const ways = [

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { sampled } from '../../../test/support/runs.ts';
 import { silentContext } from '../../../test/support/cli-in-process.ts';
 import { bundle } from '../../../test/support/talhelper-import.ts';
 import { systemRandom } from '../../base/system.ts';
@@ -72,9 +73,9 @@ describe.each(['v1.11.6', 'v1.13.9'])(
       /^(machine\.(features(?!\.hostDNS\.enabled)|nodeLabels|kubelet\.d)|cluster\.(discovery(?!\.registries)|apiServer\.a\w+$))/;
 
     it.each(
-      pathsIn(legacy)
-        .filter((path) => OPTIONAL.test(path.join('.')))
-        .map((path) => [path.join('.'), path] as const),
+      sampled(pathsIn(legacy).filter((path) => OPTIONAL.test(path.join('.')))).map(
+        (path) => [path.join('.'), path] as const,
+      ),
     )('%s', async (_, path) => {
       const patch = path.reduceRight<object>((inner, key) => ({ [key]: inner }), { $patch: 'delete' });
       const { text, changed } = await importOf(generated(talos, [stringify(patch)]));

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { decryptSops as readBySopsAge } from 'sops-age';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { inCi } from '../../../test/support/runs.ts';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { systemRandom } from '../../base/system.ts';
 import { generateIdentity } from '../age.ts';
@@ -121,7 +122,7 @@ describe('encrypting', () => {
         const plain = await decryptSops(encrypted, 'k', alice.identities);
         expect(parse(plain)).toEqual(parse(text));
       }),
-      { numRuns: 60 },
+      { numRuns: inCi(60, 15) },
     );
   });
 
