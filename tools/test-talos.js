@@ -14,9 +14,10 @@ ensurePackages();
 // After a failure the next scenario needs a new cluster, for which CI has no time.
 const bail = positionals.includes('ci') ? ['--bail=1'] : [];
 const order = values.shuffle === undefined ? [] : ['--sequence.shuffle.tests', `--sequence.seed=${values.shuffle}`];
+const summary = process.env.ICHOR_FAILURES === undefined ? [] : ['--reporter=./tools/file-times.js'];
 const { status } = spawnSync(
   'npx',
-  ['--no-install', 'vitest', 'run', '--project=talos', '--reporter=verbose', ...bail, ...order],
+  ['--no-install', 'vitest', 'run', '--project=talos', '--reporter=verbose', ...summary, ...bail, ...order],
   {
     cwd: root,
     stdio: 'inherit',

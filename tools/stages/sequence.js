@@ -24,21 +24,34 @@ export function chooseStages(stages, args) {
 /** A stage fails by rejecting. Resolves with a result for each stage, including those that did not run. */
 export async function runStages({ chosen, keepsGoing }, say) {
   const results = [];
-  for (const { name, run } of chosen) {
-    if (!keepsGoing && results.some(({ state }) => state === 'FAILED')) {
-      results.push({ name, state: 'not run' });
-      continue;
-    }
-    say(`\n=== Stage ${name} ===`);
-    const start = performance.now();
-    let state = 'passed';
-    try {
-      await run();
-    } catch (reason) {
-      say(reason.message);
-      state = 'FAILED';
-    }
-    results.push({ name, state, seconds: Math.round((performance.now() - start) / 1000) });
+  for (const group of inGroups(chosen)) {
+    const isStopped = !keepsGoing && results.some(({ state }) => state === 'FAILED');
+    if (isStopped) results.push(...group.map(({ name }) => ({ name, state: 'not run' })));
+    else results.push(...(await Promise.all(group.map((stage) => runStage(stage, say)))));
   }
   return results;
+}
+
+/** The stages of a group run at the same time. */
+function inGroups(stages) {
+  const groups = [];
+  for (const stage of stages) {
+    const group = groups.find(([{ name }]) => name === stage.runsBeside);
+    if (group === undefined) groups.push([stage]);
+    else group.push(stage);
+  }
+  return groups;
+}
+
+async function runStage({ name, run }, say) {
+  say(`\n=== Stage ${name} ===`);
+  const start = performance.now();
+  let state = 'passed';
+  try {
+    await run();
+  } catch (reason) {
+    say(reason.message);
+    state = 'FAILED';
+  }
+  return { name, state, seconds: Math.round((performance.now() - start) / 1000) };
 }

@@ -23,6 +23,16 @@ test.each([
   expect(results.map(({ name, state }) => `${name} ${state}`).join(', ')).toBe(expected);
 });
 
+test('a stage runs at the same time as the one that it names, and alone if that is not chosen', async () => {
+  let release;
+  const waits = { name: 'contract', run: () => new Promise((resolve) => (release = resolve)) };
+  const beside = { name: 'talos', runsBeside: 'contract', run: async () => release() };
+  const statesOf = async (chosen) => (await runStages({ chosen }, () => undefined)).map(({ state }) => state);
+
+  expect(await statesOf([waits, beside])).toEqual(['passed', 'passed']);
+  expect(await statesOf([STAGES[1], beside])).toEqual(['FAILED', 'not run']);
+});
+
 test('a plain run takes the sample and names the rest; --all takes the rest instead', () => {
   const stages = [{ name: 'quick', isSample: true }, STAGES[3]];
   const plain = chooseStages(stages, []);

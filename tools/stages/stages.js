@@ -45,7 +45,7 @@ const runSchedules = onlyOnce(() =>
  */
 export const STAGES = [
   { name: 'static', run: inOrder(() => execute(['node', 'tools/check.js', '--static']), buildCli) },
-  { name: 'quick', isSample: true, run: inOrder(installPrograms, buildCli, projects(['quick'], { ICHOR_RUNS: '1' })) },
+  { name: 'quick', isSample: true, run: inOrder(installPrograms, buildCli, projects(['quick'])) },
   {
     name: 'unit',
     onRequest: 'the unit tests alone; with more random cases in CI',
@@ -60,7 +60,14 @@ export const STAGES = [
     name: 'contract',
     onRequest: "all of test/contract, with every row of the tables; the comparisons with Talos' libraries",
     startEarly: buildPrograms,
-    run: inOrder(installPrograms, buildCli, buildPrograms, projects(['contract'])),
+    run: inOrder(installPrograms, buildCli, buildPrograms, projects(['contract'], 5)),
+  },
+  // The real cluster leaves half of the processor time unused, and tests on a virtual clock do not mind being slowed.
+  {
+    name: 'talos',
+    runsBeside: 'contract',
+    onRequest: 'scenarios on real Talos, which need root and cgroup v1',
+    run: inOrder(installPrograms, buildPrograms, () => execute(['node', 'tools/test-talos.js', 'ci'], REPORT_FILES)),
   },
   // These two projects share a stage because one keeps the processors busy while the other waits.
   {
@@ -74,23 +81,17 @@ export const STAGES = [
     onRequest: 'the tests of files, keys and sockets on an older Node.js',
     run: inOrder(installPrograms, buildPrograms, testOnOldNode),
   },
-  {
-    name: 'talos',
-    onRequest: 'scenarios on real Talos, which need root and cgroup v1',
-    run: inOrder(installPrograms, () => execute(['node', 'tools/test-talos.js', 'ci'])),
-  },
-  // Last, so that the schedules also use the time in which the real cluster waits.
+  // Last, so that the schedules use the time in which all other stages wait.
   { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
 ];
 
-function projects(names, more = {}) {
+function projects(names, niceness = undefined) {
   const env = {
-    ...more,
     ...REPORT_FILES,
     ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
     ...(isRealRequired && { ICHOR_TEST_REAL: '1' }),
   };
-  return () => execute(['node', ...VITEST, ...names.map((name) => `--project=${name}`), ...REPORTERS], env);
+  return () => execute(['node', ...VITEST, ...names.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
 }
 
 async function testOnOldNode() {
