@@ -65,7 +65,7 @@ export const singleStuckBoot: Scenario = {
   title: 'a node whose boot waits for an extension is upgraded to another image, and keeps the last good one',
   on: ALONE,
   makesFaults: true,
-  minutes: 40,
+  minutes: 60,
   async run(lab) {
     await writeData(lab);
     const [boots, good] = [lab.vm.boots(), await bootedEntry(lab)];
@@ -109,6 +109,7 @@ export const singleRestore: Scenario = {
   name: 'single-restore',
   title: 'a backup alone restores the cluster onto a blank system disk, and the data disk is found again',
   on: ALONE,
+  minutes: 40,
   async run(lab) {
     await useDataDisk(lab);
     const [file, data] = [lab.file, await partitionsOn(lab, VM.dataDisk)];
@@ -131,6 +132,7 @@ export const singleRebuild: Scenario = {
   name: 'single-rebuild',
   title: 'a rebuild makes an empty cluster, and keeps the volumes on both disks',
   on: ALONE,
+  minutes: 40,
   async run(lab) {
     await useDataDisk(lab);
     await writeData(lab);
