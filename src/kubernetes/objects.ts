@@ -48,6 +48,7 @@ export function nodeOf(object: Json): KubernetesNode {
     ...(machineId === undefined || machineId === '' ? {} : { machineId }),
     conditions: conditionsOf(status),
     unschedulable: spec['unschedulable'] === true,
+    ...(Array.isArray(spec['podCIDRs']) && { podRanges: spec['podCIDRs'].map(String) }),
     allocatable: texts(status, 'allocatable'),
     taints: objects(spec['taints']).map((taint) => {
       const value = text(taint, 'value');

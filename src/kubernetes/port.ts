@@ -134,6 +134,8 @@ export interface KubernetesNode {
   readonly machineId?: string;
   readonly conditions: readonly KubernetesCondition[];
   readonly unschedulable: boolean;
+  /** `spec.podCIDRs` */
+  readonly podRanges?: readonly string[];
   /** Resources that pods may request: `{cpu: "4", "nvidia.com/gpu": "1"}`. */
   readonly allocatable: Readonly<Record<string, string>>;
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];

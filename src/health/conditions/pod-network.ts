@@ -1,19 +1,36 @@
-/** The CNI agent is ready. A separate condition reports nodes that are not Ready for lack of a CNI. */
+/** The CNI agent is ready, and flannel can attach new pods. A separate condition reports nodes that are not Ready for lack of a CNI. */
+import { shellWord } from '../../base/shell-word.ts';
 import { networkAgents } from '../../kubernetes/addons/observe.ts';
-import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
+import { readAll } from '../../talos-api/resources/kind.ts';
+import { addressKind } from '../../talos-api/resources/network.ts';
+import {
+  failedPermanently,
+  skipped,
+  succeeded,
+  waiting,
+  type HealthCheck,
+  type HealthInput,
+  type Verdict,
+} from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { undecidedIfUnreachable } from '../combined-verdict.ts';
+import { askEach } from '../every-node.ts';
+import { podBridgeAddress, podBridgeMismatch } from '../pod-bridge.ts';
 
 export const podNetwork: HealthCheck = {
   name: 'pod-network',
   title: 'the pod network is ready',
   stage: 'ready',
   check: (input) =>
-    askKubernetes(input, async ({ objects }) => {
-      const agents = await networkAgents(objects, { signal: input.signal });
+    askKubernetes(input, async (session) => {
+      const agents = await networkAgents(session.objects, { signal: input.signal });
       const evidence = agents.map(({ object, why }) => `${object}: ${why ?? 'ready'}`);
       const [first] = agents;
       if (first === undefined) return skipped('no known network plugin is running');
+      const isFlannel = agents.every(({ product }) => product === 'flannel');
+      const outdated = isFlannel ? await outdatedBridges(input, session) : undefined;
+      if (outdated !== undefined) return outdated;
       const trouble = agents.find(({ isReady }) => !isReady);
       if (trouble === undefined)
         return succeeded(`${agents.map(({ product }) => product).join(', ')} is ready`, evidence);
@@ -26,3 +43,31 @@ export const podNetwork: HealthCheck = {
       );
     }),
 };
+
+/** Another condition reports a node that does not answer. */
+async function outdatedBridges(input: HealthInput, kubernetes: KubernetesSession): Promise<Verdict | undefined> {
+  const options = { signal: input.signal };
+  const answers = await askEach(input, input.nodes, async ({ session }) =>
+    podBridgeAddress(await readAll(session, addressKind, options)),
+  );
+  const bridges = new Map(
+    answers.flatMap((one) =>
+      one.kind === 'asked' && one.value !== undefined ? [[one.node.spec.name, one.value] as const] : [],
+    ),
+  );
+  if (bridges.size === 0) return undefined;
+  const found = (await kubernetes.nodes(options)).flatMap(({ name, podRanges }) => {
+    const mismatch = podBridgeMismatch(bridges.get(name), podRanges);
+    return mismatch === undefined ? [] : { name, mismatch };
+  });
+  if (found.length === 0) return undefined;
+  const nodes = found.map(({ name }) => name);
+  const commands = nodes.map((name) => `\`ichor reboot ${shellWord(name)}\``);
+  return {
+    ...failedPermanently(
+      `pods on ${nodes.join(', ')} have no network: the Node has a new pod range, and flannel keeps the old one until a reboot (${commands.join(', ')})`,
+      found.map(({ name, mismatch }) => `${name}: ${mismatch}`),
+    ),
+    nodes,
+  };
+}

@@ -15,6 +15,14 @@ export function reconcileFlannel(turn: Turn): void {
   updateRun(turn, { flannel: hasOtherAgent(kubernetes) ? 'links' : 'pods' });
 }
 
+/** When a deleted Node registers again without a reboot, the bridge stays in its old pod range. */
+export function keepPodBridge(turn: Turn, name: string): void {
+  const deleted = clusterOf(turn)?.kubernetes.deletedNodes?.[name]?.node;
+  const { flannel, oldPodBridge } = runOf(turn);
+  if (deleted === undefined || flannel !== 'pods' || oldPodBridge !== undefined) return;
+  updateRun(turn, { oldPodBridge: deleted.podCidr.replace('.0/', '.1/') });
+}
+
 export function flannelFiles({ flannel }: Run): readonly string[] {
   if (flannel === undefined) return [];
   return ['/run/flannel/subnet.env', ...(flannel === 'pods' ? ['/sys/class/net/cni0/brif/veth0'] : [])];

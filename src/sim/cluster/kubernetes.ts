@@ -118,6 +118,13 @@ export function updateNode(
   };
 }
 
+/** The controller manager hands out ranges in turn, so a deleted Node does not get its own back. */
+export function nextPodRange({ nodes, deletedNodes = {} }: KubernetesCluster, subnet = '10.244.0.0/16'): string {
+  const holders = [...Object.values(nodes), ...Object.values(deletedNodes).map(({ node }) => node)];
+  const last = Math.max(-1, ...holders.map(({ podCidr }) => Number(podCidr.split('.').at(-2))));
+  return `${subnet.split('.').slice(0, 2).join('.')}.${last + 1}.0/24`;
+}
+
 export function registerNode(kubernetes: KubernetesCluster, node: KubernetesNode): KubernetesCluster {
   return {
     ...kubernetes,

@@ -6,6 +6,7 @@ import { kernelBootId } from './container.ts';
 import { hasQuorum, canServeRequests, memberOf, acceptsWrites } from '../cluster/etcd.ts';
 import {
   isApiUp,
+  nextPodRange,
   registerNode,
   setApiServer,
   updateNode,
@@ -13,7 +14,7 @@ import {
   withoutVips,
   type KubernetesNode,
 } from '../cluster/kubernetes.ts';
-import { reconcileFlannel } from '../cluster/flannel.ts';
+import { keepPodBridge, reconcileFlannel } from '../cluster/flannel.ts';
 import { reconcileKubeVip } from '../cluster/kube-vip.ts';
 import { applyManifests } from '../cluster/manifests.ts';
 import { applyNodeKeys, NOTHING_OWNED } from '../cluster/node-keys.ts';
@@ -303,7 +304,7 @@ export function nodeRegistered(turn: Turn): void {
     former?.isKubeletUp === true
       ? updateNode(cluster.kubernetes, former.name, { isKubeletUp: false, heardAt: turn.now })
       : cluster.kubernetes;
-  const count = Object.keys(others.nodes).length;
+  keepPodBridge(turn, name);
   updateCluster(turn, {
     ...cluster,
     kubernetes: registerNode(others, {
@@ -323,7 +324,7 @@ export function nodeRegistered(turn: Turn): void {
       taints: config.facts.taints,
       owned: NOTHING_OWNED,
       writers: {},
-      podCidr: `${config.facts.podCidrs[0]?.split('.').slice(0, 2).join('.') ?? '10.244'}.${count}.0/24`,
+      podCidr: nextPodRange(others, config.facts.podCidrs[0]),
       registeredAt: turn.now,
       hasNetwork: false,
       unschedulable: false,

@@ -278,6 +278,8 @@ export interface Run {
   readonly hadVip: boolean;
   /** Set once Talos' flannel has started in this boot: whether it carries the pods, or has only made its links. */
   readonly flannel?: 'pods' | 'links';
+  /** The address of flannel's bridge, once the Node has been registered anew in this boot. */
+  readonly oldPodBridge?: string;
   /** True if no time server has answered in this boot. Absent until the machine has a config. */
   readonly lacksTime?: boolean;
   /** The declared volumes by id, as of the last volume reconciliation. */

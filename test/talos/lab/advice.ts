@@ -14,6 +14,8 @@ export interface Advice {
   readonly values?: Readonly<Record<string, string>>;
   /** The consents that the user gives when a command asks. */
   readonly confirm?: string;
+  /** The advised command must end with 3 and name this one, which finishes the repair. */
+  readonly followUp?: string;
 }
 
 export const APPLY = /^ichor apply$/;
@@ -38,7 +40,7 @@ export const ADVICE = {
   'in-maintenance': {},
   'etcd-not-bootstrapped': { choose: APPLY },
   'cni-missing': { byHand: /the CNI that `network.cni` names/, choose: APPLY },
-  'node-not-registered': { choose: APPLY },
+  'node-not-registered': { choose: APPLY, followUp: 'reboot cp-2' },
   'kubelet-bad-setting': { choose: PRUNE },
   'serving-certificate-pending': { choose: PRUNE },
   'control-plane-bad-argument': { choose: PRUNE },
@@ -70,7 +72,7 @@ export function advisedCommands(
   return chosen.map(({ argv }) => argv.map((word) => values[word] ?? word));
 }
 
-/** `work` is done only if the advice asks for manual work. Every command must succeed. */
+/** `work` is done only if the advice asks for manual work. Every command must succeed, or name its `followUp`. */
 export async function followAdvice(
   lab: Lab,
   cause: Cause | undefined,
@@ -82,6 +84,14 @@ export async function followAdvice(
   for (const [program, ...args] of commands) {
     const answers = advice.confirm === undefined ? '--yes' : `--yes --confirm ${advice.confirm}`;
     if (program === 'kubectl') await lab.witness.kubectl(...args);
+    else if (advice.followUp !== undefined) await runWithFollowUp(lab, `${args.join(' ')} ${answers}`, advice.followUp);
     else await lab.ichor(`${args.join(' ')} ${args[0] === 'talosctl' ? '' : answers}`);
   }
+}
+
+/** The command and `status` must both report that the cluster is not healthy until `followUp` has run. */
+export async function runWithFollowUp(lab: Lab, command: string, followUp: string): Promise<void> {
+  for (const words of [command, 'status'])
+    expect((await lab.ichor(words, 3)).text.replaceAll(/\s+/g, ' ')).toContain(`ichor ${followUp}`);
+  await lab.ichor(`${followUp} --yes`);
 }

@@ -1,6 +1,7 @@
 /** The moves in which machines lose their power or their disks. */
 import { expect } from 'vitest';
 import { KUBERNETES_VERSIONS } from '../cluster/versions.ts';
+import { runWithFollowUp } from '../lab/advice.ts';
 import { at, configMap, configMapPath, expectHealthy, nodeObject } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import { backUp, editNode, killAndRepeat, patchNode, type Move } from './move.ts';
@@ -53,7 +54,7 @@ export const LOSSES: Readonly<Record<string, Move>> = {
   async 'a Node is deleted by hand'(lab, node) {
     lab.application.allow('outage');
     await lab.witness.remove(`/api/v1/nodes/${node}`);
-    await lab.ichor(APPLY);
+    await runWithFollowUp(lab, APPLY, `reboot ${node}`);
   },
   async 'a Kubernetes upgrade, killed, and a restore of the backup from before it'(lab, node) {
     const [location, version] = [await backUp(lab), `v${KUBERNETES_VERSIONS.newer}`];

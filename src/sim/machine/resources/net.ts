@@ -159,12 +159,14 @@ function toCidr(address: EffectiveAddress): string {
 
 function addressStatuses({ network, run, name, world }: RunningView): readonly ResourceDraft[] {
   const index = Object.keys(world.machines).indexOf(name) + 1;
-  const overlays = overlaysOf(run).map(({ link, address }) => ({
-    id: `${link}/${address}${index}/32`,
+  const virtual = overlaysOf(run).map(({ link, address }) => ({ link, address: `${address}${index}/32` }));
+  if (run.oldPodBridge !== undefined) virtual.push({ link: 'cni0', address: run.oldPodBridge });
+  const overlays = virtual.map(({ link, address }) => ({
+    id: `${link}/${address}`,
     owner: 'network.AddressStatusController',
     spec: {
-      address: `${address}${index}/32`,
-      local: `${address}${index}`,
+      address,
+      local: address.split('/')[0],
       linkName: link,
       family: 'inet4',
       scope: 'global',
