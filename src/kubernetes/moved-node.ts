@@ -31,3 +31,15 @@ export async function recordPreviousAddress(
   const value = place === undefined ? null : `${place.address} ${place.bootId}`;
   await objects.merge(nodeAddress(name), { metadata: { annotations: { [MOVES_FROM]: value } } }, options);
 }
+
+/**
+ * Restarts the node's kube-proxy, and removes the record. Call it once the Node has its new address: kube-proxy serves NodePorts only at
+ * the address that the Node had when it started, and after a boot it can start before the kubelet has reported.
+ */
+export async function completeMove(objects: ObjectServer, name: string, options: KubernetesCallOptions): Promise<void> {
+  const pods = { apiVersion: 'v1', plural: 'pods', namespace: 'kube-system' };
+  const proxies = { ...pods, labelSelector: 'k8s-app=kube-proxy', fieldSelector: `spec.nodeName=${name}` };
+  for (const { metadata } of await objects.list(proxies, options))
+    await objects.remove({ ...pods, name: metadata.name }, metadata.uid, options);
+  await recordPreviousAddress(objects, name, undefined, options);
+}

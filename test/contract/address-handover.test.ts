@@ -25,6 +25,12 @@ function peerUrls({ simulation }: OperatorWorld): readonly string[] {
   return simulation.views().flatMap(({ member }) => (member === undefined ? [] : peerUrlsOf(member)));
 }
 
+function expectNodePortsAtOwnAddresses({ simulation }: OperatorWorld): void {
+  const nodes = Object.values(simulation.view('cp-1').cluster?.kubernetes.nodes ?? {});
+  expect(nodes).not.toHaveLength(0);
+  for (const { name, addresses, proxyAddresses = addresses } of nodes) expect(proxyAddresses, name).toEqual(addresses);
+}
+
 /** Stops a run after so many accepted calls. */
 async function interrupted(calls: number, lab: HomeLab, options: WorldOptions): Promise<OperatorWorld> {
   const stop = new AbortController();
@@ -62,6 +68,7 @@ async function expectArrival(lab: HomeLab, inside: OperatorWorld): Promise<void>
   expect(peerUrls(inside)).toEqual([11, 12, 13].slice(0, lab.planes).map((id) => `https://${NEW}.${id}:2380`));
   expect(JSON.stringify(inside.simulation.views().map(({ network }) => network))).not.toContain('10.0.4.');
   expect(inside.births()).toBe(1);
+  expectNodePortsAtOwnAddresses(inside);
 }
 
 describe('a control plane gets a new address', () => {
@@ -76,6 +83,7 @@ describe('a control plane gets a new address', () => {
     expect(result, result.message).toMatchObject(CONVERGED);
     expect(peerUrls(inside).slice(2)).toEqual(['https://10.0.4.33:2380']);
     expect(await activeText(inside, 'cp-3')).not.toMatch(/10\.0\.4\.13|ichor-move|advertisedSubnets/);
+    expectNodePortsAtOwnAddresses(inside);
   });
 
   test.each([

@@ -198,6 +198,7 @@ function deferStepsDuringTryMode({ steps, input }: Draft): readonly Step[] {
   if (trying.size === 0) return steps;
   return withoutSteps(
     steps,
-    ({ kind, node }) => ['change-network', 'move-node'].includes(kind) || node === undefined || !trying.has(node),
+    ({ kind, node }) =>
+      ['change-network', 'move-node', 'finish-move'].includes(kind) || node === undefined || !trying.has(node),
   );
 }

@@ -4,6 +4,7 @@ import { fillCalicoDefaults } from './calico.ts';
 import { certificateOrganizations } from './client-certificate.ts';
 import { hasQuorum, acceptsWrites } from './etcd.ts';
 import { restartKubeVip } from './kube-vip.ts';
+import { restartKubeProxy } from './kube-proxy.ts';
 import { editNode, nodePatch, removeNode } from './node-edit.ts';
 import { withSyncStatus } from './gitops.ts';
 import { leaseObjects, nodeObjects, timeText, type ClusterSnapshot, type KubernetesObject } from './objects.ts';
@@ -265,12 +266,13 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   if (method === 'DELETE' && path.kind.kind === 'Pod') {
     const { namespace = 'default', name = '' } = path;
     const snapshot = currentClusterView(simulation, machine);
-    const pod = (snapshot === undefined ? [] : workloadPods(snapshot)).find(
+    const pod = (snapshot === undefined ? [] : [...podObjects(snapshot), ...workloadPods(snapshot)]).find(
       ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
     );
     simulation.act(machine, (turn) => {
       deletePod(turn, namespace, name);
       if (pod !== undefined) restartKubeVip(turn, pod);
+      if (pod !== undefined) restartKubeProxy(turn, pod);
     });
     return json(200, { kind: 'Status', apiVersion: 'v1', status: 'Success' });
   }

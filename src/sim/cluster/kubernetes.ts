@@ -22,6 +22,8 @@ export interface KubernetesNode {
   readonly owned: OwnedKeys;
   readonly writers: Writers;
   readonly podCidr: string;
+  /** Where kube-proxy serves NodePorts: the Node's addresses at its start. Unset means the present ones. */
+  readonly proxyAddresses?: readonly string[];
   readonly registeredAt: number;
   /** True if the CNI runs on the node. */
   readonly hasNetwork: boolean;

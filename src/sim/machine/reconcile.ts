@@ -14,6 +14,7 @@ import {
   withoutVips,
   type KubernetesNode,
 } from '../cluster/kubernetes.ts';
+import { proxyAddressesIn } from '../cluster/kube-proxy.ts';
 import { keepPodBridge, reconcileFlannel } from '../cluster/flannel.ts';
 import { reconcileKubeVip } from '../cluster/kube-vip.ts';
 import { applyManifests } from '../cluster/manifests.ts';
@@ -292,9 +293,10 @@ export function nodeRegistered(turn: Turn): void {
     // Talos uncordons the Node only if Talos itself cordoned it.
     const { [CORDONED_BY_TALOS]: own, ...annotations } = before.annotations;
     const unschedulable = before.unschedulable && own === undefined;
+    const proxyAddresses = proxyAddressesIn(live.bootId, before);
     updateCluster(turn, {
       ...cluster,
-      kubernetes: updateNode(cluster.kubernetes, name, { ...live, annotations, unschedulable }),
+      kubernetes: updateNode(cluster.kubernetes, name, { ...live, annotations, unschedulable, proxyAddresses }),
     });
     return;
   }

@@ -175,4 +175,5 @@ async function expectAddressesOfFile(lab: Lab): Promise<void> {
     const known = listAt(await nodeObject(lab, node), 'status', 'addresses').map((entry) => at(entry, 'address'));
     expect(known).toEqual([address, node]);
   }
+  await lab.application.checkNodePorts();
 }

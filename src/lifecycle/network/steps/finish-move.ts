@@ -1,5 +1,5 @@
 /** Ends the move of a node that has booted with its new address since the run that began it. */
-import { recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
+import { completeMove } from '../../../kubernetes/moved-node.ts';
 import { addressesOf } from '../../../observe/facts/node-moves.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
 import { wantedIp } from '../../../spec/model.ts';
@@ -20,20 +20,24 @@ export const finishMove = defineStep<NodeStep<RecoveryArguments & { from: string
   traits: () => ({ isRoutine: true, endsEarlierRun: true, affectsTraffic: true }),
   outcome: () => ({
     goal: 'finish the move of NODES',
-    does: ['check that etcd and Kubernetes have the new address'],
+    does: ['check that etcd and Kubernetes have the new address', 'restart kube-proxy if it runs'],
   }),
   describe: ({ node, args }) => `finish the move of ${node} from ${args.from} to ${args.to}`,
   judge(step, observation) {
     const node = nodeIn(observation, step.node);
     if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
-    return checkNodeHealthy(step, node) ?? judgeArrival(node, step.args.to);
+    const missing = checkNodeHealthy(step, node);
+    if (missing !== undefined) return missing;
+    if (addressesOf(node)?.includes(step.args.to) === false)
+      return { kind: 'replan', why: `${step.node} has booted without ${step.args.to}` };
+    return judgeArrival(node, step.args.to);
   },
   action: {
     async run(step, { kubernetes, observation, signal, expireNodes }) {
       const objects = kubernetes?.()?.objects;
       const name = nodeNameOf(nodeIn(observation, step.node));
       if (objects === undefined || name === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
-      await recordPreviousAddress(objects, name, undefined, { signal });
+      await completeMove(objects, name, { signal });
       expireNodes?.();
       return { kind: 'accepted' };
     },
@@ -50,11 +54,14 @@ export function planMoveEndings(draft: Draft): void {
     const to = wantedIp(node) ?? leasedAddress(seen) ?? '';
     const addresses = addressesOf(seen) ?? [];
     const hasBooted = (valueOf(seen.facts.bootId) ?? former.bootId) !== former.bootId;
-    if (!hasBooted || !addresses.includes(to) || addresses.includes(former.address)) continue;
+    const hasLeft = hasBooted && !addresses.includes(former.address);
+    // A node that is still going down looks Ready, so no other step would wait for it.
+    const isLeaving = valueOf(seen.facts.stage)?.stage === 'rebooting' && to !== former.address;
+    if (!addresses.includes(to) || !(hasLeft || isLeaving)) continue;
     finishMove.add(draft, {
       node: node.name,
       args: { from: former.address, to, ...recoveryArguments(cluster, node, seen) },
-      because: 'it has booted with its new address',
+      because: hasLeft ? 'it has booted with its new address' : 'it is rebooting with its new address',
       impact: 'live',
       waitingFor: `${node.name} to be healthy at ${to}`,
       estimateMs: ESTIMATES_MS.apply,

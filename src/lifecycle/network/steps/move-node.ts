@@ -4,7 +4,7 @@
  * until that reboot (`observe/machine-config/handover.ts`).
  */
 import { IchorError } from '../../../base/errors.ts';
-import { recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
+import { completeMove, recordPreviousAddress } from '../../../kubernetes/moved-node.ts';
 import { hasChangedConfig, triesConfig } from '../../../observe/facts/config-trial.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
 import {
@@ -244,7 +244,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   if (platformAddressSource(seen, step.args.from) !== undefined)
     return dropPlatformAddress(step.args, seen, node, context);
   if (formerAddress(seen) === undefined) {
-    await recordPreviousAddress(objects, name, undefined, { signal: context.signal });
+    await completeMove(objects, name, { signal: context.signal });
     context.expireNodes?.();
     return { kind: 'accepted' };
   }

@@ -50,6 +50,13 @@ export class Application {
     this.#log(`witness: the application works, and has its data (${Math.round((Date.now() - start) / 1_000)} s)`);
   }
 
+  /** `check` is content with one node that serves the page. After a move, each must serve it at its present address. */
+  async checkNodePorts(): Promise<void> {
+    const client = this.#client;
+    if (client === undefined) return;
+    for (const node of await client.readyNodes()) await client.expectPage([node]);
+  }
+
   /** Changes the pinned pod's selector, as a user does for a rename. The next check expects the file on that Node. */
   async pinTo(node: string): Promise<void> {
     if (this.#client === undefined) return;

@@ -113,7 +113,8 @@ export class ApplicationClient {
 
   /** Without this check, a page that is never served would hide every outage. */
   expectPage(nodes: readonly ReadyNode[]): Promise<void> {
-    return retry('no node serves the page', () => Promise.any(nodes.map(({ address }) => this.request(address))));
+    const fault = `the page is not served by ${nodes.map(({ name }) => name).join(' or ')}`;
+    return retry(fault, () => Promise.any(nodes.map(({ address }) => this.request(address))));
   }
 
   /** Requests the page from outside, at a node's port. */
