@@ -55,7 +55,12 @@ describe.skipIf(weed === undefined || etcd === undefined)('backups with real pro
     };
     await vi.waitFor(
       async () => {
-        await new S3mini({ ...KEYS, endpoint: `${endpoint}/backups`, region: 'us-east-1', fetch }).createBucket();
+        await new S3mini({
+          ...KEYS,
+          endpoint: `${endpoint}/backups`,
+          region: 'us-east-1',
+          fetch: (url, init) => fetch(String(url), init),
+        }).createBucket();
         await open('').write('first', Readable.from([Buffer.from('x')]));
       },
       { timeout: 120_000, interval: 1_000 },
