@@ -40,6 +40,14 @@ interface Connection {
 /** undici's response timeouts are disabled, because callers set deadlines with their abort signals. */
 const TIMEOUTS = { headersTimeout: 0, bodyTimeout: 0, keepAliveTimeout: 600_000 };
 
+let library: Promise<{ readonly Client: typeof Client }> | undefined;
+
+/** Imports it once, on first use: undici takes 70 ms to load, and many commands send no request. */
+export function loadUndici(): NonNullable<typeof library> {
+  library ??= import('undici');
+  return library;
+}
+
 /** Each request in flight has its own connection. A connection on which a request failed is never used again. */
 export class HttpClient {
   readonly #server: HttpServer;
@@ -79,8 +87,7 @@ export class HttpClient {
   }
 
   async #create(): Promise<Connection> {
-    // Imported lazily: undici takes 70 ms to load, and many commands send no request.
-    const undici = await import('undici');
+    const undici = await loadUndici();
     const closed = new AbortController();
     // The origin is a placeholder: we supply the socket, so undici never dials it.
     const client = new undici.Client('http://server.invalid', {

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openMachines } from '../../src/app/runs/proxmox.ts';
+import { loadUndici } from '../../src/base/http-client.ts';
 import { createInProcessProxmoxConnector } from '../support/proxmox-in-process.ts';
 import type { ProxmoxSession, ProxmoxTrust } from '../../src/providers/proxmox/port.ts';
 import { createSocketProxmoxConnector } from '../../src/providers/proxmox/sockets.ts';
@@ -11,6 +12,8 @@ import { loadSound } from '../support/cluster-file.ts';
 import { describeProxmox, PROXMOX, TOKEN, type ProxmoxUnderTest } from './proxmox.ts';
 import { createRedactor } from '../../src/secrets/redact.ts';
 
+// Node.js 20 resolves the tests' imports on another thread. The clock cannot see that work, and would run into a request's deadline.
+beforeAll(async () => void (await loadUndici()));
 const clock = createPacedClock(100);
 afterAll(() => clock.close());
 const target = { host: PROXMOX.host, port: PROXMOX.port };
