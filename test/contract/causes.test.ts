@@ -74,7 +74,7 @@ describe('a first bring-up that is stuck', () => {
 });
 
 test.each([
-  ['kubelet', /kubelet keeps crashing: "command failed" err="unknown flag: --container-runtime"/],
+  ['kubelet', /kubelet keeps crashing: unknown flag: --container-runtime/],
   ['apiServer', /cp-1: kube-apiserver keeps crashing: Error: unknown flag: --insecure-port/],
 ] as const)('an argument that the %s refuses ends a first bring-up early, and status names it', async (part, cause) => {
   const world = await withArgument(part);

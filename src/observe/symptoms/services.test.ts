@@ -24,6 +24,11 @@ const STARTED = 'Running|Started task kubelet';
 test.each([
   ['between two starts', [CRASH, STARTED, CRASH], 'kubelet keeps crashing: "command failed"'],
   ['while it briefly runs', [CRASH, STARTED, CRASH, STARTED], 'kubelet keeps crashing: "command failed"'],
+  [
+    'with a quoted error',
+    [CRASH, CRASH.replace('")', String.raw` err=\"bad value \\\"x\\\"\"")`)],
+    'kubelet keeps crashing: bad value "x"',
+  ],
   ['without a last log', [CRASH, CRASH.replace(/ \(last.*/, '')], 'kubelet keeps crashing: exit code 1'],
   ['when it has exited once', [STARTED, CRASH], undefined],
   ['when it was healthy between two exits', [CRASH, 'Running|Health check successful', CRASH], undefined],

@@ -100,7 +100,8 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     const { config } = runOf(turn);
     const problem = config && startProblem(config.facts, 'kubelet');
     if (problem !== undefined) {
-      const lastLog = JSON.stringify(`E0101 10:00:00.000000     201 run.go:72] "command failed" err="${problem}"`);
+      const quoted = JSON.stringify(problem);
+      const lastLog = JSON.stringify(`E0101 10:00:00.000000     201 run.go:72] "command failed" err=${quoted}`);
       const exit = `task "kubelet" failed: exit code 1 (last log ${lastLog})`;
       // Two rounds stand for the loop.
       for (const pid of [202, 203]) {
