@@ -77,6 +77,8 @@ describe('a control plane gets a new address', () => {
 
   test.each([1, 2, 3])('after a run that was stopped at call %i', async (calls) => {
     const inside = await interrupted(calls, moved, { confirmed });
+    const { plan } = await (await homeLab(moved, { inside })).plan();
+    expect(plan.findings.map(({ rule }) => rule)).not.toContain('other-node-address');
 
     const result = await (await homeLab(moved, { inside, confirmed })).apply();
 
