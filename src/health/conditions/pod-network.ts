@@ -50,14 +50,17 @@ async function outdatedBridges(input: HealthInput, kubernetes: KubernetesSession
   const answers = await askEach(input, input.nodes, async ({ session }) =>
     podBridgeAddress(await readAll(session, addressKind, options)),
   );
-  const bridges = new Map(
-    answers.flatMap((one) =>
-      one.kind === 'asked' && one.value !== undefined ? [[one.node.spec.name, one.value] as const] : [],
-    ),
+  const bridges = answers.flatMap((one) =>
+    one.kind === 'asked' && one.value !== undefined ? { node: one.node, bridge: one.value } : [],
   );
-  if (bridges.size === 0) return undefined;
-  const found = (await kubernetes.nodes(options)).flatMap(({ name, podRanges }) => {
-    const mismatch = podBridgeMismatch(bridges.get(name), podRanges);
+  if (bridges.length === 0) return undefined;
+  const registered = await kubernetes.nodes(options);
+  const found = bridges.flatMap(({ node, bridge }) => {
+    const { name } = node.spec;
+    const own =
+      registered.find((one) => one.name === name) ??
+      registered.find(({ internalIps }) => node.kind === 'open' && internalIps.includes(node.address));
+    const mismatch = own === undefined ? undefined : podBridgeMismatch(bridge, own.podRanges);
     return mismatch === undefined ? [] : { name, mismatch };
   });
   if (found.length === 0) return undefined;
