@@ -123,6 +123,8 @@ export const movedAlready: Scenario = {
     await cutPower();
     await Promise.all(lab.nodes.map((node) => lab.machines.start(node)));
     await lab.ichor('apply --yes');
+    await lab.renewCredentials();
+    await lab.witness.kubectl('-n', 'kube-system', 'delete', 'pods', '-l', 'k8s-app=kube-proxy');
 
     await expectAddressesOfFile(lab);
   },
