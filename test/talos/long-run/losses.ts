@@ -53,8 +53,16 @@ export const LOSSES: Readonly<Record<string, Move>> = {
   },
   async 'a Node is deleted by hand'(lab, node) {
     lab.application.allow('outage');
+    const podRange = async (): Promise<unknown> => at(await nodeObject(lab, node), 'spec', 'podCIDR');
+    const before = await podRange();
     await lab.witness.remove(`/api/v1/nodes/${node}`);
-    await runWithFollowUp(lab, APPLY, `reboot ${node}`);
+
+    const { code, text } = await lab.start(APPLY).ended;
+
+    // A controller manager that has not allocated a range yet hands out the same one again, which needs no reboot.
+    const isMoved = (await podRange()) !== before;
+    expect(code, text).toBe(isMoved ? 3 : 0);
+    if (isMoved) await runWithFollowUp(lab, APPLY, `reboot ${node}`);
   },
   async 'a Kubernetes upgrade, killed, and a restore of the backup from before it'(lab, node) {
     const [location, version] = [await backUp(lab), `v${KUBERNETES_VERSIONS.newer}`];
@@ -92,8 +100,8 @@ export const LAST: Readonly<Record<string, Move>> = {
     const consents = '--yes --confirm interrupt:secrets-key,overwrite:secrets,cp-1';
     await lab.ichor(`rotate secrets-key ${consents}`);
     await lab.ichor(`rotate secrets-key --drop-old ${consents}`, 4);
-    for (const name of readdirSync(folder)) if (name.endsWith('.age')) rmSync(join(folder, name));
-    await lab.ichor(`rotate secrets-key --drop-old ${consents}`);
+    for (const name of readdirSync(folder)) if (name.includes('.tar')) rmSync(join(folder, name));
+    await lab.ichor(`rotate secrets-key --drop-old ${consents},forget:key2`);
   },
 };
 
