@@ -68,7 +68,7 @@ export class RunLease {
 
   /** Waits until a killed run's Lease has expired. Rejects with a BusyError if the holder is alive, or at the deadline. */
   async acquire(observation: Observation, signal: AbortSignal): Promise<Acquisition> {
-    const { clock, report } = this.#deps;
+    const { clock, cluster, report } = this.#deps;
     this.#isWanted = true;
     const why = whyNoLease(observation);
     if (why !== undefined) return { kind: 'unwritable', why };
@@ -83,8 +83,14 @@ export class RunLease {
         if (other === undefined) report(`waiting for ${waitingFor}`);
         other = { holder: visibleText(attempt.holder), expiresAt: now + attempt.freeInMs };
         answeredAt = now;
-      } else if (now - answeredAt >= WRITE_DEADLINE_MS)
-        return { kind: 'unwritable', why: `the Kubernetes API does not accept it (${attempt.why})` };
+      } else if (now - answeredAt >= WRITE_DEADLINE_MS) {
+        if (other === undefined)
+          return { kind: 'unwritable', why: `the Kubernetes API does not accept it (${attempt.why})` };
+        // That holder may have taken the API server down, so silence does not free its Lease.
+        throw new BusyError(`${cluster} is locked by ${other.holder}, and the API server has stopped answering`, {
+          hint: 'That run may be restarting it. Wait for that run, and then run this again.',
+        });
+      }
     }
   }
 
