@@ -27,7 +27,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
       if (isOffline || (!isKept && handover.to !== (to ?? ''))) return [];
       return [{ node, observed, from, ...(handover.to !== '' && { to: handover.to }), isBegun: isKept }];
     }
-    const former = formerAddress(observed);
+    const former = formerAddress(observed, to);
     if (to === undefined) {
       const from = observed.reached.address;
       if (former !== undefined) return [{ node, observed, from: former, isBegun: true }];
@@ -69,14 +69,20 @@ export function handoverOf({ facts }: NodeObservation): ConfigObservation['hando
   return valueOf(facts.config)?.handover;
 }
 
-/** The address that the node gave up during this boot, or gives up with the next. Processes that started earlier may still use it. */
-export function formerAddress(observed: NodeObservation): string | undefined {
+/**
+ * The address that the node gave up during this boot, or gives up with the next. Processes that started earlier may still use it. An address
+ * from the platform stays beside the new one, `to`, until the reboot.
+ */
+export function formerAddress(observed: NodeObservation, to?: string): string | undefined {
   const handover = handoverOf(observed);
   if (handover?.isKept === true) return handover.from;
   const former = valueOf(observed.facts.kubernetesNode)?.formerPlace;
   const bootId = valueOf(observed.facts.bootId);
   if (former === undefined || bootId === undefined || former.bootId !== bootId) return undefined;
-  return addressesOf(observed)?.includes(former.address) === false ? former.address : undefined;
+  const addresses = addressesOf(observed);
+  if (addresses === undefined) return undefined;
+  const hasNew = to !== undefined && to !== former.address && addresses.includes(to);
+  return hasNew || !addresses.includes(former.address) ? former.address : undefined;
 }
 
 /** Whether META or cloud-init also gives the node this address. Undefined if neither does, or if Ichor cannot change that source. */

@@ -172,7 +172,7 @@ function judge(step: MoveStep, observation: Observation, before?: Observation, a
       : { kind: 'replan', why: `${name} is back at its old address` };
   const holder = platformAddressSource(node, step.args.from);
   if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it still gets from ${holder}`);
-  if (formerAddress(node) !== undefined) return due(`${name} to reboot with its new address`);
+  if (formerAddress(node, step.args.to) !== undefined) return due(`${name} to reboot with its new address`);
   return judgeArrival(node, to);
 }
 
@@ -243,7 +243,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   }
   if (platformAddressSource(seen, step.args.from) !== undefined)
     return dropPlatformAddress(step.args, seen, node, context);
-  if (formerAddress(seen) === undefined) {
+  if (formerAddress(seen, to) === undefined) {
     await completeMove(objects, name, { signal: context.signal });
     context.expireNodes?.();
     return { kind: 'accepted' };
