@@ -100,6 +100,7 @@ test.each([
   ['wait until w-1 is Ready', 'wait until the node is Ready'],
   ['remove the etcd member w-1', 'remove the etcd member w-1'],
   ['delete the Node w-1', 'delete the Node w-1'],
+  ['rename old to w-1, with a reboot', 'rename old to w-1, with a reboot'],
   ['move the VIP to w-10', 'move the VIP to w-10'],
 ])('the default outcome of "%s" omits the node name where possible', (text, phrase) => {
   expect(withoutNodeName(text, 'w-1')).toBe(phrase);

@@ -46,5 +46,5 @@ export function withoutNodeName(text: string, node: string | undefined): string 
   return text
     .replaceAll(new RegExp(` (?:on|of|for|from) ${name}`, 'g'), '')
     .replace(new RegExp(`^(\\S+(?: (?:on|off|down|up))?) ${name}`), '$1')
-    .replaceAll(new RegExp(`(?<=^| )(?<!member |Node )${name}`, 'g'), 'the node');
+    .replaceAll(new RegExp(`(?<=^| )(?<!member |Node |^rename \\S+ to )${name}`, 'g'), 'the node');
 }
