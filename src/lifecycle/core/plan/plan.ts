@@ -126,7 +126,8 @@ export function preparingSteps(steps: readonly Step[]): readonly Step[] {
 /** Explains why a saved plan is stale compared with a fresh one; undefined if it is still valid. */
 export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
-  if (earlier.specDigest !== now.specDigest) return 'the file or the secrets have changed since';
+  if (earlier.specDigest !== now.specDigest)
+    return 'the file or the secrets have changed since, or this release of Ichor renders other configs';
   if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
   // Include held steps, whose window may have opened since. Exclude precautions, which earlier releases did not list.
   const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [
