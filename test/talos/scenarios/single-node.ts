@@ -30,6 +30,26 @@ export const singleInstall: Scenario = {
   },
 };
 
+export const singleUpgrade: Scenario = {
+  name: 'single-upgrade',
+  title: 'the only node is upgraded to another image, and keeps its data',
+  on: ALONE,
+  minutes: 40,
+  async run(lab) {
+    await writeData(lab);
+    const [boots, before] = [lab.vm.boots(), await bootedEntry(lab)];
+    editVm(lab, { extensions: ['nvme-cli'] }, 'image');
+
+    await lab.ichor(APPLY);
+
+    expect((await runningImage(lab)).extensions).toEqual(['nvme-cli']);
+    expect(await bootedEntry(lab)).not.toBe(before);
+    expect(await defaultEntry(lab)).toBe(await bootedEntry(lab));
+    expect(lab.vm.boots()).toBe(boots + 1);
+    await expectData(lab);
+  },
+};
+
 export const singleBadImage: Scenario = {
   name: 'single-bad-image',
   title:
