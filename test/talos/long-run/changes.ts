@@ -1,9 +1,10 @@
 /** The moves in which no machine fails: edits, care, and runs that are killed or meet each other. */
 import { expect } from 'vitest';
 import { addressOf, SITE } from '../cluster/site.ts';
-import { at, nodeObject, specOf } from '../lab/facts.ts';
+import { at, nodeObject, specOf, configOf } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import { backUp, editNode, killAndRepeat, patchNode, type Move } from './move.ts';
+import { parse, stringify } from 'yaml';
 
 const APPLY = 'apply --yes';
 const ACCEPTED = /step-progress: accepted/;
@@ -90,10 +91,46 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     await lab.application.check();
     await lab.ichor('remove w-1 --yes --confirm w-1 --edit');
   },
+  async 'a worker gets a new address and a new name'(lab) {
+    await lab.addNodes('w-2');
+    await lab.ichor(APPLY);
+    setAddress(lab, 'w-2', '10.5.0.45');
+    await lab.ichor(`${APPLY} --confirm move:w-2`);
+    await lab.application.checkNodePorts();
+    lab.write(parse(stringify(lab.file).replace('w-2:', 'w-2-shed:')));
+    await lab.ichor(`${APPLY} --confirm rename:w-2-shed`);
+    await lab.application.check();
+    await lab.ichor('remove w-2-shed --yes --confirm w-2-shed --edit');
+  },
+  async 'a move to another house, killed and cancelled'(lab) {
+    const base = lab.file;
+    await lab.renewCredentials();
+    lab.write(parse(stringify(base).replaceAll('10.5.0.', '192.168.7.')));
+    const run = lab.start(`${APPLY} --confirm move:lab/offline`);
+    const isPrepared = await run.says(/step-started: prepare cp-2 to boot/);
+    await run.stop('SIGKILL');
+    lab.write(base);
+    expect(isPrepared, run.said()).toBe(true);
+    expect((await lab.ichor(APPLY)).text).toContain('cancel the prepared move of cp-1');
+    for (const node of lab.nodes) expect(await configOf(lab, node)).not.toContain('192.168.7.');
+  },
+  async 'a closed window holds a kubelet flag'(lab, node) {
+    patchNode(lab, node, { machine: { kubelet: { extraArgs: { 'event-burst': '50' } } } });
+    const base = lab.file;
+    const day = ['thu', 'fri', 'sat', 'sun', 'mon', 'tue', 'wed'][new Date().getUTCDay()];
+    lab.edit((file) => (file['limits'] = { windows: [{ days: [day], hours: '02:00-04:00', timezone: 'UTC' }] }));
+    await lab.ichor(APPLY, 2);
+    expect(await configOf(lab, node)).not.toContain('event-burst');
+    await lab.ichor(`${APPLY} --confirm skip:window`);
+    lab.write(base);
+  },
   async 'a reboot, which holds off the operations of another computer'(lab, node) {
     const run = lab.start(`reboot ${node} --yes`);
     await run.says(/step-started/);
-    expect(await lab.start('etcd defrag --yes', 'other').ended).toMatchObject({ code: 4 });
+    const other = lab.nodes.find((name) => name !== node);
+    const commands = ['etcd defrag', `shutdown ${other} --confirm ${other}`, `reset ${other} --confirm erase:${other}`];
+    const refused = commands.map((command, index) => lab.start(`${command} --yes`, `other-${index}`).ended);
+    for (const { code, text } of await Promise.all(refused)) expect(code, text).toBe(4);
     expect(await run.ended).toMatchObject({ code: 0 });
   },
   async 'a gate holds a wipe'(lab, node) {

@@ -8,8 +8,9 @@ import type { Scenario } from '../lab/scenario.ts';
 import { CHANGES } from './changes.ts';
 import { LAST, LOSSES } from './losses.ts';
 import type { Move } from './move.ts';
+import { POD_FAULTS, POD_FAULTS_ALONE } from './pod-faults.ts';
 
-/** ICHOR_SEED chooses the order. ICHOR_MOVES takes a part of it, such as `12-` or `3,7-9`, to go on with an attached cluster after a fix. */
+/** ICHOR_SEED chooses the order. ICHOR_MOVES takes a part of it, such as `12-`, `3,7-9` or words of a title, to go on with an attached cluster after a fix. */
 const { ICHOR_SEED: seed = '1', ICHOR_MOVES: part = '1-' } = process.env;
 
 export const longRun: Scenario = {
@@ -19,7 +20,9 @@ export const longRun: Scenario = {
   makesFaults: true,
   minutes: 240,
   async run(lab) {
-    const order = orderOf(Number(seed), lab.controlPlanes).filter(({ number }) => isChosen(number));
+    const order = orderOf(Number(seed), lab.controlPlanes)
+      .filter(isChosen)
+      .filter(({ title }) => lab.isReal || !(title in POD_FAULTS || title in POD_FAULTS_ALONE));
     const wrong: string[] = [];
     lab.edit((file) => (file['scheduling'] = true));
     await lab.ichor('apply --yes');
@@ -50,18 +53,19 @@ interface Turn {
 }
 
 function orderOf(seed: number, nodes: readonly string[]): readonly Turn[] {
-  const moves = Object.entries({ ...CHANGES, ...LOSSES });
+  const moves = Object.entries({ ...CHANGES, ...LOSSES, ...POD_FAULTS });
   const [shuffled = []] = fc.sample(fc.noBias(fc.shuffledSubarray(moves, { minLength: moves.length })), {
     seed,
     numRuns: 1,
   });
-  const all = [...shuffled, ...Object.entries(LAST)];
+  const all = [...shuffled, ...Object.entries({ ...LAST, ...POD_FAULTS_ALONE })];
   const chosen = fc.sample(fc.noBias(fc.constantFrom(...nodes)), { seed, numRuns: all.length });
   return all.map(([title, move], index) => ({ number: index + 1, title, move, node: chosen[index] ?? '' }));
 }
 
-function isChosen(number: number): boolean {
+function isChosen({ number, title }: Turn): boolean {
   return part.split(',').some((range) => {
+    if (!/^\d/.test(range)) return title.includes(range);
     const [first, last = first] = range.split('-');
     return number >= Number(first) && (last === '' || number <= Number(last));
   });

@@ -71,6 +71,7 @@ export const LOSSES: Readonly<Record<string, Move>> = {
     await lab.application.check();
     await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
     await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,${erasing(lab)}`);
+    await lab.application.check();
     await lab.ichor(APPLY);
     expect(await lab.witness.get(configMapPath('too-late'))).toBeUndefined();
     expect(at(await nodeObject(lab, node), 'status', 'nodeInfo', 'kubeletVersion')).toBe(version);

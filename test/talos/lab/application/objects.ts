@@ -55,6 +55,22 @@ export function keeper(node: string): object {
   });
 }
 
+/** A pod with a volume of a CSI driver that does not run. Kubernetes asks for the attachment, and the pod waits for it. */
+export function volumeUser(name: string): readonly object[] {
+  const size = { storage: '1Gi' };
+  const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
+  const volume = { ...common, capacity: size, csi: { driver: 'lab.test', volumeHandle: name } };
+  const claim = { ...common, resources: { requests: size }, volumeName: name };
+  return [
+    deployment(name, 1, {
+      containers: [{ ...CONTAINER, command: IDLE, volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: name } }],
+    }),
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name }, spec: claim },
+    { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec: volume },
+  ];
+}
+
 /** A new Service for `web`, and a new pod on each node that succeeds when it gets the page by the Service's name. */
 export function visit(name: string, nodes: readonly string[]): readonly object[] {
   const labels = { visit: name };
