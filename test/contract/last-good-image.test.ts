@@ -51,6 +51,16 @@ async function installed(image: string): Promise<OperatorWorld> {
   return world;
 }
 
+async function neverBooted(planes: number[]): Promise<OperatorWorld> {
+  const kill = new AbortController();
+  const inside = await operatorWorld(file(HANGS, planes), {
+    ...OPTIONS,
+    onEvent: ({ kind }) => void (kind === 'condition' && kill.abort()),
+  });
+  await inside.apply(kill.signal);
+  return inside;
+}
+
 const BOOTS = {
   'is never booted': undefined,
   'is passed over in the boot menu': { kind: 'boot-entry', entry: 'previous' },
@@ -75,6 +85,20 @@ test.each([
   expect(installation?.current).toEqual(run?.image);
   expect(wanted === '' ? installation?.current : installation?.previous).toEqual(good);
   expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+test.each([
+  ['its first boot', () => installed(HANGS)],
+  ['a boot without a fallback', () => neverBooted([1])],
+])('a run that starts early in %s notices that the boot is stuck', async (_, cluster) => {
+  const inside = await cluster();
+  inside.simulation.fault('cp-1', { kind: 'restart' });
+  do await inside.clock.advance(1_000);
+  while (inside.simulation.view('cp-1').run?.etcd !== 'running');
+
+  await applied(file(OTHER), { inside });
+
+  expect(inside.simulation.inspect()).toMatchObject([{ stage: 'running' }]);
 });
 
 test('a repair of the next boot that has to wait stays in the plan as a difference', async () => {
@@ -102,12 +126,7 @@ test('after a choice in the boot menu, reboot is refused and rollback keeps the 
 test.each([[[1]], [[1, 2, 3]]])(
   'control planes %j that have never finished a boot take a new image',
   async (planes) => {
-    const kill = new AbortController();
-    const inside = await operatorWorld(file(HANGS, planes), {
-      ...OPTIONS,
-      onEvent: ({ kind }) => void (kind === 'condition' && kill.abort()),
-    });
-    await inside.apply(kill.signal);
+    const inside = await neverBooted(planes);
     expect(inside.simulation.inspect().map(({ stage }) => stage)).toEqual(planes.map(() => 'booting'));
 
     await applied(file('', planes), { inside });

@@ -38,7 +38,6 @@ import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
 import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
 import { findBadDefault, planRevert } from './last-good-image.ts';
-import { isBootStuck } from '../../observe/facts/node-state.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {
@@ -151,7 +150,8 @@ interface PendingUpgrade {
 
 function planUpgrade(draft: Draft, { node, observed, wanted, drift }: PendingUpgrade): void {
   const isVirtual = node.proxmox !== undefined;
-  const isStuck = isBootStuck(observed);
+  // A boot that is under way may yet get stuck. The step waits until it has finished or is stuck.
+  const isStuck = valueOf(observed.facts.stage)?.stage === 'booting';
   upgrade.add(draft, {
     node: node.name,
     args: {

@@ -12,8 +12,13 @@ import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 import { bypassedDefault } from '../../../observe/facts/boot-entries.ts';
+import { isBootStuck } from '../../../observe/facts/node-state.ts';
+import { nodeImageDrift } from '../../config/index.ts';
 
-type KeepStep = NodeStep<JoinArguments & { talos: string; schematic?: string; isGivenUp: boolean }>;
+/** `mayBeReverted`: the file asks for another image, and the boot has not shown yet whether it finishes. */
+type KeepStep = NodeStep<
+  JoinArguments & { talos: string; schematic?: string; isGivenUp: boolean; mayBeReverted?: true }
+>;
 
 export const keepUpgrade = defineStep<KeepStep>({
   kind: 'keep-upgrade',
@@ -38,12 +43,15 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   // A minor below the file's is an intermediate stage, not an abandoned version.
   const isGivenUp =
     isAtLeastMinor(talos, releaseWithTables(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
+  const wanted = draft.input.images?.get(node.name);
+  const isReplaced = wanted !== undefined && nodeImageDrift(observed, wanted).kind === 'differs';
   const step = keepUpgrade.make(draft, {
     node: node.name,
     args: {
       talos,
       ...(schematic !== undefined && { schematic }),
       isGivenUp,
+      ...(isReplaced && !isBootStuck(observed) && { mayBeReverted: true }),
       cni: cluster.network.cni.kind,
       role: node.role,
     },
@@ -73,6 +81,8 @@ function judge(step: KeepStep, observation: Observation): Judgement {
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
   if (failure !== undefined)
     return pending(`${step.node} to roll back: its first boot of ${wanted} failed: ${failure}`);
+  if (step.args.mayBeReverted === true && isBootStuck(node))
+    return { kind: 'replan', why: 'its boot waits for an extension, and the file asks for another image' };
   if (valueOf(node.facts.stage)?.stage === 'booting') return pending(`${step.node} to finish booting`);
   // Without a CNI, Talos never becomes ready and never commits the upgrade, so joining is enough.
   return nodeReady.judge(step, observation);
