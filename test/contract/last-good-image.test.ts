@@ -88,17 +88,17 @@ test.each([
 });
 
 test.each([
-  ['its first boot', () => installed(HANGS)],
-  ['a boot without a fallback', () => neverBooted([1])],
-])('a run that starts early in %s notices that the boot is stuck', async (_, cluster) => {
+  ['its first boot', () => installed(HANGS), [1]],
+  ['a boot without a fallback', () => neverBooted([1, 2, 3]), [1, 2, 3]],
+])('a run that starts early in %s notices that the boot is stuck', async (_, cluster, planes) => {
   const inside = await cluster();
   inside.simulation.fault('cp-1', { kind: 'restart' });
   do await inside.clock.advance(1_000);
   while (inside.simulation.view('cp-1').run?.etcd !== 'running');
 
-  await applied(file(OTHER), { inside });
+  await applied(file(OTHER, planes), { inside });
 
-  expect(inside.simulation.inspect()).toMatchObject([{ stage: 'running' }]);
+  expect(inside.simulation.inspect()).toMatchObject(planes.map(() => ({ stage: 'running' })));
 });
 
 test('a repair of the next boot that has to wait stays in the plan as a difference', async () => {
