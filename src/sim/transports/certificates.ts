@@ -4,7 +4,6 @@ import { issueServerCertificate } from '../../pki/issue.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import { systemRandom } from '../../base/system.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
-import { ownIps } from '../machine/resources/cluster.ts';
 import { loopbackIsInCertificate } from '../versions.ts';
 import { apiTrustOf } from '../machine/follow-secrets.ts';
 
@@ -76,7 +75,7 @@ export async function kubernetesIdentity(view: RunningView, now: Date): Promise<
   const isIp = (name: string): boolean => /^[\d.]+$/.test(name) || name.includes(':');
   const ips = [
     '127.0.0.1',
-    ...ownIps(view),
+    ...addressesOf(view),
     ...(vip === undefined ? [] : [vip]),
     ...(service === undefined ? [] : [service]),
     ...names.filter(isIp),
