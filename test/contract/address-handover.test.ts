@@ -58,8 +58,10 @@ async function carry({ simulation, clock }: OperatorWorld): Promise<void> {
 
 async function expectArrival(lab: HomeLab, inside: OperatorWorld): Promise<void> {
   expect(inside.simulation.views().filter(({ run }) => run !== undefined)).toHaveLength(0);
+  const repeated = await (await homeLab({ ...lab, net: NEW }, { inside, ...OFFLINE })).apply();
+  expect(repeated).toMatchObject({ exit: 4, message: expect.stringContaining('no node of home answers') });
   await carry(inside);
-  const result = await (await homeLab({ ...lab, net: NEW }, { inside, ...OFFLINE })).apply();
+  const result = await (await homeLab({ ...lab, net: NEW }, { inside, hints })).apply();
 
   expect(result, result.message).toMatchObject(CONVERGED);
   expect(result.outcomes.map(({ step }) => step.id)).toEqual(
@@ -147,6 +149,7 @@ describe('a cluster moves house', () => {
     const plain = await homeLab({ net: NEW }, { inside, hints, confirmed: ['move:cp-1'] });
     const old = await homeLab({}, { inside });
 
+    expect(JSON.stringify(await old.status())).toContain('the move of cp-1 has not finished');
     expect(await plain.apply()).toMatchObject({ exit: 4, hint: expect.stringContaining('move:home/offline') });
     expect(await plain.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({ exit: 4, outcomes: [] });
     const reset = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: true, off: false } as const;

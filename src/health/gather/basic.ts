@@ -17,6 +17,7 @@ import { readSystemWorkloads } from './system-workloads.ts';
 import { readNodeState, type NodeReading } from './node-state.ts';
 import { readSpotChecks, SPOT_CHECKED_NODES } from './spot-checks.ts';
 import { volumeId } from '../conditions/volumes-ready.ts';
+import { formerAddress } from '../../observe/facts/node-moves.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -163,6 +164,9 @@ function leftoversIn({
     ...suspendedBudgets.map(({ namespace, name }) => `the PodDisruptionBudget ${namespace}/${name} is suspended`),
     ...pausedGitOps.map(({ object }) => `${object} is paused`),
     ...(areManifestsDue ? ["Talos' manifests have changed, but their objects have not been updated"] : []),
+    ...nodes
+      .filter((seen) => formerAddress(seen) !== undefined)
+      .map(({ node }) => `the move of ${node} has not finished`),
     ...nodes.flatMap(({ node, facts }) => [
       ...(valueOf(facts.kubernetesNode)?.areGatesDue ? [`the gates have not passed since ${node} was disrupted`] : []),
       ...(valueOf(facts.config)?.rebuiltFor ? [`the rebuild of ${node} has not finished`] : []),

@@ -3,14 +3,16 @@ import { IchorError } from '../../base/errors.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Ending, Run } from '../core/runner/operation.ts';
-import type { Draft } from '../core/step/draft.ts';
+import type { Draft, PlanInput } from '../core/step/draft.ts';
 import { isPrepared, movesOffline, planOfflineMove, planPreparedNodes } from '../network/index.ts';
 import { planShutdownAll, shutDown } from '../power/index.ts';
+import { offlineMoveToken } from '../core/consent/consent.ts';
 
 /** Undefined unless such a move is asked for, or has begun. */
 export function planHouseMove(draft: Draft): Plan | undefined {
   const { input, findings, steps, barred } = draft;
   if (!movesOffline(input)) {
+    refuseSilentCluster(input);
     if (!input.observation.nodes.some(isPrepared)) return undefined;
     findings.unshift(...planPreparedNodes(draft));
     return planOf(draft);
@@ -23,6 +25,15 @@ export function planHouseMove(draft: Draft): Plan | undefined {
   steps.push(...shutdown.steps.map((step) => ({ ...step, waitsFor: [...preparations, ...step.waitsFor] })));
   findings.push(...shutdown.findings);
   return planOf(draft);
+}
+
+/** Otherwise the run would wait for the new addresses, and take the cluster for a new one. */
+function refuseSilentCluster({ cluster, observation, confirmed }: PlanInput): void {
+  if (confirmed?.has(offlineMoveToken(cluster.name)) !== true) return;
+  if (observation.nodes.some(({ reached }) => reached.kind !== 'unreachable')) return;
+  throw new IchorError('refused', `no node of ${cluster.name} answers, so none can be prepared for the new network`, {
+    hint: 'If your talosconfig lacks their present addresses, pass them with `--at`. If they are prepared already, power them on at the new place, and run `ichor apply` without this consent.',
+  });
 }
 
 export function powersClusterOff({ steps }: Plan): boolean {

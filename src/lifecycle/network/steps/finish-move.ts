@@ -20,6 +20,7 @@ export const finishMove = defineStep<NodeStep<RecoveryArguments & { from: string
   traits: () => ({ isRoutine: true, endsEarlierRun: true, affectsTraffic: true }),
   outcome: () => ({
     goal: 'finish the move of NODES',
+    next: 'ichor talosconfig',
     does: ['check that etcd and Kubernetes have the new address', 'restart kube-proxy if it runs'],
   }),
   describe: ({ node, args }) => `finish the move of ${node} from ${args.from} to ${args.to}`,

@@ -68,6 +68,7 @@ export const moveNode = defineStep<MoveStep>({
   traits: ({ args }) => ({ sends: args.places, outage: 'move', affectsTraffic: true }),
   outcome: (step) => ({
     goal: 'move NODES',
+    next: 'ichor talosconfig',
     does: ['drain', `move from ${step.args.from} to ${step.args.to || FROM_DHCP}`, 'reboot'],
   }),
   describe: (step) => `move ${step.node} from ${step.args.from} to ${step.args.to || FROM_DHCP}, with a reboot`,
