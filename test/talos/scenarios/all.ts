@@ -39,6 +39,7 @@ import { doctorCures } from './doctor-cures.ts';
 import { secretVariables } from './secret-variables.ts';
 import {
   singleInstall,
+  singleUpgrade,
   singleBadImage,
   singleStuckBoot,
   singleUsedDisk,
@@ -131,6 +132,7 @@ export const SCENARIOS: readonly Scenario[] = [
   onboarding,
 
   singleInstall,
+  singleUpgrade,
   singleBadImage,
   singleStuckBoot,
   singleUsedDisk,
