@@ -152,6 +152,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
     cluster: deps.cluster.name,
     clock: deps.clock,
     lock: createLeaseLock(deps, observer),
+    findServer: (signal) => observer.kubernetes.readAgain(signal),
     report: (message) => emit({ kind: 'step-progress', message }),
   });
   const baseDeps = runDepsOf(deps, observer, emit, consents);

@@ -52,6 +52,11 @@ export class KubernetesReader {
     return this.#latest.answer;
   }
 
+  /** Asks the addresses of the last read again, so that `session` leaves a server that has gone down since. */
+  async readAgain(signal: AbortSignal): Promise<void> {
+    if (this.#latest?.key) await this.#readUncached(this.#latest.key.split(' '), signal);
+  }
+
   async #readUncached(addresses: readonly string[], signal: AbortSignal): Promise<Fact<KubernetesObservation>> {
     const problems: string[] = [];
     const order = addresses.toSorted(

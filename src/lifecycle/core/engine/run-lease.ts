@@ -17,6 +17,8 @@ export interface RunLeaseDeps {
   readonly cluster: string;
   readonly clock: Clock;
   readonly lock: Pick<LeaseLock, 'take' | 'release' | 'holder' | 'latest' | 'overrideNext'>;
+  /** Points the lock at an API server that answers, if there is one. */
+  readonly findServer?: (signal: AbortSignal) => Promise<void>;
   readonly report: (message: string) => void;
 }
 
@@ -74,7 +76,7 @@ export class RunLease {
     if (why !== undefined) return { kind: 'unwritable', why };
     let other: { readonly holder: string; readonly expiresAt: number } | undefined;
     for (let answeredAt = monotonic(clock); ; await sleep(clock, PAUSE_MS, signal)) {
-      const attempt = await this.#take(signal);
+      const attempt = await this.#takeAtAnyServer(signal);
       const now = monotonic(clock);
       if (attempt.kind === 'held')
         return { kind: 'held', releasedBy: other !== undefined && now < other.expiresAt ? other.holder : undefined };
@@ -129,6 +131,14 @@ export class RunLease {
   release(): Promise<void> {
     [this.#isWanted, this.#waitingSince, this.#retry] = [false, undefined, undefined];
     return this.#deps.lock.release();
+  }
+
+  /** The server of the plan may be the one that the Lease's holder is taking down. */
+  async #takeAtAnyServer(signal: AbortSignal): Promise<LeaseAttempt> {
+    const attempt = await this.#take(signal);
+    if (attempt.kind !== 'unread') return attempt;
+    await this.#deps.findServer?.(signal);
+    return this.#take(signal);
   }
 
   async #take(signal: AbortSignal): Promise<LeaseAttempt> {
