@@ -148,13 +148,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const observer = openObserver(deps, consents.words, cniInGit, addons);
   const journal = journalSink(deps);
   const emit: Emit = createEmitter(deps.runId, deps.clock, [redactingSink(deps.redactor, [deps.sink, journal.sink])]);
-  const lease = new RunLease({
-    cluster: deps.cluster.name,
-    clock: deps.clock,
-    lock: createLeaseLock(deps, observer),
-    findServer: (signal) => observer.kubernetes.readAgain(signal),
-    report: (message) => emit({ kind: 'step-progress', message }),
-  });
+  const lease = createRunLease(deps, observer, emit);
   const baseDeps = runDepsOf(deps, observer, emit, consents);
   const runDeps = { ...baseDeps, tools: { ...baseDeps.tools, cniInGit, addons }, lease };
   const status = new StatusReader(deps, observer, emit);
@@ -206,6 +200,16 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
 /** Attaches kinds to the steps, since a library user's operation may return them as plain data. */
 function withStepKinds(operation: Operation): Operation {
   return { ...operation, plan: (input, facts) => bindPlan(operation.plan(input, facts)) };
+}
+
+function createRunLease(deps: LifecycleDeps, observer: LiveObserver, emit: Emit): RunLease {
+  return new RunLease({
+    cluster: deps.cluster.name,
+    clock: deps.clock,
+    lock: createLeaseLock(deps, observer),
+    findServer: (signal) => observer.kubernetes.readAgain(signal),
+    report: (message) => emit({ kind: 'step-progress', message }),
+  });
 }
 
 function createLeaseLock(
