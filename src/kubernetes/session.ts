@@ -28,6 +28,7 @@ import type {
   ObjectQuery,
 } from './port.ts';
 import type { KubernetesRequest, KubernetesTransport, OpenTransport } from './transport.ts';
+import { messageOf } from '../base/errors.ts';
 
 export function createKubernetesConnector(clock: Clock, open: OpenTransport): KubernetesConnector {
   return { connect: (target, credentials) => createSession(clock, target, open(target, credentials)) };
@@ -94,7 +95,14 @@ function reads(
       list(`/apis/apps/v1/namespaces/${query.namespace}/daemonsets${selectorOf(query)}`, daemonSetOf, options),
     runtimeClasses: (options) => list('/apis/node.k8s.io/v1/runtimeclasses', runtimeClassOf, options),
     storageClasses: (options) => list('/apis/storage.k8s.io/v1/storageclasses', storageClassOf, options),
-    kubeletHealthy: (node, options) => get(`/api/v1/nodes/${node}/proxy/healthz`, () => undefined, options),
+    kubeletHealthy(node, options) {
+      const ask = (): Promise<undefined> => get(`/api/v1/nodes/${node}/proxy/healthz`, () => undefined, options);
+      // After a kubelet's restart, the API server's first call can fail on its old connection.
+      return ask().catch((reason: unknown) => {
+        if (/use of closed network connection|connection reset|broken pipe/.test(messageOf(reason))) return ask();
+        throw reason;
+      });
+    },
     podLog: ({ namespace, name }, options) =>
       get(`/api/v1/namespaces/${namespace}/pods/${name}/log`, (body) => body, options),
     configMap: ({ namespace, name }, options) =>
