@@ -72,6 +72,8 @@ export const POD_FAULTS_ALONE: Readonly<Record<string, Move>> = {
     } finally {
       await lab.witness.kubectl('-n', 'kube-system', 'rollout', 'restart', 'daemonsets,deployments');
     }
+    // A restarted kube-proxy 1.33.4 keeps the emptied nftables chain of the API's endpoint.
+    await lab.ichor('reboot cp-1 --yes --confirm reboot:cp-1');
     await lab.ichor(APPLY);
   },
 };

@@ -20,7 +20,7 @@ export const systemPodUnauthorized: Rule = {
   remedy: [
     'New pods get valid tokens: run ',
     conditional('kubectl -n kube-system rollout restart daemonsets,deployments'),
-    '. Also restart your own pods that use the Kubernetes API.',
+    '. Also restart your own pods that use the Kubernetes API. If Services still fail, reboot the nodes: kube-proxy can keep its broken rules.',
   ],
   find: onNodes(({ refusedPods = [], now }, evidence) => ({
     evidence: refusedPods.flatMap(({ pod, lines }) => {
