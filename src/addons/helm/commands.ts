@@ -42,12 +42,17 @@ export async function previewChart(
 ): Promise<ChartPreview> {
   const apis = await servedApis(session.objects, { signal });
   const server = [`--kube-version=${await session.version({ signal })}`, ...apis.map((api) => `--api-versions=${api}`)];
-  const args = ['template', ...chartArguments(source), '--include-crds', '--no-hooks', ...server] as const;
-  // Helm reports an OCI pull before the first document, and prints `crds/` before all templates.
-  const output = (await helm({ args, source }, session, signal)).replace(/^(?:(?:Pulled|Digest): .*\n)+/, '');
-  const templates = /^---\n# Source: \S*\/templates\//m.exec(output)?.index ?? output.length;
-  const read = (part: string): readonly Manifest[] => readManifests(part, `chart ${source.chart}`);
-  return { crds: read(output.slice(0, templates)), objects: read(output.slice(templates)), servedApis: apis };
+  const render = async (...flags: readonly string[]): Promise<readonly Manifest[]> => {
+    const args = ['template', ...chartArguments(source), ...flags, '--no-hooks', ...server] as const;
+    // Helm reports an OCI pull before the first document.
+    const output = (await helm({ args, source }, session, signal)).replace(/^(?:(?:Pulled|Digest): .*\n)+/, '');
+    return readManifests(output, `chart ${source.chart}`);
+  };
+  // `crds/` is what `--include-crds` prints before the templates. `helm show crds` would add the CRDs of disabled subcharts.
+  const all = await render('--include-crds');
+  const hasCrds = all.some(({ kind }) => kind === 'CustomResourceDefinition');
+  const objects = hasCrds ? await render() : all;
+  return { crds: all.slice(0, all.length - objects.length), objects, servedApis: apis };
 }
 
 /** The version in the `Chart.yaml` that Helm would use. */
