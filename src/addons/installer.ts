@@ -13,7 +13,7 @@ import { removeAddon, type RemovalOutcome, type AddonRemovalOptions } from '../k
 import { baselineOf, hasNewConfig, rollsOutAutomatically } from '../kubernetes/addons/stale-pods.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './helm/commands.ts';
-import { createPodHelm, removeHelmPod, type ReadNodeFile } from './helm/pod.ts';
+import { createPodHelm, removeHelmPod, type ReadNodeFile, type FindEgress } from './helm/pod.ts';
 import type { Helm } from './helm/port.ts';
 import { uninstallRelease, type HelmRun } from './helm/release.ts';
 import { install, type InstallOptions } from './install.ts';
@@ -33,6 +33,7 @@ export interface AddonCall {
   readonly session: KubernetesSession;
   readonly signal: AbortSignal;
   readonly readNodeFile?: ReadNodeFile;
+  readonly egressTo?: FindEgress;
   readonly report: Report;
 }
 
@@ -213,6 +214,7 @@ export class AddonInstaller {
       clock: this.#clock,
       image: this.sources.helmImage,
       ...optional('readNodeFile', call.readNodeFile),
+      ...optional('egressTo', call.egressTo),
     });
     const helm: Helm = (command, session, signal) =>
       this.sources.helm(command, session, signal).catch((reason: unknown) => {

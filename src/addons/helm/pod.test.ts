@@ -4,6 +4,8 @@ import { createManualClock } from '../../../test/support/manual-clock.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { createPodHelm } from './pod.ts';
 
+const PROXY = 'http://me:canary@proxy.example';
+
 test.each([
   ['the command is ended', /aborted/],
   ['the pod never starts', /helm upgrade of the chart cilium failed: Ichor waited 15 ?m.* for /],
@@ -31,7 +33,11 @@ test.each([
   };
   const clock = createManualClock();
   const person = new AbortController();
-  const helm = createPodHelm({ clock, image: 'helm' });
+  const helm = createPodHelm({
+    clock,
+    image: 'helm',
+    egressTo: () => ({ proxyVariables: { https_proxy: PROXY }, certificates: ['CA'] }),
+  });
   const order = {
     kind: 'chart' as const,
     chart: 'cilium',
@@ -45,6 +51,9 @@ test.each([
   );
   await clock.advance(5_000);
   const during = [...present.keys()];
+  expect(present.get('secrets')).toMatchObject({ data: { https_proxy: btoa(PROXY), 'site-ca.pem': btoa('CA') } });
+  expect(JSON.stringify(present.get('pods'))).toMatch(/SSL_CERT_DIR.*"key":"https_proxy"/);
+  expect(JSON.stringify(present.get('pods'))).not.toContain('canary');
   if (ending === 'the command is ended') person.abort();
   else await clock.advance(15 * 60_000);
 

@@ -22,16 +22,27 @@ import { FETCH_INDEX_SCRIPT } from './login.ts';
 /** Reads a file through the Talos API. `node` is the Kubernetes Node name. */
 export type ReadNodeFile = (node: string, path: string) => Promise<string>;
 
+/** The control planes' proxy and private CAs for a host. Talos passes neither to pods. */
+export type FindEgress = (host: string) => PodEgress;
+
+interface PodEgress {
+  readonly proxyVariables: Readonly<Record<string, string>>;
+  readonly certificates: readonly string[];
+}
+
 export interface PodHelmOptions {
   readonly clock: Clock;
   readonly image: string;
   readonly readNodeFile?: ReadNodeFile;
+  readonly egressTo?: FindEgress;
 }
 
 const NAME = RECORDS.helm.name;
 const PLACE = { namespace: RECORD_NAMESPACE, name: NAME } as const;
 const RBAC = 'rbac.authorization.k8s.io';
 const ACCOUNT_FILES = '/var/run/secrets/kubernetes.io/serviceaccount';
+const CA_FILE = 'site-ca.pem';
+const CA_FOLDER = '/site-ca';
 const PAUSE_MS = 1_000;
 const REMOVAL_TIMEOUT_MS = 10_000;
 
@@ -42,13 +53,14 @@ const HELM_POD_OBJECTS: readonly ObjectAddress[] = [
   { apiVersion: 'batch/v1', plural: 'jobs', ...PLACE },
 ];
 
-export function createPodHelm({ clock, image, readNodeFile }: PodHelmOptions): Helm {
+export function createPodHelm({ clock, image, readNodeFile, egressTo }: PodHelmOptions): Helm {
   return async (command, session, signal) => {
     let log = '';
-    const pod = helmPodManifest(command, image);
+    const egress = egressTo?.(chartHost(command)) ?? { proxyVariables: {}, certificates: [] };
+    const pod = helmPodManifest(command, image, egress);
     const proof = {
       name: 'helm',
-      rounds: creationRounds(command, pod, session.target.port),
+      rounds: creationRounds(command, pod, session.target.port, egress),
       async beforeRemoval() {
         if (!changesCluster(command)) log = await readLog(session, readNodeFile, signal);
       },
@@ -81,8 +93,13 @@ export async function removeHelmPod(server: ObjectServer, signal: AbortSignal): 
   }
 }
 
+function chartHost({ source }: HelmCommand): string {
+  const address = source?.repository ?? source?.chart ?? '';
+  return URL.canParse(address) ? new URL(address).host : '';
+}
+
 /** An expiring Job owns the account, the values and the pod, so Kubernetes removes them after a run that was killed. */
-function creationRounds(command: HelmCommand, pod: Manifest, port: number): readonly Round[] {
+function creationRounds(command: HelmCommand, pod: Manifest, port: number, egress: PodEgress): readonly Round[] {
   const kubeconfig = kubeconfigText(
     { server: `https://localhost:${port}`, 'certificate-authority': `${ACCOUNT_FILES}/ca.crt` },
     { tokenFile: `${ACCOUNT_FILES}/token` },
@@ -91,6 +108,8 @@ function creationRounds(command: HelmCommand, pod: Manifest, port: number): read
     'values.yaml': kubernetesYaml(command.source?.values ?? {}),
     kubeconfig,
     ...(command.login && { login: command.login.text }),
+    ...(egress.certificates.length > 0 && { [CA_FILE]: egress.certificates.join('\n') }),
+    ...egress.proxyVariables,
   };
   const data = Object.fromEntries(
     Object.entries(files).map(([name, content]) => [name, Buffer.from(content).toString('base64')]),
@@ -117,13 +136,22 @@ function creationRounds(command: HelmCommand, pod: Manifest, port: number): read
   return [() => [expiringJob(pod, HELM_DEADLINE_MS)], owned];
 }
 
-function helmPodManifest(command: HelmCommand, image: string): Manifest {
+function helmPodManifest(command: HelmCommand, image: string, egress: PodEgress): Manifest {
+  const hasCa = egress.certificates.length > 0;
   const variables = {
     HOME: '/tmp',
     VALUES: '/input/values.yaml',
     ...(changesCluster(command) && { KUBECONFIG: '/input/kubeconfig' }),
     ...(command.login && { [command.login.variable]: '/input/login', HELM_REPOSITORY_CACHE: '/tmp/charts' }),
+    // Go reads these folders in addition to the image's bundle of public CAs.
+    ...(hasCa && { SSL_CERT_DIR: `/etc/ssl/certs:${CA_FOLDER}` }),
   };
+  // A proxy's password stays out of the pod's spec. Go uses no proxy for localhost, so the API server needs no exception.
+  const proxies = Object.keys(egress.proxyVariables).map((name) => ({
+    name,
+    valueFrom: { secretKeyRef: { name: NAME, key: name } },
+  }));
+  const caVolume = { name: 'ca', secret: { secretName: NAME, items: [{ key: CA_FILE, path: CA_FILE }] } };
   return testPod({
     name: NAME,
     image,
@@ -136,12 +164,15 @@ function helmPodManifest(command: HelmCommand, image: string): Manifest {
       serviceAccountName: NAME,
       automountServiceAccountToken: changesCluster(command),
       activeDeadlineSeconds: HELM_DEADLINE_MS / 1_000,
-      volumes: [{ name: 'input', secret: { secretName: NAME } }],
+      volumes: [{ name: 'input', secret: { secretName: NAME } }, ...(hasCa ? [caVolume] : [])],
     },
     container: {
       args: ['helm', ...command.args],
-      env: Object.entries(variables).map(([name, value]) => ({ name, value })),
-      volumeMounts: [{ name: 'input', mountPath: '/input', readOnly: true }],
+      env: [...Object.entries(variables).map(([name, value]) => ({ name, value })), ...proxies],
+      volumeMounts: [
+        { name: 'input', mountPath: '/input', readOnly: true },
+        ...(hasCa ? [{ name: 'ca', mountPath: CA_FOLDER, readOnly: true }] : []),
+      ],
     },
   });
 }

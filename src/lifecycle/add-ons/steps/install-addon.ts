@@ -31,6 +31,9 @@ import {
 import type { AddonCall } from '../../../addons/installer.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { RuleId } from '../../../reference/rules/rules.ts';
+import { effectiveEgress } from '../../../talos/effective/egress.ts';
+import { documentsOf } from '../../../talos/effective/documents.ts';
+import { configValues } from '../../../talos/config-values.ts';
 
 export type InstallStep = ClusterStep<
   WantedAddon & {
@@ -235,6 +238,16 @@ async function refuseMissingLinks({ title }: Recipe, inGit: CniInGit | undefined
 }
 
 export function addonCall(context: StepContext, session: KubernetesSession): AddonCall {
-  const { signal, report } = context;
-  return { session, signal, report, readNodeFile: (node, path) => readNodeFile(context, node, path) };
+  const { signal, report, cluster, rendered } = context;
+  return {
+    session,
+    signal,
+    report,
+    readNodeFile: (node, path) => readNodeFile(context, node, path),
+    egressTo(host) {
+      const controlPlane = cluster.nodes.find(({ role }) => role === 'controlplane');
+      const config = rendered.get(controlPlane?.name ?? '')?.config ?? '';
+      return effectiveEgress(documentsOf(configValues(config) ?? []), host);
+    },
+  };
 }
