@@ -13,6 +13,7 @@ import type { ListedBackup } from '../backup/names.ts';
 import type { Conflict } from '../observe/inventory/binding.ts';
 import type { MissingObject } from '../kubernetes/bootstrap-manifests.ts';
 import type { ObjectReadings, ProbeResult, UnavailableApi } from './object-evidence.ts';
+import type { VersionOwner } from '../kubernetes/version-owners.ts';
 
 export interface Evidence {
   readonly v: 1;
@@ -31,6 +32,8 @@ export interface Evidence {
   readonly nodesOnFlannel?: readonly string[] | undefined;
   /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
   readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
+  /** The controllers in the cluster that also upgrade it. */
+  readonly versionOwners?: readonly VersionOwner[];
   /** Present only if the cluster file has `backup`. */
   readonly backups?: BackupEvidence | undefined;
   readonly certificates?: readonly Expiry[];

@@ -6,6 +6,7 @@ import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
 import { ipsOf, isUp, logOf, namesOf, nodeAt, controlPlaneEvidence } from './search.ts';
 import { provesQuorum } from '../observe/facts/node-state.ts';
+import { isNewer } from './newer-versions.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
@@ -134,6 +135,8 @@ export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boo
 export function kubernetesVersions({ nodes }: Evidence): {
   readonly behind: readonly string[];
   readonly isMixed: boolean;
+  /** A running version that is newer than the file's. */
+  readonly newer: string | undefined;
 } {
   const all = nodes.flatMap(({ name: node, facts, wanted }) =>
     [
@@ -145,6 +148,7 @@ export function kubernetesVersions({ nodes }: Evidence): {
         ? []
         : {
             version,
+            isAhead: isNewer(version, wanted.kubernetes ?? ''),
             isCurrent: version === wanted.kubernetes,
             line: `${name} on ${node} runs ${version}, but the cluster file specifies ${wanted.kubernetes}`,
           };
@@ -152,6 +156,7 @@ export function kubernetesVersions({ nodes }: Evidence): {
   );
   return {
     behind: all.flatMap(({ isCurrent, line }) => (isCurrent ? [] : line)),
+    newer: all.find(({ isAhead }) => isAhead)?.version,
     isMixed: new Set(all.map(({ version }) => version)).size > 1,
   };
 }

@@ -57,6 +57,7 @@ import type { Redactor } from '../secrets/redact.ts';
 import { formerSecretsPass } from '../observe/observer/former-secrets.ts';
 import { retiredVariablesPass, type VariableDeps } from '../observe/observer/retired-variables.ts';
 import { withObjectGates } from './core/precautions/object-gates.ts';
+import { versionOwnersPass } from '../observe/observer/version-owners.ts';
 
 export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'> {
   readonly runId: string;
@@ -252,6 +253,7 @@ function openObserver(
     removedObjectsPass(deps.cluster),
     formerSettingsPass(deps.prunes === true, deps.notes),
     suspendedBudgetsPass(),
+    versionOwnersPass(),
     balancerPass(deps),
     cniInGitPass(cniInGit),
   ]);

@@ -75,8 +75,13 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   ],
   'downgrade:addon/NAME': ['Installing an older version of an add-on than the running one.'],
   'overwrite:addon/NAME': ['Overwriting fields of an add-on that someone else has changed.', 'NAME'],
+  'overwrite:version/PRODUCT': [
+    'A new version of `talos` or `kubernetes`, although tuppr or the system-upgrade-controller would undo it.',
+  ],
   'suspend:budget/NAMESPACE/NAME': ['Suspending a PodDisruptionBudget while a node is down.', 'budget/NAMESPACE/NAME'],
-  'skip:gate/NAME': ["Not waiting for `longhorn`, `ceph`, `cnpg` or one of the cluster file's `gates`."],
+  'skip:gate/NAME': [
+    "Not waiting for `longhorn`, `ceph`, `cnpg`, `tuppr`, `system-upgrade-controller` or one of the cluster file's `gates`.",
+  ],
   'skip:gates': ['Not waiting for any gate.', 'gates'],
   'skip:window': ['Not waiting for a maintenance window.', 'window'],
   'overwrite:etcd': [

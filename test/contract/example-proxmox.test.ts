@@ -175,10 +175,7 @@ test('what runs and what is wanted are shown side by side, version and extension
   expect(extensions).toMatchObject([
     { node: 'w-1', reasons: expect.arrayContaining([expect.objectContaining({ kind: 'schematic' })]) },
   ]);
-  expect(after).toMatchObject({ exit: 0, plan: { steps: [], differences: [{ node: 'w-1', isInert: true }] } });
-  expect(after.plan?.differences.flatMap(({ differences }) => differences.map(({ path }) => path))).toEqual([
-    'machine.install.image',
-  ]);
+  expect(after).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(await bootedSchematic(world, 'w-1')).toBe(imageOf(other.cluster, worker).schematicId);
 });
 

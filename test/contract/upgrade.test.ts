@@ -113,9 +113,7 @@ describe('other extensions in the same version', () => {
       },
     });
     expect(drifts.map((drift) => drift?.kind)).toEqual(['differs', 'differs', 'differs', 'differs']);
-    expect(plan.differences.map(({ node, differences }) => [node, differences.map(({ path }) => path)])).toEqual(
-      names.map((name) => [name, ['machine.install.image']]),
-    );
+    expect(plan.differences).toEqual([]);
   });
 
   // @proves S1-6 S1-7 S1-21
@@ -134,14 +132,12 @@ describe('other extensions in the same version', () => {
     expect((await after.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).toEqual(names.map(() => false));
   });
 
-  test('the second plan is empty: that the configs still name the old installer changes nothing that runs', async () => {
+  test('the second plan is empty, and the configs name the installer that runs', async () => {
     const { plan } = await after.plan();
 
     expect(isEmpty(plan)).toBe(true);
     expect(plan.findings).toEqual([]);
-    expect(plan.differences.flatMap(({ differences }) => differences.map(({ path }) => path))).toEqual(
-      names.map(() => 'machine.install.image'),
-    );
+    expect(plan.differences).toEqual([]);
   });
 
   test('the first plan on this running cluster, by a spec that says what runs, proposes nothing', async () => {

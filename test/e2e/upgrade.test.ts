@@ -114,14 +114,12 @@ describe('a running cluster whose file changes', () => {
     expect(fewestVoters).toBe(2);
   });
 
-  it('the second plan ends with 0: that the configs still name the old installer changes nothing that runs', async () => {
+  it('the second plan ends with 0, and the configs name the installer that runs', async () => {
     const { code, plan: made, images } = await plan();
     const diff = await sandbox.run(['image', 'diff', '--world', simulator.world]);
 
     expect({ code, steps: made.steps, images }).toEqual({ code: 0, steps: [], images: [] });
-    expect(made.differences.flatMap(({ differences }) => differences.map(({ path }) => path))).toEqual(
-      PLANES.map(() => 'machine.install.image'),
-    );
+    expect(made.differences).toEqual([]);
     expect(diff.code).toBe(0);
   });
 

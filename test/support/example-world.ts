@@ -65,6 +65,7 @@ import { RECORDS, removeRecord } from '../../src/kubernetes/records.ts';
 import { simulatedPower } from './simulated-power.ts';
 import { memoryRotation } from './memory-rotation.ts';
 import { createRedactor } from '../../src/secrets/redact.ts';
+import { servedKinds } from '../../src/sim/cluster/custom-kinds.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -363,7 +364,8 @@ export async function operatorWorld(
     withKubernetes,
     forgetApplied: () => withKubernetes(({ objects }) => removeRecord(objects, RECORDS.applied)),
     put(path, object) {
-      const parsed = parseObjectPath(path);
+      const kinds = Object.values(simulation.world().clusters).flatMap((one) => servedKinds(one, clock.now()));
+      const parsed = parseObjectPath(path, kinds);
       const first = controlPlanes(cluster)[0]?.name ?? '';
       const written = parsed && simulation.act(first, (turn) => writeObject(turn, parsed, JSON.stringify(object)));
       if (written === undefined) throw new Error(`the simulated cluster does not take ${path}`);

@@ -8,11 +8,12 @@ import type { Rule } from '../../health/rule.ts';
 import { notExamined } from '../../health/sources.ts';
 import type { Colours } from '../output.ts';
 import { remedyText } from '../../health/remedy.ts';
+import { ownerText } from '../../kubernetes/version-owners.ts';
 
 const MAX_NAMES = 6;
 
 export function renderDiagnosis(
-  { cluster, nodes, unread, sources }: Evidence,
+  { cluster, nodes, unread, sources, versionOwners = [] }: Evidence,
   causes: readonly Cause[],
   colours: Colours,
 ): string {
@@ -23,7 +24,8 @@ export function renderDiagnosis(
     'Not examined:',
     ...[...truncateNames(unread), ...notExamined(sources)].map((line) => `  ${visibleText(line)}`),
   ];
-  return [colours.bold(head), ...causes.map((cause) => renderCause(cause, colours)), gaps.join('\n')].join('\n\n');
+  const summary = [colours.bold(head), ...versionOwners.map((owner) => `  ${visibleText(ownerText(owner))}`)];
+  return [summary.join('\n'), ...causes.map((cause) => renderCause(cause, colours)), gaps.join('\n')].join('\n\n');
 }
 
 export function renderCause(cause: Cause, colours: Colours): string {

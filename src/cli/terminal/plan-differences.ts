@@ -76,7 +76,7 @@ function foundSettings(screen: PlanScreen): readonly string[] {
   return found[0] === undefined ? [] : [[`No drift: ${found[0].why}.`, ...lists].join('\n')];
 }
 
-/** Describes differences that have no effect. The stale installer that every upgrade leaves in the config is shown only with `--verbose`. */
+/** Describes differences that have no effect. The stale installer that an upgrade by talosctl leaves in the config is shown only with `--verbose`. */
 function inertDifferences(screen: PlanScreen): readonly string[] {
   const isOfUpgrade = ({ why, differences }: NodeDifference): boolean =>
     why === INSTALL_ONLY && differences.every(({ path }) => /\b(install|installer)\.image$/.test(path));

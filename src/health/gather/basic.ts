@@ -83,6 +83,7 @@ export async function gatherBasics(
     ...optional('kubernetes', kubernetes),
     whyNoKubernetes: input.kubernetes.kind === 'closed' ? input.kubernetes.why : undefined,
     ...observed,
+    ...optional('versionOwners', observation.versionOwners),
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
     networkAgents: observation.platform && valueOf(observation.platform)?.networkAgents,
     ...unfinishedWork(observation),

@@ -1,6 +1,6 @@
 /** Reads the fields that Kubernetes objects of many kinds share. */
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
+import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
 
 export function nameOf({ metadata: { namespace, name } }: LiveObject): string {
   return namespace === undefined ? name : `${namespace}/${name}`;
@@ -36,18 +36,6 @@ export function isActive(pod: LiveObject): boolean {
   return (
     !/^(Succeeded|Failed)$/.test(textAt(pod, 'status', 'phase') ?? '') &&
     pod.metadata['deletionTimestamp'] === undefined
-  );
-}
-
-/** Evaluates a LabelSelector. */
-export function selects(selector: unknown, { metadata: { labels = {} } }: LiveObject): boolean {
-  return (
-    Object.entries(mapAt(selector, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
-    listAt(selector, 'matchExpressions').every((term) => {
-      const [value, operator = ''] = [labels[textAt(term, 'key') ?? ''], textAt(term, 'operator')];
-      const isMet = value !== undefined && (!operator.endsWith('In') || textsAt(term, 'values').includes(value));
-      return isMet !== operator.includes('Not');
-    })
   );
 }
 

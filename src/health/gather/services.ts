@@ -4,8 +4,9 @@ import { listAt, mapAt, textAt, textsAt, valueAt } from '../../talos/effective/a
 import type { ObjectReadings, ServiceEvidence } from '../object-evidence.ts';
 import { STARTING_MS } from '../object-facts.ts';
 import type { KubernetesSource } from './kubernetes.ts';
-import { isActive, nameOf, selects, startedAt, titleOf } from './object-fields.ts';
+import { isActive, nameOf, startedAt, titleOf } from './object-fields.ts';
 import { serviceIn } from './system-workloads.ts';
+import { selects } from '../../kubernetes/label-selector.ts';
 
 export async function readServices({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const [services, slices, pods, apis, configurations] = await Promise.all([

@@ -163,6 +163,7 @@ import { bootStuck } from './machines/boot-stuck.ts';
 import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
 import { talosControllerPanics } from './machines/talos-controller-panics.ts';
 import { nextBootDiffers } from './install/next-boot-differs.ts';
+import { versionOwnerBehind } from './upkeep/version-owner-behind.ts';
 
 export const RULES: readonly Rule[] = [
   bundleOutdated,
@@ -315,6 +316,7 @@ export const RULES: readonly Rule[] = [
   cniMigrationUnfinished,
   kubernetesUpgradeUnfinished,
   kubernetesVersionDiffers,
+  versionOwnerBehind,
   backupOld,
   backupsUnreadable,
   certificateExpires,

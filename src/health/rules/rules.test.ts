@@ -314,6 +314,16 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'cni-migration-unfinished': [cluster({ nodesOnFlannel: ['w-1'] }), cluster({})],
   'kubernetes-upgrade-unfinished': [halfUpgraded, notUpgraded],
   'kubernetes-version-differs': [notUpgraded, halfUpgraded],
+  'version-owner-behind': both(
+    (version) =>
+      all(
+        facts({ talos: 'v1.13.9' }),
+        inside('wanted', { talos: 'v1.13.9' }),
+        cluster({ versionOwners: [{ product: 'Talos', enforced: { 'w-1': version } }] }),
+      ),
+    'v1.13.7',
+    'v1.14.0',
+  ),
   'backup-old': both((ageMs) => backups({ kind: 'read', value: [{ takenAt: NOW - ageMs }] }), 2 * HOUR, HOUR / 2),
   'backups-unreadable': [backups({ kind: 'unread', why: '403' }), backups({ kind: 'read', value: [] })],
   'certificate-expires': both(

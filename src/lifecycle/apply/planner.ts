@@ -65,6 +65,7 @@ import {
   oldTalosFindings,
   planKeepUpgrade,
   planUpgrades,
+  planInstallerName,
 } from '../talos-upgrade/index.ts';
 import { afterVmChanges, hostFindings, planVmChanges } from '../vms/index.ts';
 import { planVolumes, volumesAroundReboots } from '../volumes/index.ts';
@@ -73,6 +74,7 @@ import { endpointGapFindings } from './endpoint-gaps.ts';
 import { planHouseMove } from './move-house.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
+import { requestConsentOfOwners, versionOwnerFindings } from '../core/plan/version-owners.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
@@ -93,6 +95,7 @@ const PASSES: readonly Pass[] = [
   planKubeletRestarts,
   forEachNode((draft, { name }) => planUnstaging(draft, name)),
   planImageMatches,
+  forEachNode(planInstallerName),
   planMoves,
   planMoveEndings,
   planRenames,
@@ -122,6 +125,8 @@ const PASSES: readonly Pass[] = [
   planKubernetesStage,
   ciliumKernelFindings,
   requestConsentOfLaterStages,
+  (draft, { path }) => path && requestConsentOfOwners(draft),
+  versionOwnerFindings,
   planReadBacks,
   ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
   firecrackerFindings,

@@ -4,6 +4,7 @@ import { adoptInstaller } from './steps/adopt-installer.ts';
 import { keepUpgrade } from './steps/keep-upgrade.ts';
 import { upgrade } from './steps/upgrade.ts';
 import { revertBoot } from './steps/revert-boot.ts';
+import { nameInstaller } from './steps/name-installer.ts';
 
 export { olderMemberFindings } from './etcd-obstacles.ts';
 export { etcdRollbackFindings } from './etcd-way-back.ts';
@@ -16,7 +17,14 @@ export { keepDrained } from './resumed-upgrade.ts';
 export { rollbackFindings, rollbackTarget } from './rollback.ts';
 export { assertRollbackPossible } from './run-installer.ts';
 export { planKeepUpgrade } from './steps/keep-upgrade.ts';
+export { planInstallerName } from './steps/name-installer.ts';
 export { upgrade } from './steps/upgrade.ts';
 export { newerReleaseFindings, upgradeNoteFindings } from './upgrade-notes.ts';
 
-export const TALOS_UPGRADE_STEPS: readonly StepDefinition[] = [adoptInstaller, keepUpgrade, revertBoot, upgrade];
+export const TALOS_UPGRADE_STEPS: readonly StepDefinition[] = [
+  adoptInstaller,
+  keepUpgrade,
+  nameInstaller,
+  revertBoot,
+  upgrade,
+];

@@ -13,7 +13,7 @@ export interface InstallerState {
 
 /**
  * Compares the node's installer with the wanted one. Undefined until the facts are read. Only the installer record on the Node can prove a
- * difference. The machine config can prove just a match, since it still names the old installer after an upgrade.
+ * difference. The machine config can prove just a match, since an upgrade by talosctl or a rollback leaves it as it is.
  */
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;

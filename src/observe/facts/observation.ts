@@ -27,6 +27,7 @@ import type { Stage } from '../machine-config/secret-stages.ts';
 import type { BundleMatch, BundleState } from './bundle-state.ts';
 import type { IneffectiveSetting } from '../read-back/compare.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
+import type { VersionOwner } from '../../kubernetes/version-owners.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -67,6 +68,8 @@ export interface Observation {
   readonly suspendedBudgets?: readonly SuspendedBudget[];
   /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
+  /** The controllers in the cluster that also upgrade it, if any. */
+  readonly versionOwners?: readonly VersionOwner[];
   /** Present only if the cluster file names an API load balancer that answers. */
   readonly balancer?: BalancerReport;
   /** The VIP, if a machine outside the cluster already has it. */

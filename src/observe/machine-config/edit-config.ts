@@ -21,3 +21,15 @@ export function withEndpoint(config: string, url: string, talos: string): string
     else cluster.set('endpoint', url);
   });
 }
+
+const INSTALLER_PATHS = { v1alpha1: ['machine', 'install', 'image'], UnattendedInstallConfig: ['installer', 'image'] };
+
+/** Replaces the installer image. A config that names none stays without one. */
+export function withInstaller(config: string, image: string, talos: string): string {
+  return editConfig(config, talos, (documents) => {
+    for (const [name, path] of Object.entries(INSTALLER_PATHS)) {
+      const document = documents.get(name);
+      if (document?.hasIn(path) === true) document.setIn(path, image);
+    }
+  });
+}

@@ -53,6 +53,10 @@ export function isIgnoredByTalos({ document, path }: Difference, talos: string):
   return document === 'v1alpha1' && IGNORED_FIELDS.includes(path) && isAtLeastMinor(talos, '1.12');
 }
 
+export function isInstallerImageChange(difference: Difference): boolean {
+  return isInstallerChange(difference) && difference.path.endsWith('.image');
+}
+
 function isInstallerChange({ document, path }: Difference): boolean {
   return document === 'v1alpha1'
     ? /^machine\.install\.(image|wipe)$/.test(path)

@@ -51,6 +51,7 @@ function shows({ steps, findings }: Plan, node: string, change: ConfigDifference
   const texts = outcomes.flatMap(({ does, settings = [] }) => [...does, ...settings]);
   return (
     has('apply-config') ||
+    ((has('upgrade') || has('name-installer')) && /install(er)?\.image$/.test(name)) ||
     (has('move-node') && name.endsWith('addresses')) ||
     (has('rename-node') && name.endsWith('hostname')) ||
     findings.some((finding) => finding.rule === 'config-rewritten' && finding.node === node) ||

@@ -11,6 +11,7 @@ import { readArgoCd } from './argocd.ts';
 import { readCni } from './cni.ts';
 import { readFlux } from './flux.ts';
 import type { AddonReading } from './reading.ts';
+import { ownerText, readVersionOwners } from '../../../kubernetes/version-owners.ts';
 
 interface ProductWithWorkload extends RunningProduct {
   readonly workload: LiveObject;
@@ -36,6 +37,12 @@ export async function readAddons(
     kubernetes,
     note: (kind, what, reason) => void notes.push({ kind, place, what, reason }),
   });
+  for (const owner of await readVersionOwners(server, { signal }))
+    readingOf(owner.product.toLowerCase()).note(
+      'check',
+      ownerText(owner),
+      `keep the same version in this file, or remove ${owner.controller} and let Ichor upgrade`,
+    );
   const [network, sync] = [readingOf('network.cni'), readingOf('gitops')];
   const agent = chooseAgent(network, networkAgents.flatMap(withWorkload));
   const tool = chooseTool(sync, gitOpsTools.flatMap(withWorkload));

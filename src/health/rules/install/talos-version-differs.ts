@@ -2,6 +2,7 @@ import { comparableVersion } from '../../../catalog/builds.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { cure } from '../../remedy.ts';
+import { aheadOfFile, isNewer } from '../../newer-versions.ts';
 
 export const talosVersionDiffers: Rule = {
   id: 'talos-version-differs',
@@ -10,17 +11,15 @@ export const talosVersionDiffers: Rule = {
   reads: ['observation'],
   normalDuring: ['run'],
   title: 'The Talos version differs from the cluster file',
-  why: 'A config never changes the version: only an upgrade does. If the node was upgraded, it rolled back because its first boot failed, or it booted from the network or a USB drive.',
+  why: 'A config never changes the version: only an upgrade does. If a node is older after its upgrade, it rolled back because its first boot failed, or it booted from the network or a USB drive.',
   remedy: [
     'Run ',
     cure('ichor apply'),
     '. If the node comes back with the old version again, put the disk first in the boot order, and read the console.',
   ],
-  find: onNodes(
-    ({ facts, wanted }) =>
-      facts.talos !== undefined &&
-      facts.talos !== comparableVersion(wanted.talos) && {
-        evidence: [`it runs ${facts.talos}, but the cluster file specifies ${wanted.talos}`],
-      },
-  ),
+  find: onNodes(({ facts: { talos }, wanted }, all) => {
+    if (talos === undefined || talos === comparableVersion(wanted.talos)) return false;
+    const evidence = [`it runs ${talos}, but the cluster file specifies ${wanted.talos}`];
+    return isNewer(talos, comparableVersion(wanted.talos)) ? aheadOfFile(all, 'Talos', talos, evidence) : { evidence };
+  }),
 };

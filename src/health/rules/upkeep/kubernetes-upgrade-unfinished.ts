@@ -1,7 +1,8 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
-import { cure } from '../../remedy.ts';
+import { cure, conditional } from '../../remedy.ts';
+import { activityText } from '../../../kubernetes/version-owners.ts';
 
 export const kubernetesUpgradeUnfinished: Rule = {
   id: 'kubernetes-upgrade-unfinished',
@@ -14,7 +15,21 @@ export const kubernetesUpgradeUnfinished: Rule = {
   normalDuring: ['run'],
   find: onCluster((evidence) => {
     if (evidence.kubernetesUpgrade === undefined) return false;
-    const { behind, isMixed } = kubernetesVersions(evidence);
-    return isMixed && { severity: evidence.kubernetesUpgrade === 'window' ? 'warning' : 'error', evidence: behind };
+    const { behind, isMixed, newer } = kubernetesVersions(evidence);
+    if (!isMixed) return false;
+    const owner = evidence.versionOwners?.find((one) => one.product === 'Kubernetes' && one.activity !== undefined);
+    if (owner !== undefined)
+      return { severity: 'warning', evidence: behind, remedy: `Wait for ${activityText(owner)}.` };
+    return {
+      severity: evidence.kubernetesUpgrade === 'window' ? 'warning' : 'error',
+      evidence: behind,
+      ...(newer !== undefined && {
+        remedy: [
+          `Set \`kubernetes: ${newer}\` in the cluster file, unless you want a downgrade. Then run `,
+          conditional('ichor apply'),
+          '.',
+        ],
+      }),
+    };
   }),
 };

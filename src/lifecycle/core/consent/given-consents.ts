@@ -113,6 +113,7 @@ function namesSomething(token: string, { cluster, machines, addons, gates, facto
   const [action = '', subject = ''] = token.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
+  if (action === 'overwrite' && head === 'version') return ['talos', 'kubernetes'].includes(name);
   switch (action) {
     case 'destroy':
       return subject === cluster || token === systemDisksToken(cluster);

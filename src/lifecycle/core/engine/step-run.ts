@@ -21,6 +21,7 @@ import type { Step } from '../step/step.ts';
 import type { ActionOutcome, Clearing } from '../step/step-context.ts';
 import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { SteadinessWatch } from './steadiness.ts';
+import { OwnerWait } from './owner-wait.ts';
 
 export interface StepRunDeps {
   readonly engine: Engine;
@@ -73,6 +74,7 @@ export class StepRun {
   #evidence: string | undefined;
   readonly #report: StepReport;
   readonly #steadiness = new SteadinessWatch();
+  readonly #ownerWait = new OwnerWait();
   #lastSeen = '';
   readonly #causes: WaitCauses;
   /** When something was last seen to change. */
@@ -148,7 +150,7 @@ export class StepRun {
       if (patienceMs !== undefined && waited >= patienceMs)
         return this.#report.fail(this.#deadlineError(wait, waited, cause));
       await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
-      if (wait.isQueued === true) this.#startedAt += monotonic(engine.clock) - polledAt;
+      if (wait.isQueued === true || this.#ownerWait.isWaiting) this.#startedAt += monotonic(engine.clock) - polledAt;
     }
   }
 
@@ -180,8 +182,11 @@ export class StepRun {
   }
 
   async #advance(observation: Observation, signal: AbortSignal): Promise<IterationResult> {
-    const { step, kind } = this.#deps;
-    const judgement = kind.judge(step, observation, this.#observationBeforeCall, this.#acceptedCalls);
+    const { step, kind, engine } = this.#deps;
+    // A node that this step has begun to disrupt is finished first.
+    const hasBegun = this.#observationBeforeCall !== undefined && !this.#isAtGate;
+    const held = hasBegun ? undefined : this.#ownerWait.judge(step, observation, engine.tools.confirmed);
+    const judgement = held ?? kind.judge(step, observation, this.#observationBeforeCall, this.#acceptedCalls);
     const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
     if (unsteady !== undefined) return { kind: 'wait', wait: createWait(unsteady) };
     switch (judgement.kind) {

@@ -23,6 +23,7 @@ import type { Step, Texts } from '../step/step.ts';
 import { absentControlPlanes, absentWorkers, awayHint, isAbsentWorker } from './absent-nodes.ts';
 import { unorderedControlPlanes } from './disruption-order.ts';
 import { downgradeConsents } from './downgrades.ts';
+import { versionOwnerConsents } from './version-owners.ts';
 
 export interface Violation {
   /** The invariant's stable kebab-case id, such as `second-bootstrap`. */
@@ -174,6 +175,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     ...(givesUpQuorum === true ? [destroyConsent(cluster.name)] : []),
     ...erasures,
     ...downgradeConsents(step),
+    ...versionOwnerConsents(step, observation),
   ];
   if (!isAlone) return others;
   const loss = `${node} is the only voter of etcd: while it is down, etcd and the Kubernetes API are down too`;

@@ -11,9 +11,11 @@ import { kindOf, onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Impact, Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
 import { holdDisruptions, withoutPostponed } from './held-steps.ts';
-import { consentsOf, type InvariantInput } from './invariants.ts';
+import { consentsOf, type InvariantInput, countsTowardDisruptionLimit } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 import { predictedFailures } from './consequences.ts';
+import { awaitedOwner } from './version-owners.ts';
+import { activityText } from '../../../kubernetes/version-owners.ts';
 
 /** The name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
@@ -109,6 +111,9 @@ function leftStep(step: Step, context: Context): LeftStep | undefined {
   if (before.length > 0 && before.every(({ to }) => to === 'cluster')) return { step, to: 'cluster', confirm: [] };
   if (before.length === 0 && traitsOf(step).milestone === 'answers')
     return { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] };
+  const owner = awaitedOwner(step, context.observation, new Set());
+  if (owner !== undefined && countsTowardDisruptionLimit(step, context.observation))
+    return { step, to: 'cluster', why: `waiting for ${activityText(owner)}`, confirm: [] };
   const asked = context.required.filter(({ node }) => node === undefined || node === step.node);
   const confirm = [...ownConsents(step, context), ...asked].map(consentToken);
   const why = whyNotUnattended(step, context) ?? asked[0]?.loss;

@@ -36,6 +36,7 @@ import { operationGuard, type BundleGuard } from './bundle-guard.ts';
 import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
 import { predictedFailures, withConsequences } from '../plan/consequences.ts';
+import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
 
 interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
@@ -160,7 +161,7 @@ function subjectsOf({ cluster, observation }: PlanInput): Subjects {
     cluster: cluster.name,
     machines: [...cluster.nodes, ...unlistedMachines(cluster, observation)].map(({ name }) => name),
     addons: [...recipesOf(cluster), ...installed].map(({ name }) => name),
-    gates: [...STORAGE_GATES, ...(cluster.gates ?? [])].map(({ name }) => name),
+    gates: [...STORAGE_GATES, ...(cluster.gates ?? [])].map(({ name }) => name).concat(VERSION_CONTROLLERS),
     factories: cluster.nodes.map(factoryHost),
   };
 }

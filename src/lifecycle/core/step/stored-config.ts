@@ -6,6 +6,7 @@ import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import type { OpenNode } from './change-node.ts';
 import { refuseDuringTry } from './send-config.ts';
+import { withInstaller } from '../../../observe/machine-config/edit-config.ts';
 
 interface StagedCheckInput {
   readonly running: string;
@@ -21,7 +22,8 @@ export async function refuseIfStaged(node: OpenNode, { running, wanted, talos }:
   await refuseDuringTry(node);
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
   if (stored === running || canonicalConfig(stored) === canonicalConfig(running)) return;
-  if (canonicalConfig(stored) === canonicalConfig(withImageNeeds(running, wanted, talos))) return;
+  const comparable = (config: string): string => canonicalConfig(withInstaller(config, 'any', talos));
+  if ([running, withImageNeeds(running, wanted, talos)].map(comparable).includes(comparable(stored))) return;
   throw new IchorError(
     'refused',
     `${node.name} has another config stored for its next boot, which differs from its running config: a change now would discard one of the two`,

@@ -61,6 +61,10 @@ export interface Traits {
   readonly destroys?: Erasure | undefined;
   /** The step downgrades its node, which needs consent. */
   readonly goesBack?: VersionDowngrade | undefined;
+  /** The version that the step's node has before and after it. */
+  readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
+  /** The step takes an upgrade back, which may be the one that another controller is stuck on. */
+  readonly revertsUpgrade?: boolean;
   /** The volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */

@@ -51,6 +51,7 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     needsComponents: partsOf(args),
     sends: args.places,
     isOfStage: true,
+    setsVersion: { product: 'Kubernetes', from: args.from, to: args.version },
     goesBack: detectDowngrade('Kubernetes', args.from, args.version),
   }),
   outcome,

@@ -63,6 +63,7 @@ function bootAgain(
     traits: ({ args }) => ({
       drains: args.drain !== false,
       affectsTraffic: kind === 'roll-back',
+      revertsUpgrade: kind === 'roll-back',
       repairs: args.isStuck === true,
     }),
     ...words,

@@ -27,7 +27,17 @@ import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
 import type { Outcome } from '../../core/step/outcome.ts';
 import { readRunningConfig, sendConfig, applyOrStageConfig } from '../../core/step/send-config.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
+import {
+  defineStep,
+  done,
+  due,
+  GO,
+  pending,
+  wait,
+  type Admission,
+  type Judgement,
+  sends,
+} from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
 import { withInstallerRecorded } from '../record-installer.ts';
@@ -35,6 +45,8 @@ import { isInstalledForNextBoot, pullInstaller, runInstaller } from '../run-inst
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
 import { refuseBypassedDefault } from '../last-good-image.ts';
+import { stageInstaller } from './name-installer.ts';
+import { isInstallerImageChange } from '../../../observe/machine-config/inert-differences.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -90,6 +102,7 @@ export const upgrade = defineStep<UpgradeStep>({
   // Allows 70 minutes for Talos to revert a failed boot, 20 for the installer pull, and 10 each for the drain and server firmware.
   deadlineMs: 110 * 60_000,
   sendsConfig: 'other',
+  settles: (step, difference) => sends(step, difference) || isInstallerImageChange(difference),
   traits: ({ args }) => ({
     upgrades: args.role === 'controlplane' && args.isAfterBoot !== true ? 'control-plane' : 'talos',
     pulls: 'installer',
@@ -100,6 +113,7 @@ export const upgrade = defineStep<UpgradeStep>({
     followsBoot: args.isAfterBoot === true,
     isOfStage: true,
     needsBackup: args.role !== 'controlplane' || args.isAfterBoot ? undefined : args.isResumed ? 'resumed' : 'routine',
+    setsVersion: { product: 'Talos', from: args.fromTalos, to: args.talos },
     goesBack: detectDowngrade('Talos', args.fromTalos, args.talos),
   }),
   outcome,
@@ -315,11 +329,13 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   if (isLegacy) return upgradeByLegacyCall(step, context, node);
   // Install only after the drain, which may stall or fail, because any reboot after the install starts the new image.
   const clearing = await context.clearNode(async () => {
-    if (isInstalled) return;
-    context.report(`${node.name} runs the installer`);
-    // Pull the installer again after the drain, since Talos deletes an unused image after an hour.
-    await runInstaller(node, await pullInstaller(node, installer));
-    context.report(`${node.name} starts ${step.args.talos} with its next boot`);
+    if (!isInstalled) {
+      context.report(`${node.name} runs the installer`);
+      // Pull the installer again after the drain, since Talos deletes an unused image after an hour.
+      await runInstaller(node, await pullInstaller(node, installer));
+      context.report(`${node.name} starts ${step.args.talos} with its next boot`);
+    }
+    await stageInstaller(node, installer, context);
   });
   return clearing.kind === 'retry'
     ? clearing
@@ -354,6 +370,7 @@ async function upgradeByLegacyCall(
   const image = step.args.installer;
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
+  await stageInstaller(node, image, context);
   context.report(`${node.name} upgrades`);
   try {
     // Stage the upgrade if the pods must stay, because Talos runs its own drain for any other upgrade. There are two exceptions. With a persistent

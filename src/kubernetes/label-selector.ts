@@ -1,0 +1,17 @@
+/** Evaluates a LabelSelector. */
+import { fieldsOf, listField } from '../base/record.ts';
+import { map, objects, text } from './objects.ts';
+import type { LiveObject } from './port.ts';
+
+/** An empty or absent selector selects everything. */
+export function selects(selector: unknown, { metadata: { labels = {} } }: LiveObject): boolean {
+  const fields = fieldsOf(selector);
+  return (
+    Object.entries(map(fields, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
+    objects(fields['matchExpressions']).every((term) => {
+      const [value, operator = ''] = [labels[text(term, 'key') ?? ''], text(term, 'operator')];
+      const isMet = value !== undefined && (!operator.endsWith('In') || listField(term, 'values').includes(value));
+      return isMet !== operator.includes('Not');
+    })
+  );
+}
