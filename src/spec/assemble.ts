@@ -65,9 +65,10 @@ export function assembleCluster(input: AssembleInput): {
 }
 
 function limitsOf(written: DocumentInput['limits'], nodes: readonly NodeSpec[]): Limits {
-  const { maxUnavailable = 1, canary, waves, windows } = written ?? {};
+  const { maxUnavailable = 1, canary, waves, windows, upgradeOnlyControlPlane } = written ?? {};
   return {
     maxUnavailable,
+    ...(upgradeOnlyControlPlane === 'unattended' && { upgradeOnlyControlPlane }),
     ...(canary === undefined ? {} : { canary }),
     ...(waves === undefined ? {} : { waves: waves.map((wave) => waveOf(wave, nodes)) }),
     ...(windows === undefined ? {} : { windows: windows.map(readWindow) }),

@@ -272,6 +272,8 @@ export interface Limits {
   readonly canary?: string;
   /** Groups of nodes that are changed in order. Nodes in no wave come last. */
   readonly waves?: readonly Wave[];
+  /** Set if an unattended run may upgrade Talos on the only control plane, in its window. */
+  readonly upgradeOnlyControlPlane?: 'unattended';
   /** The times at which nodes may be disrupted. Default: any time. */
   readonly windows?: readonly MaintenanceWindow[];
 }

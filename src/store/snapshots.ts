@@ -15,4 +15,6 @@ export interface SnapshotOccasion {
   readonly isBeforeRecovery?: boolean;
   /** Like `isBeforeRecovery`, for a rebuild or destroy. */
   readonly isBeforeWipe?: boolean;
+  /** True if the snapshot must be readable while the cluster is down. Saving rejects if no such place is known. */
+  readonly mustOutliveNode?: boolean;
 }

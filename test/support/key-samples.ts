@@ -102,7 +102,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   [/^network\.kubeProxy/, 'network: { cni: none }'],
   [/^network\.cni\.chart/, 'network: { cni: { chart: { name: own, repository: "https://charts.lan" } } }'],
   [/^accept/, 'accept: [{ rule: no-identity, reason: known }]'],
-  [/^limits\.windows/, `limits: { ${WINDOWS} }`],
+  [/^limits\.(windows|upgradeOnly)/, `limits: { ${WINDOWS} }`],
   [/^limits\.waves\.0\.windows/, `limits: { waves: [{ nodes: [w-1], ${WINDOWS} }] }`],
   [/^limits\.waves\.0\.labels/, 'nodes: { cp-1: { labels: { data: two } }, w-1: { labels: { data: one } } }'],
   [/^gates\.\*\.object/, 'gates: { data: { object: { apiVersion: v1, kind: Node, condition: Ready } } }'],

@@ -19,6 +19,7 @@ import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
 import { durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 import { rememberPlace } from './last-place.ts';
+import { openPlaceOffCluster } from './off-cluster.ts';
 
 export interface BackupRequest {
   /** A folder or `s3://BUCKET/PREFIX`. Defaults to `backup.to`. */
@@ -99,7 +100,8 @@ export async function takeAutomaticCopy(
   const { cluster, environment, isThrowaway = false } = subject;
   const recipients = await backupRecipients(host, cluster);
   const isEncrypted = recipients.length > 0;
-  const place = await openPlaceForCopies(host, cluster, environment, isEncrypted);
+  const open = occasion.mustOutliveNode === true ? openPlaceOffCluster : openPlaceForCopies;
+  const place = await open(host, cluster, environment, isEncrypted);
   const settings = await collectSettings(host, subject, isEncrypted && !isThrowaway);
   const { location, manifest } = await saveAutomaticCopy(snapshot, occasion, { ...settings, place, recipients });
   if (manifest.missingKey === undefined) return location;

@@ -24,6 +24,7 @@ import { rewrittenHint, type Branch } from './branch.ts';
 import { rolloutWaitReason, type RolloutOrder } from './order.ts';
 import { digestOfSteps, readApplyRecord, writeApplyRecord, type ApplyRecord } from './record.ts';
 import { applyCommand, describeRemainingWork } from './remainder.ts';
+import { bootBeforeUpgrade, whyUpgradeFailed, type NodeBoot } from './own-node.ts';
 
 export interface ApplierOptions {
   readonly order: RolloutOrder;
@@ -69,6 +70,8 @@ class Decision {
   readonly #revision: string;
   readonly #allowedPlan: Plan;
   #record: ApplyRecord | undefined;
+  /** Goes into the next record. */
+  #beforeUpgrade: NodeBoot | undefined;
 
   constructor(turn: ActorContext, options: ApplierOptions, memory: ClusterRetryState) {
     const { spec, plan, observation } = turn.poll;
@@ -87,6 +90,9 @@ class Decision {
     const { plan, conditions } = poll;
     if (isEmpty(plan) && barringFindings(plan).length === 0 && isSettled(conditions)) return this.#noteApplied();
     if (this.#currentRecord?.state === 'failed') return this.#hold(this.#failure(this.#currentRecord.message ?? ''));
+    this.#beforeUpgrade = this.#currentRecord?.beforeUpgrade;
+    const failedBoot = this.#beforeUpgrade && whyUpgradeFailed(this.#beforeUpgrade, plan, poll.observation);
+    if (failedBoot !== undefined) return this.#handleRunResult({ kind: 'failed', message: failedBoot });
     if (this.#currentRecord?.state === 'applied') await this.#write('drifted');
     if (this.#allowedPlan.steps.length === 0) return this.#report(this.#remainderStatus(this.#allowedPlan));
     // Apply nothing while newer files are invalid: they may revert this change.
@@ -143,12 +149,17 @@ class Decision {
       const message = `${MAX_STARTS} runs in a row were interrupted without progress; \`ichor watch\` may be draining the only node that it can run on`;
       return this.#handleRunResult({ kind: 'failed', message });
     }
+    const boot = bootBeforeUpgrade(this.#allowedPlan, this.#context.poll.observation);
+    this.#beforeUpgrade = boot ?? this.#beforeUpgrade;
     await this.#write('begun', { steps, starts });
     const { length } = this.#allowedPlan.steps;
     // A refused run is usually refused again, so keep reporting its problem during the retry.
     if (this.#memory.pause?.revision !== this.#revision)
       this.#report({ state: 'running', message: `${counted(length, 'step')} to run` });
-    return this.#handleRunResult(await this.#options.attempt(this.#context, 'all'));
+    const result = await this.#options.attempt(this.#context, 'all');
+    // The watcher has outlived this run, so a later reboot has another cause.
+    if (boot !== undefined && ['ended', 'refused'].includes(result.kind)) this.#beforeUpgrade = undefined;
+    return this.#handleRunResult(result);
   }
 
   async #handleRunResult(result: Attempt): Promise<boolean> {
@@ -265,7 +276,7 @@ class Decision {
   #write(state: ApplyRecord['state'], unfinished?: ApplyRecord['unfinished']): Promise<void> {
     // Do not write after another replica has taken over.
     this.#context.host.signal.throwIfAborted();
-    return this.#save({ ...this.#buildRecord(state), unfinished });
+    return this.#save({ ...this.#buildRecord(state), unfinished, beforeUpgrade: this.#beforeUpgrade });
   }
 
   async #save(record: ApplyRecord): Promise<void> {

@@ -6,6 +6,7 @@ import { refuseNewerFormat } from '../../base/format-version.ts';
 import { traitsOf, type Step } from '../../lifecycle/core/index.ts';
 import type { Records } from '../../store/records.ts';
 import type { Redactor } from '../../secrets/redact.ts';
+import type { NodeBoot } from './own-node.ts';
 
 const NAME = 'unattended';
 
@@ -20,6 +21,8 @@ export interface ApplyRecord {
   readonly message?: string | undefined;
   /** Set during a run: a digest of its steps, and the number of consecutive runs that started with the same steps. */
   readonly unfinished?: { readonly steps: string; readonly starts: number } | undefined;
+  /** The only control plane before a run that may upgrade it. It stays if the watcher dies with that node. */
+  readonly beforeUpgrade?: NodeBoot | undefined;
 }
 
 const schema = z.object({
@@ -29,6 +32,7 @@ const schema = z.object({
   state: z.enum(['begun', 'applied', 'drifted', 'failed']),
   message: z.string().optional(),
   unfinished: z.object({ steps: z.string(), starts: z.number() }).optional(),
+  beforeUpgrade: z.object({ node: z.string(), bootId: z.string(), talos: z.string() }).optional(),
 });
 
 /** Rejects if the record is unreadable, since it may mark the commit as failed. */

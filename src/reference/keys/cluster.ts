@@ -114,6 +114,12 @@ export const CLUSTER_KEYS: KeyEntries = {
     '[{ hours: "02:00-05:00", timezone: UTC }]',
     'none',
   ],
+  'limits.upgradeOnlyControlPlane': [
+    'With `unattended`, `ichor watch --apply` upgrades Talos on the only control plane: in its maintenance window, after a verified backup off that node. A failed boot needs the console.',
+    '`ask`',
+    'unattended',
+    'none',
+  ],
   'limits.windows': [
     'Maintenance windows: when nodes can be disrupted and services restarted.',
     'any time',

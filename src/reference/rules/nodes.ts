@@ -61,6 +61,12 @@ export const NODE_RULES = {
     'Set `boot.server`, or pass `--server` to `ichor export netboot`.',
   ],
   'canary-unknown': ['error', '`limits.canary` names a node that is not in the cluster file.', 'Fix the name.'],
+  'unattended-without-window': [
+    'warning',
+    '`limits.upgradeOnlyControlPlane` has no effect without a maintenance window.',
+    'Add `limits.windows`.',
+    'advice',
+  ],
   'config-over-http': [
     'warning',
     "A node fetches its machine config over plain HTTP, with the cluster's keys in it.",

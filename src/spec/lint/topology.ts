@@ -9,6 +9,7 @@ export const topologyRules: readonly LintRule[] = [
   { name: 'there is an odd number of control planes', check: checkCount },
   { name: 'the canary node exists', check: checkCanary },
   { name: 'waves list nodes that exist', check: checkWaves },
+  { name: 'an unattended upgrade has a window', check: checkUnattendedWindow },
   {
     name: 'every machine has an identity',
     check: (cluster) => cluster.nodes.flatMap((node) => checkIdentity(cluster, node)),
@@ -20,6 +21,16 @@ function checkCanary(cluster: LintedCluster): readonly Finding[] {
   if (canary === undefined || cluster.nodes.some(({ name }) => name === canary)) return [];
   const message = `\`limits.canary\`: there is no node ${canary}`;
   return [findingAt(cluster, { ...byRule('canary-unknown'), message }, ['limits', 'canary'])];
+}
+
+function checkUnattendedWindow(cluster: LintedCluster): readonly Finding[] {
+  const { upgradeOnlyControlPlane, windows, waves } = cluster.limits;
+  const [only, second] = controlPlanes(cluster);
+  if (upgradeOnlyControlPlane === undefined || only === undefined || second !== undefined) return [];
+  if ((waves?.find(({ nodes }) => nodes.includes(only.name))?.windows ?? windows) !== undefined) return [];
+  const message = `${only.name} is never upgraded unattended, because it has no maintenance window`;
+  const finding = { ...byRule('unattended-without-window'), message, hint: 'Add `limits.windows`.' };
+  return [findingAt(cluster, finding, ['limits', 'upgradeOnlyControlPlane'])];
 }
 
 function checkWaves(cluster: LintedCluster): readonly Finding[] {

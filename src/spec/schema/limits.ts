@@ -29,6 +29,7 @@ export const limits = z.strictObject({
     )
     .optional(),
   windows,
+  upgradeOnlyControlPlane: z.enum(['ask', 'unattended'], 'expected ask or unattended').optional(),
 });
 
 function isTimeZone(name: string): boolean {

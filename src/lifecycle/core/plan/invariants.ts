@@ -155,7 +155,7 @@ function observationAfterEtcdWipes(steps: readonly Step[], observation: Observat
 /** The consents without which the step is refused. */
 export function consentsOf(step: Step, { cluster, observation }: InvariantInput): readonly Consent[] {
   const { node = '' } = step;
-  const { destroys, followsBoot, givesUpQuorum, outage = 'reboot' } = traitsOf(step);
+  const { destroys, followsBoot, givesUpQuorum, isAllowedOutage, outage = 'reboot' } = traitsOf(step);
   const subjects = [destroys?.confirm ?? []].flat();
   const lost = dataLoss(node, destroys?.destroys.join(', ') ?? '');
   const erasures = subjects.map((subject): Consent => ({
@@ -177,7 +177,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     ...downgradeConsents(step),
     ...versionOwnerConsents(step, observation),
   ];
-  if (!isAlone) return others;
+  if (!isAlone || isAllowedOutage === true) return others;
   const loss = `${node} is the only voter of etcd: while it is down, etcd and the Kubernetes API are down too`;
   return [
     ...others,
@@ -185,7 +185,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
   ];
 }
 
-function isOnlyVoter(node: string, observation: Observation): boolean {
+export function isOnlyVoter(node: string, observation: Observation): boolean {
   const { size, voters } = etcdOf(observation);
   return size === 1 && voters.some((voter) => voter.node === node);
 }

@@ -11,7 +11,7 @@ import { kindOf, onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Impact, Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
 import { holdDisruptions, withoutPostponed } from './held-steps.ts';
-import { consentsOf, type InvariantInput, countsTowardDisruptionLimit } from './invariants.ts';
+import { consentsOf, type InvariantInput, countsTowardDisruptionLimit, isOnlyVoter } from './invariants.ts';
 import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 import { predictedFailures } from './consequences.ts';
 import { awaitedOwner } from './version-owners.ts';
@@ -70,7 +70,7 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
 
 /** Keeps the steps that may run unattended and moves the rest to `left`, even if a window holds them. */
 export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
-  const plan = holdDisruptions({ ...whole, steps: withoutPrecautions(whole.steps) }, input);
+  const plan = holdDisruptions(withAllowedOutage({ ...whole, steps: withoutPrecautions(whole.steps) }, input), input);
   const { held: waiting = [], consents = [], ...rest } = plan;
   const required = consents.filter(({ need }) => need === 'required');
   const left = new Map<string, LeftStep>();
@@ -96,6 +96,25 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
     ...(left.size > 0 && { left: [...left.values()] }),
     ...(offers.length > 0 && { consents: offers }),
     estimateMs: criticalPathMs(steps),
+  };
+}
+
+/** Applies `limits.upgradeOnlyControlPlane`. It grants no `reboot` consent, which would allow other reboots too. */
+function withAllowedOutage(plan: Plan, { cluster, observation }: UnattendedInput): Plan {
+  if (cluster.limits.upgradeOnlyControlPlane === undefined) return plan;
+  const isAllowed = (node = ''): boolean => isOnlyVoter(node, observation) && windowsOf(cluster, node).length > 0;
+  const allow = (step: Step): Step =>
+    traitsOf(step).upgrades === 'control-plane' && isAllowed(step.node)
+      ? { ...step, args: { ...step.args, isAllowedOutage: true } }
+      : step;
+  // Every other step that reboots the node still asks for its own consent.
+  const isOfOutage = ({ action, need, node }: Consent): boolean =>
+    action === 'reboot' && need === 'required' && isAllowed(node);
+  return {
+    ...plan,
+    steps: plan.steps.map(allow),
+    held: (plan.held ?? []).map((one) => ({ ...one, step: allow(one.step) })),
+    consents: (plan.consents ?? []).filter((consent) => !isOfOutage(consent)),
   };
 }
 

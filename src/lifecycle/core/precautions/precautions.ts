@@ -177,7 +177,10 @@ function withRoutineBackup(draft: Draft, steps: readonly Step[]): readonly Step[
   const because = traitsOf(first).upgrades === undefined ? first.reason.fact : 'control planes are upgraded';
   const backup = saveEtcd.make(draft, {
     ...nextPrecautionFields(draft, because, 'the backup'),
-    args: { occasion: traitsOf(first).needsBackup ?? 'routine' },
+    args: {
+      occasion: traitsOf(first).needsBackup ?? 'routine',
+      ...(guarded.some((step) => traitsOf(step).isAllowedOutage) && { mustOutliveNode: true }),
+    },
     waitsFor: first.waitsFor,
   });
   return steps.flatMap((step) => [

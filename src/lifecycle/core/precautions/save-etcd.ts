@@ -22,6 +22,8 @@ export type SaveEtcdArguments = {
   into?: string;
   /** The backup is the last step of a rotation. If just the backup fails, the rotation must not be repeated. */
   isLast?: true;
+  /** The only control plane reboots unattended, and may not come back. */
+  mustOutliveNode?: true;
 };
 
 const OCCASIONS: Readonly<Record<BackupOccasion, SnapshotOccasion>> = {
@@ -62,10 +64,11 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
 });
 
 function writerFor(
-  { occasion, into }: SaveEtcdArguments,
+  { occasion, into, mustOutliveNode }: SaveEtcdArguments,
   { snapshots, snapshot }: StepContext,
 ): DatabaseSaveOptions['save'] {
-  if (into === undefined) return (chunks) => snapshots.save(chunks, OCCASIONS[occasion]);
+  if (into === undefined)
+    return (chunks) => snapshots.save(chunks, { ...OCCASIONS[occasion], ...(mustOutliveNode && { mustOutliveNode }) });
   // The step `verify-backup` reads this file back.
   return async (chunks) => {
     if (snapshot?.save === undefined) throw new IchorError('internal', `${into} cannot be written`);

@@ -17,6 +17,8 @@ export interface Traits {
   readonly sharesOutage?: boolean;
   /** The consent needed if the node is the only etcd voter. Default: `reboot`. */
   readonly outage?: ConsentAction;
+  /** The file allows this outage of the only etcd voter. It needs no consent, but a backup that outlives the node. */
+  readonly isAllowedOutage?: boolean;
   /** The node stays up but a shared service restarts, so the disruption limits apply. */
   readonly restartsService?: boolean;
   /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */

@@ -77,6 +77,8 @@ export type UpgradeStep = NodeStep<
       isByRecord?: true;
       /** The step only announces the upgrade that follows the node's boot. */
       isAfterBoot?: true;
+      /** Set by an unattended run, under `limits.upgradeOnlyControlPlane`. */
+      isAllowedOutage?: true;
     }
 >;
 
@@ -108,6 +110,7 @@ export const upgrade = defineStep<UpgradeStep>({
     pulls: 'installer',
     mayBreakAddons: true,
     isRoutine: true,
+    isAllowedOutage: args.isAllowedOutage === true,
     repairs: args.isStuck === true,
     sends: args.places,
     followsBoot: args.isAfterBoot === true,
