@@ -99,11 +99,7 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
     expect(plan.steps[2]?.args['needs']).toContain('ExtensionServiceConfig/tailscale');
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
     expect(evidenceOf(after, 'match-image/cp-1')).toContain('has ExtensionServiceConfig/tailscale, ext-tailscale runs');
-    // The reference of the installer, which changes nothing that runs.
-    expect(leftAlone(result)).toEqual([
-      expect.stringMatching(/^cp-1 .*installe?r?\.image$/),
-      expect.stringMatching(/^w-1 .*installe?r?\.image$/),
-    ]);
+    expect(leftAlone(result)).toEqual([]);
     for (const node of ['cp-1', 'w-1']) {
       const { extensions } = await after.ask(node, (session) => readBootedImage(session));
       const service = await activeDocument(after, node, 'ExtensionServiceConfig', 'tailscale');

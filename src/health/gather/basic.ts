@@ -83,9 +83,8 @@ export async function gatherBasics(
     ...optional('kubernetes', kubernetes),
     whyNoKubernetes: input.kubernetes.kind === 'closed' ? input.kubernetes.why : undefined,
     ...observed,
-    ...optional('versionOwners', observation.versionOwners),
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
-    networkAgents: observation.platform && valueOf(observation.platform)?.networkAgents,
+    ...runningSoftware(observation),
     ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
     certificates: upkeep?.certificates ?? [],
@@ -146,6 +145,10 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
   return [...groupBy(missing, ({ why }) => why)].map(
     ([why, all]) => `${all.map(({ what }) => what).join(', ')} (${why})`,
   );
+}
+
+function runningSoftware({ platform, versionOwners }: Observation): Pick<Evidence, 'networkAgents' | 'versionOwners'> {
+  return { networkAgents: platform && valueOf(platform)?.networkAgents, ...optional('versionOwners', versionOwners) };
 }
 
 function unfinishedWork(observation: Observation): Pick<Evidence, 'leftovers' | 'nodesOnFlannel'> {

@@ -2,6 +2,11 @@
 import type { RuleEntries } from './rule-entry.ts';
 
 export const DRAIN_RULES = {
+  'version-owner': [
+    'notice',
+    'tuppr or the system-upgrade-controller also upgrades this cluster.',
+    'Keep the same versions in both places, or remove the controller.',
+  ],
   'drain-budget': [
     'warning or notice',
     'A PodDisruptionBudget may block the drain.',

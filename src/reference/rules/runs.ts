@@ -106,11 +106,6 @@ export const RUN_RULES = {
     'Update the file, or confirm with `downgrade:NODE`.',
     'in-plan',
   ],
-  'version-owner': [
-    'notice',
-    'tuppr or the system-upgrade-controller also upgrades this cluster.',
-    'Keep the same versions in both places, or remove the controller.',
-  ],
   ...DRAIN_RULES,
   'encryption-key-not-written': [
     'error',

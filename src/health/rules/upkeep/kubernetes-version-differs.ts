@@ -16,10 +16,7 @@ export const kubernetesVersionDiffers: Rule = {
   find: onCluster((evidence) => {
     const { behind, isMixed, newer } = kubernetesVersions(evidence);
     if (isMixed) return false;
-    // No step is planned for an older minor, which Kubernetes cannot go back to.
-    const isRefused = evidence.findings.some(({ rule }) => rule === 'kubernetes-upgrade');
-    const isPlanned = evidence.kubernetesUpgrade !== undefined;
-    if (newer !== undefined && (isPlanned || isRefused)) return aheadOfFile(evidence, 'Kubernetes', newer, behind);
-    return isPlanned && { evidence: behind };
+    if (newer !== undefined) return aheadOfFile(evidence, 'Kubernetes', newer, behind);
+    return evidence.kubernetesUpgrade !== undefined && { evidence: behind };
   }),
 };
