@@ -8,6 +8,7 @@ import { gitOpsOf, type RepositoryWants } from './gitops.ts';
 import type { ReadFile } from './layers.ts';
 import type { Cluster } from './model.ts';
 import type { Path } from './tree.ts';
+import { bootstrapCharts } from './bootstrap/roles.ts';
 
 export function readAddonFiles(
   cluster: Cluster,
@@ -43,8 +44,10 @@ export function readAddonFiles(
 export function localManifests(cluster: Cluster): readonly { readonly place: string; readonly path: Path }[] {
   const wants = installedCni(cluster);
   const ofCni = ['network', 'cni', ...(wants?.product === 'calico' ? ['calico'] : []), 'manifests'];
-  return [
+  const { secrets = [], crds = [] } = cluster.bootstrap ?? {};
+  const manifests = [
     { places: wants?.manifests ?? [], path: ofCni },
+    ...crds.map((item) => ({ places: item.manifests ?? [], path: [...item.path, 'manifests'] })),
     ...Object.entries(gitOpsOf(cluster)).map(([tool, wants]: readonly [string, RepositoryWants]) => ({
       places: wants.manifests ?? [],
       path: ['gitops', tool, 'manifests'],
@@ -56,6 +59,7 @@ export function localManifests(cluster: Cluster): readonly { readonly place: str
   ].flatMap(({ places, path }) =>
     places.flatMap((place, index) => (isLocal(place) ? [{ place, path: [...path, index] }] : [])),
   );
+  return [...manifests, ...secrets.map(({ file }, index) => ({ place: file, path: ['bootstrap', 'secrets', index] }))];
 }
 
 function localChartsOf(cluster: Cluster): readonly string[] {
@@ -64,6 +68,7 @@ function localChartsOf(cluster: Cluster): readonly string[] {
   const mirrors = [
     installedCni(cluster)?.mirror,
     gitOpsOf(cluster).argocd?.mirror,
+    ...bootstrapCharts(cluster),
     ...cluster.features.map(({ options }) => addonInstallOptions(options)),
   ];
   return [...ofCni, ...mirrors.flatMap((mirror) => mirror?.chart ?? []).filter((place) => isPath(place))];

@@ -16,6 +16,7 @@ import { readWindow } from './schema/window.ts';
 import { resolveRelativeToFile, parseSecretReference } from './secret-reference.ts';
 import type { MapTree } from './tree.ts';
 import { readValuesFiles } from './values-files.ts';
+import { assembleBootstrap } from './bootstrap/assemble.ts';
 
 const DEFAULT_SECRETS = 'secrets.sops.yaml';
 /** Talos' default port for KubePrism, its node-local API server load balancer. */
@@ -45,6 +46,9 @@ export function assembleCluster(input: AssembleInput): {
     ...(document.gates && { gates: Object.entries(document.gates).map(([name, gate]) => ({ name, ...gate })) }),
     ...(document.accept && { accept: document.accept }),
     features: featuresOf(input),
+    ...(document.bootstrap && {
+      bootstrap: assembleBootstrap(document.bootstrap, { ...input, cni: network.cni, findings }),
+    }),
     ...(document.gitops && { gitops: document.gitops }),
     ...(document.keep && {
       keep: {

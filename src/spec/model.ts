@@ -8,6 +8,7 @@ import type { SourcePosition } from '../base/errors.ts';
 import type { ChartMirror } from './chart-mirror.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
 import type { PowerSpec } from './power.ts';
+import type { Bootstrap } from './bootstrap/model.ts';
 
 export type Role = 'controlplane' | 'worker';
 /** A Talos platform name, such as `metal` or `nocloud`. */
@@ -348,6 +349,7 @@ export interface Cluster {
   readonly gates?: readonly Gate[];
   readonly accept?: readonly Acceptance[];
   readonly features: readonly Feature[];
+  readonly bootstrap?: Bootstrap;
   readonly gitops?: Readonly<Record<string, unknown>>;
   /** Secrets that outlive the cluster, and their encrypted file. The path is resolved against the cluster file's folder. */
   readonly keep?: { readonly secrets: readonly string[]; readonly file: string };

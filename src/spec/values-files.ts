@@ -18,15 +18,20 @@ export function readValuesFiles(input: AssembleInput): readonly Finding[] {
   const { document } = input;
   const installs = (owner: readonly string[], features: object = {}) =>
     Object.keys(features).map((name) => [...owner, 'features', name, 'install']);
-  const holders = [
+  const paths = [
     ...['cilium', 'calico', 'chart'].map((product) => ['network', 'cni', product]),
     ['gitops', 'argocd'],
     ...installs([], document.features),
     ...Object.entries(document.nodes).flatMap(([name, { features }]) => installs(['nodes', name], features)),
   ];
+  const holders: readonly { readonly path: Path; readonly holder: unknown }[] = [
+    ...paths.map((path) => ({ path, holder: valueAt(document, ...path) })),
+    ...(['crds', 'releases'] as const).flatMap((list) =>
+      (document.bootstrap?.[list] ?? []).map((holder, index) => ({ path: ['bootstrap', list, index], holder })),
+    ),
+  ];
   const findings: Finding[] = [];
-  for (const path of holders) {
-    const holder = valueAt(document, ...path);
+  for (const { path, holder } of holders) {
     if (!isRecord(holder) || holder['values'] === undefined || isRecord(holder['values'])) continue;
     const written: unknown = holder['values'];
     let values: Fields = {};

@@ -10,6 +10,7 @@ import { NODE_KEYS } from './nodes.ts';
 import { NOTES_KEYS } from './notes.ts';
 import { POWER_KEYS } from './power.ts';
 import { PROXMOX_KEYS } from './proxmox.ts';
+import { BOOTSTRAP_KEYS } from './bootstrap.ts';
 
 export const KEYS: KeyEntries = {
   ...CLUSTER_KEYS,
@@ -21,5 +22,6 @@ export const KEYS: KeyEntries = {
   ...POWER_KEYS,
   ...NOTES_KEYS,
   ...ADDON_KEYS,
+  ...BOOTSTRAP_KEYS,
   ...BACKUP_KEYS,
 };

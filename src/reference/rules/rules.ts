@@ -12,6 +12,7 @@ import type { Consequence, RuleEntries, RuleEntry } from './rule-entry.ts';
 import { REBUILD_RULES } from './rebuilds.ts';
 import { RUN_RULES } from './runs.ts';
 import { SECRET_RULES } from './secrets.ts';
+import { BOOTSTRAP_RULES } from './bootstrap.ts';
 
 export interface RuleGroup {
   readonly title: string;
@@ -44,6 +45,7 @@ const GROUPS = [
   { title: 'Images and versions', about: 'file', rules: IMAGE_RULES },
   { title: 'Patches and machine configs', about: 'file', rules: CONFIG_RULES },
   { title: 'Features and GitOps', about: 'file', rules: FEATURE_RULES },
+  { title: 'The bootstrap chain', about: 'file', rules: BOOTSTRAP_RULES },
   { title: 'Machines and the running cluster', about: 'machines', rules: MACHINE_RULES },
   { title: 'Plans and runs', about: 'run', rules: RUN_RULES },
   { title: 'Rebuilds', about: 'run', rules: REBUILD_RULES },

@@ -13,7 +13,7 @@ const ORDER = [
   ['ichor', 'name', 'endpoint', 'talos', 'kubernetes', 'secrets'],
   ['network'],
   ['scheduling', 'certSANs', 'platform', 'hardware', 'install', 'image', 'limits'],
-  ['features', 'gitops'],
+  ['features', 'bootstrap', 'gitops'],
   ['variables', 'literal'],
 ];
 

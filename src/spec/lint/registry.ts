@@ -54,6 +54,7 @@ import { releaseRules, versionRules } from './versions.ts';
 import { virtualMachineRules } from './virtual-machine.ts';
 import { volumeConfigRules, volumeRules } from './volumes.ts';
 import { ciliumKernelRule } from './cilium-kernel.ts';
+import { bootstrapRule } from './bootstrap.ts';
 
 const LINT_RULES: readonly LintRule[] = [
   ...topologyRules,
@@ -111,6 +112,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   cniRule,
   addonValuesRule,
   gitOpsClusterRule,
+  bootstrapRule,
   ...kubernetesComponentRules,
   kubernetesImageRule,
   inlineManifestRule,

@@ -16,6 +16,7 @@ import {
   isSecretVariable,
   isSecretWord,
 } from '../../base/secret-guesses.ts';
+import { bootstrapCharts } from '../bootstrap/roles.ts';
 
 export const secretRules: readonly LintRule[] = [
   { name: 'secrets are references', check: checkSpec },
@@ -80,6 +81,11 @@ function checkAddresses(cluster: LintedCluster): readonly Finding[] {
     mirror?.repository ?? '',
   ];
   return [
+    ...bootstrapCharts(cluster).flatMap((item) =>
+      [item.chart ?? '', item.repository ?? '', ...(item.manifests ?? [])].flatMap((url) =>
+        embeddedSecretFindings(cluster, url, item.path),
+      ),
+    ),
     ...(cluster.gates ?? []).flatMap((gate) =>
       'http' in gate ? embeddedSecretFindings(cluster, gate.http, ['gates', gate.name, 'http']) : [],
     ),
@@ -146,6 +152,7 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
   const all: readonly (readonly [Path, unknown])[] = [
     [['network', 'cni', wants?.product ?? '', 'values'], wants?.values],
     [['gitops', 'argocd', 'values'], gitOpsOf(cluster).argocd?.values],
+    ...bootstrapCharts(cluster).map(({ path, values }) => [[...path, 'values'], values] as const),
     ...cluster.features.map(
       (feature) =>
         [

@@ -15,6 +15,7 @@ import {
   stringMap,
   version,
 } from './scalars.ts';
+import { bootstrap } from './bootstrap.ts';
 
 const endpoint = z.union(
   [
@@ -195,6 +196,7 @@ export const documentSchema = z
       .record(z.string().regex(/^[A-Za-z_]\w*$/, 'expected a name of letters, digits and _'), secretReference)
       .optional(),
     literal: z.array(z.string('expected text: put it in quotes')).optional(),
+    bootstrap: bootstrap.optional(),
     gitops: z.strictObject({ argocd: argocd.optional(), flux: flux.optional() }).optional(),
     keep: z
       .strictObject({

@@ -133,6 +133,11 @@ export const CONFIG_ROWS: Rows = {
   ],
   'flux-version': [CANNOT, 'kubernetes: v1.31.0, gitops: { flux: {} }', 'gitops: { flux: { version: 2.6.4 } }'],
   'gitops-tools': [CANNOT, 'gitops: { flux: {}, argocd: {} }', 'gitops: { flux: null }'],
+  'bootstrap-item': [
+    CANNOT,
+    'bootstrap: { releases: [coredns] }',
+    'gitops: { flux: { repo: "https://git.example/ops" } }',
+  ],
   'gitops-values': [
     CANNOT,
     `gitops: { argocd: { manifests: [a.yaml], values: { a: b } } }, ${MANIFEST}`,

@@ -1,0 +1,144 @@
+/**
+ * Reads the literal `releases` of a helmfile, and evaluates no template. A release that needs more keeps only its name and namespace, by which
+ * it is found in Git.
+ */
+import { IchorError } from '../../base/errors.ts';
+import { merge } from '../../base/merge.ts';
+import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { KUBERNETES_YAML, plainYaml, readYamlDocuments } from '../../base/yaml-text.ts';
+import { locateChart, resolveChartPath, type ChartLocation } from '../chart-mirror.ts';
+import type { ReadFile } from '../layers.ts';
+import { dnsLabel } from '../schema/scalars.ts';
+import { resolveRelativeToFile } from '../secret-reference.ts';
+import type { BootstrapChart } from './model.ts';
+
+export interface HelmfileRelease extends Omit<BootstrapChart, 'path'> {
+  /** The release has `hooks`, which only helmfile runs. */
+  readonly hasHooks: boolean;
+}
+
+interface Helmfile {
+  readonly file: string;
+  readonly repositories: readonly Fields[];
+  readonly readFile: ReadFile;
+}
+
+/** Keys that change the chart or its values in a way that only helmfile can evaluate. */
+const EVALUATED_KEYS = [
+  'inherit',
+  'secrets',
+  'set',
+  'setString',
+  'setTemplate',
+  'valuesTemplate',
+  'jsonPatches',
+  'strategicMergePatches',
+  'transformers',
+  'dependencies',
+  'postRenderer',
+];
+
+/** Returns the releases in an order that respects `needs`. Throws `invalid-input` if their names or their order cannot be read. */
+export function readHelmfile(file: string, readFile: ReadFile): readonly HelmfileRelease[] {
+  const documents = readMaps(file, readFile);
+  const listed = (key: string): readonly Fields[] => documents.flatMap((one) => listField(one, key).filter(isRecord));
+  if (documents.some((one) => one['helmfiles'] !== undefined)) fail(`${file} includes other helmfiles`);
+  if (listed('releases').length === 0) fail(`${file} has no \`releases\``);
+  const helmfile = { file, readFile, repositories: listed('repositories') };
+  const wanted = listed('releases').filter((release) => release['installed'] !== false);
+  return inOrderOfNeeds(wanted, file).map((release) => releaseOf(release, helmfile));
+}
+
+function releaseOf(release: Fields, helmfile: Helmfile): HelmfileRelease {
+  const { file } = helmfile;
+  const { name, namespace = 'default', installed = true, condition, installedTemplate } = release;
+  if (![name, namespace].every((word) => dnsLabel.safeParse(word).success))
+    fail(`a release of ${file} has no literal name or namespace`);
+  if (installed !== true || (condition ?? installedTemplate) !== undefined)
+    fail(`the release ${String(name)} of ${file} depends on a condition`);
+  const named = {
+    name: String(name),
+    ...optional('namespace', textField(release, 'namespace')),
+    helmfile: file,
+    hasHooks: listField(release, 'hooks').length > 0,
+  };
+  const location = isLiteral(release) ? locationOf(String(release['chart']), helmfile) : undefined;
+  if (location === undefined) return named;
+  if (typeof release['version'] === 'number') fail(`the version of ${named.name} in ${file} needs quotes`);
+  const values = valuesOf(release, helmfile);
+  // helmfile resolves `ref+…` through vals.
+  if (/"(secret)?ref\+\w+:\/\//.test(JSON.stringify(values))) return named;
+  return { ...named, ...location, ...optional('version', textField(release, 'version')), values };
+}
+
+function isLiteral(release: Fields): boolean {
+  const { chart, version = '', values } = release;
+  if (typeof chart !== 'string' || isRecord(version) || EVALUATED_KEYS.some((key) => key in release)) return false;
+  const files = listField(release, 'values').filter((entry) => typeof entry === 'string');
+  // YAML reads an unquoted `{{ … }}` as a map whose key is a map.
+  const hasTemplate = /\{\{|\{"\{/.test(JSON.stringify([chart, version, values]));
+  return !hasTemplate && !files.some((path) => /\.gotmpl$|:\/\/|\*/.test(path));
+}
+
+/** Undefined for `alias/name` with a repository that the helmfile does not spell out. */
+function locationOf(chart: string, { file, repositories, readFile }: Helmfile): ChartLocation | undefined {
+  if (chart.includes('://')) return { chart };
+  const [alias, ...rest] = chart.split('/');
+  const repository = repositories.find(({ name }) => name === alias);
+  if (repository === undefined) {
+    const isPath = /^[./]/.test(chart);
+    const folder = resolveChartPath(file, isPath ? chart : `./${chart}`);
+    return isPath || readFile(`${folder}/Chart.yaml`) !== undefined ? { chart: folder } : undefined;
+  }
+  const url = textField(repository, 'url');
+  if (url === undefined || url.includes('{{')) return undefined;
+  if (repository['oci'] === true) return { chart: ['oci:/', url.replaceAll(/^oci:\/\/|\/+$/g, ''), ...rest].join('/') };
+  return locateChart({ chart: rest.join('/'), repository: url });
+}
+
+function valuesOf(release: Fields, { file, readFile }: Helmfile): Fields {
+  const layers = listField(release, 'values').flatMap((entry) =>
+    typeof entry === 'string' ? readMaps(resolveRelativeToFile(file, entry), readFile) : [fieldsOf(entry)],
+  );
+  let values: Fields = {};
+  for (const layer of layers) values = merge(values, layer);
+  return values;
+}
+
+/** Keeps the written order wherever `needs` allows it. */
+function inOrderOfNeeds(releases: readonly Fields[], file: string): readonly Fields[] {
+  const ordered: Fields[] = [];
+  while (ordered.length < releases.length) {
+    const left = releases.filter((release) => !ordered.includes(release));
+    const next = left.find((release) => !left.some((other) => needs(release, other)));
+    if (next === undefined) fail(`the \`needs\` of ${file} form a cycle`);
+    ordered.push(next);
+  }
+  return ordered;
+}
+
+/** An entry of `needs` is `[[CONTEXT/]NAMESPACE/]NAME`. */
+function needs(release: Fields, other: Fields): boolean {
+  return listField(release, 'needs').some((entry) => {
+    const [name, namespace = other['namespace']] = String(entry).split('/').toReversed();
+    return name === other['name'] && namespace === other['namespace'];
+  });
+}
+
+/** Errors never quote the file, because values may contain secrets. */
+function readMaps(file: string, readFile: ReadFile): readonly Fields[] {
+  const text = readFile(file);
+  if (text === undefined) fail(`there is no file ${file}`);
+  return readYamlDocuments(text, KUBERNETES_YAML).map((document) => {
+    if (document.errors.length > 0) fail(`${file} is ${text.includes('{{') ? 'a template' : 'not valid YAML'}`);
+    try {
+      return fieldsOf(plainYaml(document));
+    } catch {
+      return fail(`${file} has an alias without an anchor`);
+    }
+  });
+}
+
+function fail(message: string): never {
+  throw new IchorError('invalid-input', message);
+}
