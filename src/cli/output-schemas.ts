@@ -162,6 +162,7 @@ export const OUTPUTS = {
         compatible: text.optional(),
         latest: text.optional(),
         heldBack: z.looseObject({ version: text, why: text }).optional(),
+        isNewMajor: z.boolean().optional(),
         isOutdated: z.boolean(),
         notWritable: text.optional(),
         knowledge: z.looseObject({
@@ -172,7 +173,7 @@ export const OUTPUTS = {
         }),
       }),
     ),
-    written: z.array(z.looseObject({ name: text, version: text, file: text })),
+    written: z.array(z.looseObject({ name: text, version: text, file: text, sharedWith: z.array(text).optional() })),
     unread: text.optional(),
   }),
   certificates: z.looseObject({

@@ -1,5 +1,5 @@
 /** `ichor outdated` against stand-ins for the Image Factory, a registry, Helm repositories and GitHub, and on simulated machines. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync, mkdirSync } from 'node:fs';
 import { Hono } from 'hono';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
@@ -22,6 +22,7 @@ const CHARTS = {
     version,
     kubeVersion: '>= 1.21.0-0',
   })),
+  'argo-cd': [{ version: '10.1.1' }, { version: '9.0.5' }],
   longhorn: [
     { version: '1.13.0', kubeVersion: '>=1.35.0-0' },
     { version: '1.12.1', kubeVersion: '>= 1.25, < 1.36' },
@@ -30,7 +31,7 @@ const CHARTS = {
 
 const web = new Hono()
   .get('/versions', (c) => c.json(['v1.12.11', 'v1.13.3', 'v1.13.9', 'v1.13.12', 'v1.14.7', 'v1.15.0-rc.1']))
-  .get('/index.yaml', (c) => c.text(stringify({ entries: CHARTS })))
+  .on('GET', ['/index.yaml', '/argo-helm/index.yaml'], (c) => c.text(stringify({ entries: CHARTS })))
   .get('/private/index.yaml', (c) =>
     c.req.header('authorization') === `Basic ${btoa('me:hunter2')}` ? c.redirect('/index.yaml') : c.text('', 401),
   )
@@ -38,6 +39,13 @@ const web = new Hono()
   .get('/repos/fluxcd/flux2/releases', (c) =>
     c.json(['v2.9.5', 'v2.7.5', 'v2.6.4'].map((tag) => ({ tag_name: tag, prerelease: false }))),
   )
+  .get('/repos/projectcalico/calico/releases', (c) => {
+    const login = c.req.header('authorization');
+    if (login === undefined) return c.text('', 403, { 'x-ratelimit-remaining': '0' });
+    return login === 'Bearer valid-token'
+      ? c.redirect('https://elsewhere.example/repos/fluxcd/flux2/releases')
+      : c.text('', 401);
+  })
   .get('/token', (c) => c.json({ token: 'anonymous' }))
   .get('/v2/siderolabs/kubelet/tags/list', (c) => {
     if (c.req.header('authorization') !== 'Bearer anonymous')
@@ -47,21 +55,22 @@ const web = new Hono()
   });
 
 /** A project without secrets, so no node is asked. Its calendar begins ten days after Ichor's list of releases. */
-function project(text: string) {
+function project(text: string, env: Readonly<Record<string, string>> = {}) {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
   writeFileSync(folder.path('cluster.yaml'), text);
-  const state = { day: 10, isOnline: true, requests: 0 };
+  const state = { day: 10, isOnline: true, requests: 0, tokenSentTo: new Set<string>() };
   const environment = {
     ...realEnvironment({ env: {}, homeDir: folder.path() }),
     clock: { ...createVirtualClock(), now: () => Date.parse(RELEASES_READ_ON) + state.day * 86_400_000 },
     async fetchImages(url: string, init?: RequestInit) {
       state.requests += 1;
+      if (JSON.stringify(init?.headers ?? {}).includes('-token')) state.tokenSentTo.add(new URL(url).host);
       if (!state.isOnline) throw new Error('no route');
       return web.request(url, init);
     },
   };
-  const run = (...args: string[]) => runInProcess(['outdated', ...args], folder.path(), {}, { environment });
+  const run = (...args: string[]) => runInProcess(['outdated', ...args], folder.path(), env, { environment });
   const rows = async (...args: string[]): Promise<readonly OutdatedRow[]> =>
     JSON.parse((await run(...args, '-o', 'json')).stdout).components;
   return { folder, state, run, rows, read: (name = 'cluster.yaml') => readFileSync(folder.path(name), 'utf8') };
@@ -125,6 +134,47 @@ test.each([
 
   expect(stdout + stderr).toContain(why);
   expect([code, read()]).toEqual([exit, variedFile(variation)]);
+});
+
+test.each([
+  ['kubernetes: v1.31.9', 4, 'sites/far/prod.yaml also uses base.yaml, and would have an error'],
+  ['kubernetes: v1.31.9, talos: v1.13.9', 0, 'Wrote talos v1.14.7'],
+  ['kubernetes: v1.34.3', 0, 'base.yaml is also used by sites/far/prod.yaml'],
+  [LONGHORN, 4, 'Longhorn has nowhere to keep its data'],
+  ['features: { gvisor: { after: missing } }', 0, 'Wrote talos v1.14.7'],
+])('--write checks another cluster on the same base, which has %s', async (variation, exit, said) => {
+  const { folder, run, read } = project(variedFile('extends: base.yaml, talos: null'));
+  writeFileSync(folder.path('base.yaml'), 'talos: v1.13.9\n');
+  mkdirSync(folder.path('sites/far'), { recursive: true });
+  writeFileSync(folder.path('sites/far/prod.yaml'), variedFile('extends: ../../base.yaml, talos: null', variation));
+  writeFileSync(folder.path('sites/lint.yaml'), 'extends: default\n');
+
+  const { code, stdout, stderr } = await run('talos', '--write');
+
+  expect(stdout + stderr).toContain(said);
+  expect([code, read('base.yaml')]).toEqual([exit, `talos: ${exit === 0 ? 'v1.14.7' : 'v1.13.9'}\n`]);
+});
+
+test("a chart's new major is marked, also when it is written", async () => {
+  const { run, rows } = project(variedFile('gitops: { argocd: { version: 9.0.3 } }'));
+
+  expect((await rows()).filter(({ isNewMajor }) => isNewMajor)).toMatchObject([{ name: 'argocd' }]);
+  expect((await run('argocd', '--write')).stdout).toMatch(/10\.1\.1 \(major\).*may need other values.*Wrote/s);
+  expect(await rows('argocd')).toMatchObject([{ isNewMajor: false }]);
+});
+
+const RATE_LIMITED = { failure: expect.stringContaining('rate limit is used up; set GH_TOKEN') };
+
+test.each([
+  [{}, RATE_LIMITED, []],
+  [{ GITHUB_TOKEN: 'valid-token' }, { from: 'live' }, ['api.github.com']],
+  [{ GH_TOKEN: 'expired-token' }, RATE_LIMITED, ['api.github.com']],
+  [{ GITHUB_TOKEN: 'valid-token', GITHUB_SERVER_URL: 'https://forge.example' }, RATE_LIMITED, []],
+])('with %j only GitHub gets a token, and only its own', async (env, knowledge, hosts) => {
+  const { rows, state } = project(variedFile('network: { cni: calico }'), env);
+
+  expect(await rows('calico')).toMatchObject([{ knowledge }]);
+  expect([...state.tokenSentTo]).toEqual(hosts);
 });
 
 test('without a network it says how old its knowledge is', async () => {

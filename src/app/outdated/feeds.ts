@@ -5,12 +5,13 @@ import { IchorError } from '../../base/errors.ts';
 import { parseImageReference } from '../../images/bundle/image-reference.ts';
 import { openRegistry } from '../../images/bundle/pull.ts';
 import { request, type Fetch } from '../../images/http.ts';
+import { trimmedIndex } from './helm-index.ts';
 
 export type Feed =
   | { readonly kind: 'factory'; readonly url: string }
   | { readonly kind: 'helm'; readonly url: string; readonly chart: string }
   | { readonly kind: 'registry'; readonly image: string }
-  | { readonly kind: 'github'; readonly repository: string };
+  | { readonly kind: 'github'; readonly repository: string; readonly token?: string | undefined };
 
 export interface Release {
   readonly version: string;
@@ -40,27 +41,50 @@ export function feedName(feed: Feed): string {
 export async function readFeed(feed: Feed, fetch: Fetch): Promise<readonly Release[]> {
   switch (feed.kind) {
     case 'factory': {
-      const text = await fetchFromBase(fetch, feed.url, 'versions');
+      const text = await textOf(await fetchFromBase(fetch, feed.url, 'versions'));
       return decoded(() => versionList.parse(JSON.parse(text))).map((version) => ({ version }));
     }
     case 'helm': {
-      const text = await fetchFromBase(fetch, feed.url, 'index.yaml');
-      // In the failsafe schema a version such as 1.10 stays text.
-      return decoded(() =>
-        releaseList.parse(helmIndex.parse(parse(text, { schema: 'failsafe', logLevel: 'error' })).entries[feed.chart]),
-      );
+      const text = await trimmedIndex(bodyOf(await fetchFromBase(fetch, feed.url, 'index.yaml')), feed.chart);
+      return decoded(() => releaseList.parse(helmIndex.parse(parseIndex(text)).entries[feed.chart]));
     }
-    case 'github': {
-      const text = await textOf(
-        await request(fetch, `https://api.github.com/repos/${feed.repository}/releases?per_page=100`),
-      );
-      return decoded(() => gitHubReleases.parse(JSON.parse(text))).flatMap(({ tag_name: version, prerelease }) =>
-        prerelease ? [] : { version },
-      );
-    }
+    case 'github':
+      return readGitHubReleases(feed.repository, feed.token, fetch);
     case 'registry':
       return readTags(feed.image, fetch);
   }
+}
+
+function parseIndex(text: string): unknown {
+  // In the failsafe schema a version such as 1.10 stays text.
+  return text.trimStart().startsWith('{') ? JSON.parse(text) : parse(text, { schema: 'failsafe', logLevel: 'error' });
+}
+
+async function readGitHubReleases(
+  repository: string,
+  token: string | undefined,
+  fetch: Fetch,
+): Promise<readonly Release[]> {
+  const url = `https://api.github.com/repos/${repository}/releases?per_page=100`;
+  const response = await requestWithLogin(fetch, url, token && `Bearer ${token}`);
+  const { status, headers } = response;
+  // The list is public, so an expired token must not keep it from being read.
+  if (status === 401 && token !== undefined) {
+    await response.body?.cancel();
+    return readGitHubReleases(repository, undefined, fetch);
+  }
+  if (
+    status === 429 ||
+    (status === 403 && (headers.get('x-ratelimit-remaining') === '0' || headers.has('retry-after')))
+  ) {
+    await response.body?.cancel();
+    const advice = token === undefined ? 'set GH_TOKEN to a valid token to raise it' : 'try again later';
+    throw new IchorError('failed', `GitHub's rate limit is used up; ${advice}`);
+  }
+  const text = await textOf(response);
+  return decoded(() => gitHubReleases.parse(JSON.parse(text))).flatMap(({ tag_name: version, prerelease }) =>
+    prerelease ? [] : { version },
+  );
 }
 
 async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]> {
@@ -77,25 +101,39 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
   return pages.flat().map((version) => ({ version }));
 }
 
-/** Fetches a file below `base`. Credentials in the URL are sent only to that origin, and never appear in messages. */
-async function fetchFromBase(fetch: Fetch, base: string, file: string): Promise<string> {
+/** Fetches a file below `base`. Credentials in the URL never appear in messages. */
+function fetchFromBase(fetch: Fetch, base: string, file: string): Promise<Response> {
   const { origin, pathname, username, password } = new URL(base);
-  const headers = {
-    authorization: `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')}`,
-  };
-  const withLogin: Fetch = (url, init) =>
-    fetch(url, username !== '' && new URL(url).origin === origin ? { ...init, headers } : init);
-  return textOf(await request(withLogin, `${origin}${pathname.replace(/\/+$/, '')}/${file}`));
+  const login = `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')}`;
+  return requestWithLogin(
+    fetch,
+    `${origin}${pathname.replace(/\/+$/, '')}/${file}`,
+    username === '' ? undefined : login,
+  );
 }
 
-async function textOf({ ok, status, body }: Response): Promise<string> {
+/** The login does not follow a redirect to another origin. */
+function requestWithLogin(fetch: Fetch, url: string, authorization: string | undefined): Promise<Response> {
+  if (authorization === undefined) return request(fetch, url);
+  const { origin } = new URL(url);
+  return request(
+    (hop, init) => fetch(hop, new URL(hop).origin === origin ? { ...init, headers: { authorization } } : init),
+    url,
+  );
+}
+
+async function* bodyOf({ ok, status, body }: Response): AsyncGenerator<Uint8Array> {
   if (!ok) {
     await body?.cancel();
     throw new IchorError('failed', `it answered with HTTP status ${status}`);
   }
+  yield* body ?? [];
+}
+
+async function textOf(response: Response): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;
-  for await (const chunk of body ?? []) {
+  for await (const chunk of bodyOf(response)) {
     size += chunk.length;
     if (size > MAX_BYTES) throw new IchorError('failed', `its answer exceeds ${MAX_BYTES / 2 ** 20} MiB`);
     chunks.push(chunk);

@@ -40,12 +40,14 @@ export async function withPublishedReleases(
   host: Host,
   environment: Environment,
   components: readonly Component[],
-  { isOffline, findLogin }: { readonly isOffline: boolean; readonly findLogin: FindChartLogin },
+  { isLookedUp, findLogin }: { readonly isLookedUp: (name: string) => boolean; readonly findLogin: FindChartLogin },
 ): Promise<readonly KnownComponent[]> {
   const path = join(dirname(environment.imageFolder), 'releases.json');
   const cache = readCache(path);
   const feeds = new Map(
-    components.flatMap(({ feed }) => (feed === undefined || isOffline ? [] : [[feedName(feed), feed] as const])),
+    components.flatMap(({ name, feed }) =>
+      feed === undefined || !isLookedUp(name) ? [] : [[feedName(feed), feed] as const],
+    ),
   );
   const failures = new Map<string, string>();
   const now = new Date(environment.clock.now()).toISOString();
@@ -79,6 +81,16 @@ export async function withPublishedReleases(
   });
 }
 
+async function withCredentials({ env, redactor }: Host, feed: Feed, findLogin: FindChartLogin): Promise<Feed> {
+  if (feed.kind === 'helm') return { ...feed, url: await withLogin(feed.url, findLogin) };
+  // In the CI of Forgejo or GitHub Enterprise, GITHUB_TOKEN belongs to that server.
+  const isOtherForge = (env['GITHUB_SERVER_URL'] ?? 'https://github.com') !== 'https://github.com';
+  const token = env['GH_TOKEN'] || (isOtherForge ? undefined : env['GITHUB_TOKEN']);
+  if (feed.kind !== 'github' || !token) return feed;
+  redactor.add([token]);
+  return { ...feed, token };
+}
+
 async function withLogin(address: string, findLogin: FindChartLogin): Promise<string> {
   const url = new URL(address);
   const login = await findLogin(url.host);
@@ -96,7 +108,7 @@ async function fetchReleases(
 ): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
     throw new Error('the simulator has no release list for this component');
-  const opened = feed.kind === 'helm' ? { ...feed, url: await withLogin(feed.url, findLogin) } : feed;
+  const opened = await withCredentials(host, feed, findLogin);
   const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
   try {
     return await readFeed(opened, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));

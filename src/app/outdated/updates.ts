@@ -17,6 +17,8 @@ export interface Update {
   readonly patch: string | undefined;
   readonly compatible: string | undefined;
   readonly latest: string | undefined;
+  /** Whether `compatible` has another major version, which may need other values. */
+  readonly isNewMajor: boolean;
   /** The next minor after `compatible`, and why it is incompatible. */
   readonly heldBack: { readonly version: string; readonly why: string } | undefined;
 }
@@ -37,8 +39,14 @@ export function findUpdate(component: Component, all: readonly Component[]): Upd
     patch: styled(fitting.find((version) => seriesOf(version) === seriesOf(current ?? '')) ?? current),
     compatible: styled(fitting[0] ?? current),
     latest: styled(newer[0]?.version ?? current),
+    isNewMajor: current !== undefined && majorOf(fitting[0] ?? current) !== majorOf(current),
     heldBack: next && { version: next.version.replace(/^v?/, prefix), why: obstacle(next) ?? '' },
   };
+}
+
+/** Kubernetes and the add-ons limit each other through their releases. The limits of Talos come from Ichor's tables. */
+export function needsReleasesOf(name: string, other: string): boolean {
+  return (name === 'talos') === (other === 'talos');
 }
 
 /** False for a range such as `1.18.x`, and for a tag such as `latest`. */
@@ -55,6 +63,10 @@ export function compare(left: string, right: string): number {
 }
 
 const STABLE = /^v?\d+(\.\d+){2,3}$/;
+
+function majorOf(version: string): string | undefined {
+  return /\d+/.exec(version)?.[0];
+}
 
 function seriesOf(version: string): string | undefined {
   return /\d+\.\d+/.exec(version)?.[0];

@@ -11,6 +11,7 @@ import type { Host } from '../environment/host.ts';
 import { verifyCluster } from '../project/verify.ts';
 import { componentsOf, type Component } from './components.ts';
 import { isExact } from './updates.ts';
+import { findSharingClusters, realPathOf, type SharingCluster } from '../project/repository.ts';
 
 export interface NewVersion {
   readonly component: Component;
@@ -21,6 +22,8 @@ export interface WrittenVersion {
   readonly name: string;
   readonly version: string;
   readonly file: string;
+  /** The files of other clusters that read `file`. */
+  readonly sharedWith: readonly string[];
 }
 
 export function whyNotWritten({ unwritable, file, running }: Component): string | undefined {
@@ -29,7 +32,7 @@ export function whyNotWritten({ unwritable, file, running }: Component): string 
   return running.length === 0 ? 'the cluster file sets no version, and the running version is unknown' : undefined;
 }
 
-/** Writes nothing if the result would have an error. */
+/** Writes nothing if the result would have an error, or would give one to another cluster that shares an edited file. */
 export async function writeVersions(
   host: Host,
   cluster: Cluster,
@@ -40,9 +43,10 @@ export async function writeVersions(
     name,
     ...changeAt(cluster, path, [], version),
   }));
+  const files = [...new Set(changes.map(({ where }) => where.file))];
   const texts = new Map(
-    [...new Set(changes.map(({ where }) => where.file))].map((file) => {
-      const path = resolve(host.cwd, file);
+    files.map((file) => {
+      const path = realPathOf(resolve(host.cwd, file));
       return [
         path,
         editValues(
@@ -53,8 +57,15 @@ export async function writeVersions(
     }),
   );
   await verify(host, cluster, texts, versions);
+  const others = await findSharingClusters(host, cluster.file, files);
+  for (const other of others) await verifyOther(host, other, texts);
   for (const [path, text] of texts) await replaceFile(path, text);
-  return changes.map(({ name, value, where }) => ({ name, version: value, file: where.file }));
+  return changes.map(({ name, value, where }) => ({
+    name,
+    version: value,
+    file: where.file,
+    sharedWith: others.filter(({ shared }) => shared.includes(where.file)).map(({ file }) => file),
+  }));
 }
 
 function changeAt(cluster: Cluster, path: readonly string[], keys: readonly string[], value: string): ValueChange {
@@ -65,19 +76,48 @@ function changeAt(cluster: Cluster, path: readonly string[], keys: readonly stri
   return changeAt(cluster, path.slice(0, -1), [...path.slice(-1), ...keys], value);
 }
 
+/** Checks a cluster file as if the files in `texts` were already written. */
+async function check(host: Host, file: string, texts: ReadonlyMap<string, string>) {
+  const { cluster, findings } = await loadFile(
+    host,
+    file,
+    (path, named) => texts.get(realPathOf(path)) ?? readTextFileIfThere(path, named),
+  );
+  const found = cluster === undefined || hasErrors(findings) ? findings : await verifyCluster(host, cluster);
+  return { cluster, errors: found.filter(({ severity }) => severity === 'error') };
+}
+
+/** An error that the other cluster already has does not hold back this one. */
+async function verifyOther(
+  host: Host,
+  { file, shared }: SharingCluster,
+  texts: ReadonlyMap<string, string>,
+): Promise<void> {
+  const after = await check(host, file, texts);
+  if (after.errors.length === 0) return;
+  const before = await check(host, file, new Map());
+  const error = after.errors.find(
+    ({ rule, node }) => !before.errors.some((old) => old.rule === rule && old.node === node),
+  );
+  if (error === undefined) return;
+  throw new IchorError(
+    'refused',
+    `${file} also uses ${shared.join(', ')}, and would have an error with the new versions: ${error.message}`,
+    {
+      ...(error.where && { where: error.where }),
+      hint: `Nothing was written. Update ${file} first, give it a version of its own, or add --patch to write only patch releases.`,
+    },
+  );
+}
+
 async function verify(
   host: Host,
   before: Cluster,
   texts: ReadonlyMap<string, string>,
   versions: readonly NewVersion[],
 ): Promise<void> {
-  const { cluster, findings } = await loadFile(
-    host,
-    before.file,
-    (path, named) => texts.get(path) ?? readTextFileIfThere(path, named),
-  );
-  const found = cluster === undefined || hasErrors(findings) ? findings : await verifyCluster(host, cluster);
-  const error = found.find(({ severity }) => severity === 'error');
+  const { cluster, errors } = await check(host, before.file, texts);
+  const [error] = errors;
   if (cluster === undefined || error !== undefined)
     throw new IchorError('refused', `with the new versions, ${before.file} would have an error: ${error?.message}`, {
       ...(error?.where && { where: error.where }),

@@ -41,8 +41,16 @@ const CLUSTER_FILE_PATTERN = /^\s*\{?\s*["']?ichor["']?\s*:\s*\d|^["']?extends["
 
 /** Lists a folder's cluster files. Skips base files that others extend, unless they have their own name and endpoint. */
 export function clusterFilesIn(cwd: string, folder: string): readonly string[] {
-  const found = yamlFilesIn(cwd, folder).flatMap((file) => {
-    const text = readTextFile(resolve(cwd, file), file);
+  return clusterFilesAmong(cwd, yamlFilesIn(cwd, folder), readTextFile);
+}
+
+export function clusterFilesAmong(
+  cwd: string,
+  files: readonly string[],
+  read: (path: string, named: string) => string,
+): readonly string[] {
+  const found = files.flatMap((file) => {
+    const text = read(resolve(cwd, file), file);
     return CLUSTER_FILE_PATTERN.test(text) ? { file, keys: keysOf(text) } : [];
   });
   const extended = new Set(

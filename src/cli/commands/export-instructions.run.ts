@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import {
   renderInstructions,
@@ -16,6 +16,7 @@ import { createImagePlanner } from '../../images/node-image.ts';
 import type { IchorContext } from '../context.ts';
 import { namedFileOf, print, say } from '../output.ts';
 import type { ExportInstructionsFlags } from './export.ts';
+import { findRepositoryRoot } from '../../app/project/repository.ts';
 
 export async function runExportInstructions(this: IchorContext, flags: ExportInstructionsFlags): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -53,10 +54,4 @@ function instructionScope(cluster: Cluster, cwd: string): Pick<InstructionsReque
   return folder === ''
     ? { paths: [file, resolve(cwd, cluster.secrets)].map((path) => relative(root, path)) }
     : { paths: [`${folder}/**`], folder };
-}
-
-function findRepositoryRoot(folder: string): string | undefined {
-  if (existsSync(join(folder, '.git'))) return folder;
-  const above = dirname(folder);
-  return above === folder ? undefined : findRepositoryRoot(above);
 }

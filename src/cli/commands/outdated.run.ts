@@ -1,6 +1,6 @@
 import { componentsOf, type Component } from '../../app/outdated/components.ts';
 import { withPublishedReleases } from '../../app/outdated/knowledge.ts';
-import { compare, isExact, findUpdate } from '../../app/outdated/updates.ts';
+import { compare, isExact, findUpdate, needsReleasesOf } from '../../app/outdated/updates.ts';
 import { whyNotWritten, writeVersions } from '../../app/outdated/write-versions.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
@@ -25,7 +25,7 @@ export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...n
     ? { unread: '--offline does not contact nodes' }
     : await observe(this, { cluster, environment, at: flags.at });
   const all = await withPublishedReleases(this, environment, componentsOf(cluster, observation), {
-    isOffline: flags.offline,
+    isLookedUp: (name) => !flags.offline && (names.length === 0 || names.some((one) => needsReleasesOf(one, name))),
     findLogin: chartLoginsOf(cluster, resolverOf(this, cluster)),
   });
   const judged = all

@@ -39,6 +39,6 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
   docs: docsOf(
     BRIEFS.outdated,
     'For each component it shows the running version, the version in the cluster file, the newest patch release, and the newest version compatible with the other components. It never changes the cluster.',
-    'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would make the file invalid.',
+    'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would make this or another cluster file invalid.',
   ),
 });

@@ -29,7 +29,7 @@ export function renderOutdated({ components, written, unread }: OutdatedReport, 
     row.running.join(', ') || '-',
     row.file ?? '-',
     row.patch ?? '-',
-    row.compatible ?? '-',
+    `${row.compatible ?? '-'}${row.isNewMajor ? ' (major)' : ''}`,
   ]);
   const gaps = [
     ...(unread === undefined ? [] : [`Could not read all running versions: ${unread}.`]),
@@ -51,10 +51,19 @@ function titleOf({ name, nodes = [] }: OutdatedRow, all: readonly OutdatedRow[])
   return `${name} (${nodes[0]}${nodes.length > 1 ? ` +${nodes.length - 1}` : ''})`;
 }
 
-function notesOf({ name, latest, compatible, heldBack, isOutdated, notWritable }: OutdatedRow): readonly string[] {
+function notesOf({
+  name,
+  latest,
+  compatible,
+  heldBack,
+  isOutdated,
+  isNewMajor,
+  notWritable,
+}: OutdatedRow): readonly string[] {
   const isUntested = name === 'talos' && isOutdated && compatible !== undefined && isNewerThanCatalogue(compatible);
   return [
     heldBack !== undefined && `${name} ${heldBack.version} is held back: ${heldBack.why}.`,
+    isNewMajor && `${name} ${compatible} is a new major version, which may need other values: read its upgrade notes.`,
     isUntested && `This Ichor was not tested with Talos ${compatible}: read its release notes.`,
     notWritable !== undefined && (isOutdated || latest === undefined) && `--write skips ${name}: ${notWritable}.`,
   ].filter((note) => note !== false);
@@ -90,7 +99,14 @@ function joinByKey(pairs: readonly (readonly [key: string, item: string])[]): re
 function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVersion[]): readonly string[] {
   if (written.length > 0) {
     const files = joinByKey(written.map(({ file, name, version }) => [file, `${name} ${version}`]));
-    return [...files.map(([file, versions]) => `Wrote ${versions} to ${file}.`), 'Next: `ichor plan`'];
+    const shared = joinByKey(
+      written.flatMap(({ file, sharedWith }) => sharedWith.map((other) => [file, other] as const)),
+    );
+    return [
+      ...files.map(([file, versions]) => `Wrote ${versions} to ${file}.`),
+      ...shared.map(([file, others]) => `${file} is also used by ${others}.`),
+      'Next: `ichor plan`',
+    ];
   }
   const writable = rows.filter(({ notWritable }) => notWritable === undefined);
   if (writable.some(({ isOutdated }) => isOutdated))
