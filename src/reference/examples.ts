@@ -176,6 +176,8 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   'export reservations': [['ichor export reservations --for dnsmasq', 'Print DHCP reservations for dnsmasq']],
+  'export renovate': [['ichor export renovate', 'Print the content of renovate.json']],
+  'export workflow': [['ichor export workflow', 'Print the content of .github/workflows/ichor.yml']],
   'export alerts': [['ichor export alerts --for operator', 'Print the rules as a PrometheusRule']],
   'export dashboard': [['ichor export dashboard', 'Print the JSON that Grafana imports']],
   'export balancer': [['ichor export balancer --for nginx', 'Print an nginx config']],

@@ -69,7 +69,8 @@ test.each([
 ])('Talos %s is written as %s, with the existing Kubernetes release %s', (asked, talos, kubernetes) => {
   const text = renderTemplate({ name: 'a', controlPlanes: 1, workers: 0, talos: asked });
 
-  expect(text).toContain(`talos: ${talos}\nkubernetes: ${kubernetes}\n`);
+  expect(text).toContain(`siderolabs/talos\ntalos: ${talos}\n`);
+  expect(text).toContain(`siderolabs/kubelet\nkubernetes: ${kubernetes}\n`);
 });
 
 test('an unknown Talos version needs an explicit Kubernetes version, which is never guessed', () => {

@@ -6,6 +6,7 @@ import { IchorError } from '../base/errors.ts';
 import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
 import { addressAt, parseCidr } from './ip.ts';
 import { SCHEMA_LINE } from './schema-url.ts';
+import { versionLines } from './renovate.ts';
 
 /** The known facts about a machine. Missing values become placeholders, which lint warns about. */
 export interface TemplateMachine {
@@ -61,8 +62,7 @@ export function renderTemplate(options: TemplateOptions): string {
     'ichor: 1',
     `name: ${/^[a-z][a-z0-9.-]*$/.test(options.name) ? options.name : JSON.stringify(options.name)}`,
     ...endpointLines(vip, first),
-    `talos: ${talos}`,
-    `kubernetes: ${kubernetes}`,
+    ...versionLines(talos, kubernetes),
     'secrets: secrets.sops.yaml # created by the first `ichor apply`, encrypted; keep it in Git with this file',
     '',
     'network:',

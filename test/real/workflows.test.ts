@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parse } from 'yaml';
+import { parse, stringify } from 'yaml';
 import { real } from '../support/real.ts';
+import { pullRequestWorkflow } from '../../src/app/outdated/renovate.ts';
 
 const FOLDER = '.github/workflows';
 const actionlint = real('actionlint');
@@ -11,6 +12,12 @@ test.skipIf(actionlint === undefined).each(readdirSync(FOLDER))('actionlint acce
   const result = spawnSync(actionlint ?? '', [`${FOLDER}/${name}`], { encoding: 'utf8' });
 
   expect(result).toMatchObject({ status: 0, stdout: '' });
+});
+
+test.skipIf(actionlint === undefined)('actionlint accepts the exported pull request check', () => {
+  const input = stringify(pullRequestWorkflow(['cluster.yaml', 'my sites/prod.yaml']));
+
+  expect(spawnSync(actionlint ?? '', ['-'], { input, encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' });
 });
 
 test('every job of a release waits for the tests, and the draft waits for no Intel Mac', () => {

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { classifyFiles, type MachineConfig } from '../../spec/import/machine-configs.ts';
+import { classifyFiles, type MachineConfig, type ConfigFile } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { PatchFile } from '../../spec/import/patch-files.ts';
 import { schematicEntries } from './schematics.ts';
@@ -11,6 +11,7 @@ import { schematicEntries } from './schematics.ts';
 export interface ConfigsFolder {
   readonly configs: readonly MachineConfig[];
   readonly patchFiles: readonly PatchFile[];
+  readonly sources: readonly ConfigFile[];
   readonly schematicTexts: readonly string[];
   readonly notes: readonly ImportNote[];
 }
@@ -46,6 +47,7 @@ export function readConfigsFolder(
   const lost = (place: string, reason: string): ImportNote => ({ kind: 'lost', place, what: 'the file', reason });
   return {
     configs,
+    sources: files,
     patchFiles: patches.map(({ file, text }) => ({ name: file, text, path: relative(home, join(folder, file)) })),
     schematicTexts: schematics.map(({ text }) => text),
     notes: [

@@ -19,7 +19,7 @@ import {
   type ConfigsDraft,
   type DraftOptions,
 } from '../../spec/import/from-configs.ts';
-import type { MachineConfig } from '../../spec/import/machine-configs.ts';
+import type { MachineConfig, ConfigFile } from '../../spec/import/machine-configs.ts';
 import { kernelArgumentNotes, machineImage } from '../../spec/import/machine-image.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { withPatchFiles, type PatchFile } from '../../spec/import/patch-files.ts';
@@ -53,6 +53,8 @@ import { withLiterals } from '../../spec/import/literals.ts';
 import { withPatchesInFiles } from '../../spec/import/long-patches.ts';
 import { withoutNegatedLabel } from '../../spec/import/negated-labels.ts';
 import { withValuesInFiles } from './addons/values-files.ts';
+import { renovateNotes } from '../../spec/import/renovate-comments.ts';
+import { withAddonComments } from './addons/version-comments.ts';
 
 export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
   readonly random: Random;
@@ -77,6 +79,8 @@ export interface ConfigsInput {
   };
   /** Patch files found beside the configs. They may already have been applied. */
   readonly patchFiles?: readonly PatchFile[];
+  /** The imported files as they are stored, for their Renovate comments. */
+  readonly sources?: readonly ConfigFile[];
   /** The contents of project files that may be Image Factory schematics. They are matched to installer images by hash. */
   readonly schematicTexts?: readonly string[];
   /** The schematics that nodes report for their images, keyed by id. */
@@ -135,7 +139,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     ...secretsOfDocuments(configs.flatMap(({ documents }) => documents.map(({ value }) => value))),
   ];
   const spec = factorOutSharedValues(draft);
-  const { cluster, ...written } = await writtenFiles(spec, values.files, { ...tools, secrets });
+  const { cluster, ...written } = await writtenFiles(spec, values.files, input, { ...tools, secrets });
   const compare = (loaded: Cluster) => differencesOf(loaded, made.configs, { ...rendering, variables });
   return {
     ...written,
@@ -149,7 +153,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       ...[...made.configs].flatMap(([name, config]) =>
         kernelArgumentNotes(name, config, images.imageOf(config).image?.['kernelArgs']),
       ),
-      ...exposedSecretNotes([written.text, ...written.files.values()].join('\n'), input.encryptedValues ?? []),
+      ...written.notes,
     ],
     secrets,
     bundle: own,
@@ -157,7 +161,12 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   };
 }
 
-async function writtenFiles(whole: FactoredSpec, values: ReadonlyMap<string, string>, tools: ImportTools & FileCheck) {
+async function writtenFiles(
+  whole: FactoredSpec,
+  values: ReadonlyMap<string, string>,
+  { sources = [], encryptedValues = [], addons }: ConfigsInput,
+  tools: ImportTools & FileCheck,
+) {
   const existing = (path: string): string | undefined => tools.readFile?.(path);
   const { spec, files: patches } =
     tools.writesFiles === true
@@ -165,7 +174,10 @@ async function writtenFiles(whole: FactoredSpec, values: ReadonlyMap<string, str
       : { spec: whole, files: new Map<string, string>() };
   const files = new Map([...patches, ...values]);
   const readFile = (path: string): string | undefined => files.get(path) ?? existing(path);
-  return { ...(await checkedFile(specText(spec), { ...tools, readFile })), files };
+  const commented = addons === undefined ? spec : await withAddonComments(spec, readFile);
+  const checked = await checkedFile(specText(commented), { ...tools, readFile, sources });
+  const all = [checked.text, ...files.values()].join('\n');
+  return { ...checked, files, notes: [...renovateNotes(all, sources), ...exposedSecretNotes(all, encryptedValues)] };
 }
 
 /** Normalises the config format. Generators that predate Talos 1.14 mixed its new documents with legacy fields. */

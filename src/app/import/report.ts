@@ -8,6 +8,8 @@ import { withFixComments } from '../../spec/import/fixes.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { hasErrors, type LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
+import { withRenovateComments } from '../../spec/import/renovate-comments.ts';
+import type { ConfigFile } from '../../spec/import/machine-configs.ts';
 
 export interface ImportReport {
   readonly text: string;
@@ -32,17 +34,20 @@ export interface FileCheck {
   /** Reads a referenced file, given its path as written in the cluster file. */
   readonly readFile?: ((path: string) => string | undefined) | undefined;
   readonly secrets: readonly string[];
+  /** The imported files, for their Renovate comments. */
+  readonly sources?: readonly ConfigFile[];
 }
 
 export interface CheckedFile {
-  /** The file, with a `# Fix: …` comment at each error. */
+  /** The file, with Renovate's comments, and a `# Fix: …` comment at each error. */
   readonly text: string;
   readonly findings: readonly Finding[];
   /** Undefined if the cluster file could not be fully parsed. */
   readonly cluster: Cluster | undefined;
 }
 
-export async function checkedFile(draft: string, check: FileCheck): Promise<CheckedFile> {
+export async function checkedFile(plain: string, check: FileCheck): Promise<CheckedFile> {
+  const draft = withRenovateComments(plain, check.sources ?? []);
   const first = await loadAndVerify(draft, check);
   const { redactStrictly: redact } = createRedactor(check.secrets);
   const redactedFindings = first.findings.map(({ message, hint, ...finding }) => ({

@@ -67,6 +67,10 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
   return {
     ...made,
     source: `${main.name} of topf`,
+    sources: [main, ...[...patches.values()].flat(), ...schematics.values()].map((one) => ({
+      file: one.name,
+      text: one.encrypted ?? one.text,
+    })),
     paths: { bundle: own.path, variables: request.variables, isBundlePlain: !own.isEncrypted },
     variables: secrets
       .variables()

@@ -12,6 +12,7 @@ import { LOAD_BALANCER_LINE } from '../../spec/template.ts';
 import { isEmpty } from '../../talos/config-values.ts';
 import { parseSchematic, type Schematic } from '../../talos/schematic/schematic.ts';
 import type { ClusterProposal, NodeProposal } from './proposal.ts';
+import { versionLines } from '../../spec/renovate.ts';
 
 export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
 
@@ -28,7 +29,8 @@ export function proposalText(proposal: ClusterProposal): string {
     SCHEMA_LINE,
     ...linesOf({ ichor: 1, name }),
     `endpoint: https://${vip ?? planes[0]?.address ?? nodes[0]?.address}:6443${endpointNote}`,
-    ...linesOf({ talos, kubernetes, secrets: NEW_SECRETS_FILE }),
+    ...versionLines(talos, kubernetes),
+    ...linesOf({ secrets: NEW_SECRETS_FILE }),
     '',
     'network:',
     ...linesOf({ subnet, gateway, nameservers, timeservers, vip }, '  '),

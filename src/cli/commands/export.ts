@@ -18,6 +18,7 @@ import {
   type NodeFlags,
   type OutputFlags,
 } from '../flags.ts';
+import { renovate, workflow } from './export-renovate.ts';
 
 export interface ExportFlags extends FileFlags, NodeFlags, OutputFlags {
   readonly to: string;
@@ -240,7 +241,20 @@ const instructions = buildCommand<ExportInstructionsFlags, [string?], IchorConte
 
 /** The default subcommand exports plain machine configs. */
 export const exportRoutes = buildRouteMap({
-  routes: { configs, netboot, reservations, balancer, feature, gitops, instructions, alerts, dashboard, deployment },
+  routes: {
+    configs,
+    netboot,
+    reservations,
+    balancer,
+    feature,
+    gitops,
+    instructions,
+    alerts,
+    dashboard,
+    deployment,
+    renovate,
+    workflow,
+  },
   defaultCommand: 'configs',
   docs: docsOf(BRIEFS.export, 'Without a subcommand, it runs `ichor export configs`.'),
 });

@@ -47,8 +47,18 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
     ...servedConfigs(served.map(({ configPath = '' }) => configPath)),
     VERSIONS_UNVERIFIED_NOTE,
   ];
+  const sources = [...new Set(served.map(({ configPath = '' }) => configPath))].map((file) => ({
+    file,
+    text: readTextFile(join(folder, file), file),
+  }));
   endImport(
-    await writeImport(this, flags, { configs, source: 'the data folder of matchbox', secrets: read.secrets, notes }),
+    await writeImport(this, flags, {
+      configs,
+      sources,
+      source: 'the data folder of matchbox',
+      secrets: read.secrets,
+      notes,
+    }),
   );
 }
 

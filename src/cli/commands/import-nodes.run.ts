@@ -6,6 +6,7 @@ import { reportDraft } from './import-output.ts';
 import type { ImportFlags } from './import.ts';
 
 export async function runImportNodes(this: IchorContext, flags: ImportFlags, file: string): Promise<void> {
-  const draft = importNodes(await readInput(this, file), file);
-  await reportDraft(this, flags, { ...draft, notCompared: `a list of machines contains no configs. ${FROM_NODES}` });
+  const text = await readInput(this, file);
+  const notCompared = `a list of machines contains no configs. ${FROM_NODES}`;
+  await reportDraft(this, flags, { ...importNodes(text, file), notCompared }, [{ file, text }]);
 }

@@ -18,6 +18,8 @@ import { openEnvironment } from '../world.ts';
 import type { ImportFlags } from './import.ts';
 import { unredacted } from '../unredacted-output.ts';
 import { mkdir } from 'node:fs/promises';
+import { renovateNotes } from '../../spec/import/renovate-comments.ts';
+import type { ConfigFile } from '../../spec/import/machine-configs.ts';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
 export function clusterFileFolder(
@@ -58,12 +60,15 @@ export async function reportDraft(
   context: IchorContext,
   flags: ImportFlags,
   draft: Required<Pick<ImportReport, 'text' | 'notes' | 'secrets' | 'notCompared'>>,
+  sources: readonly ConfigFile[] = [],
 ): Promise<void> {
   const { text, findings } = await checkedFile(draft.text, {
     verify: (cluster) => verifyCluster(context, cluster),
     secrets: draft.secrets,
+    sources,
   });
-  await reportImport(context, flags, { ...draft, text, findings, differences: [] });
+  const notes = [...draft.notes, ...renovateNotes(text, sources)];
+  await reportImport(context, flags, { ...draft, text, notes, findings, differences: [] });
   endImport({ findings });
 }
 

@@ -29,6 +29,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
 import { endImport, clusterFileFolder, importTools, reportImport } from './import-output.ts';
 import type { ImportTalhelperFlags } from './import.ts';
+import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 
 export async function runImportTalhelper(
   this: IchorContext,
@@ -37,7 +38,7 @@ export async function runImportTalhelper(
 ): Promise<void> {
   const file = findTalconfig(this, path);
   const folder = dirname(file);
-  const project = await openProject(this, flags, file);
+  const { project, sources } = await openProject(this, flags, file);
   const bundle = await bundleOf(this, { project, folder });
   const home = clusterFileFolder(this, flags, folder);
   const tools = importTools(this, flags, home);
@@ -62,23 +63,27 @@ export async function runImportTalhelper(
     ...values.filter((value) => value.length > 7),
     ...secretsOfDocuments([project.values]),
   ];
-  const { text, findings, cluster } = await checkedFile(imported.text, { ...tools, secrets });
+  const { text, findings, cluster } = await checkedFile(imported.text, { ...tools, secrets, sources });
   if (cluster === undefined && project.unfilled !== undefined) throw project.unfilled;
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =
     old === undefined
       ? comparison(cluster, (loaded) => differencesOf(loaded, { project, imported, bundle }))
       : { differences: [], notCompared: old.message };
-  await reportImport(this, flags, { text, findings, ...compared, notes: [...imported.notes, ...found.notes], secrets });
+  const notes = [...imported.notes, ...found.notes, ...renovateNotes(text, sources)];
+  await reportImport(this, flags, { text, findings, ...compared, notes, secrets });
   endImport({ findings });
 }
 
-function openProject(context: IchorContext, flags: ImportTalhelperFlags, file: string): Promise<Project> {
+/** Also returns each file that was read, as it is stored. */
+async function openProject(context: IchorContext, flags: ImportTalhelperFlags, file: string) {
+  const texts = new Map<string, string>();
   const folder = dirname(file);
   const sources = createSystemSources({ folder, env: context.env, signal: context.signal });
   const read = async (name: string, mayBeLocked = false): Promise<ProjectFile | undefined> => {
     const text = await readOptionalFile(resolve(folder, name));
     if (text === undefined) return undefined;
+    texts.set(relative(folder, resolve(folder, name)), text);
     if (!isSopsText(text)) return { text, isSecret: false };
     try {
       return { text: await decryptSops(text, name, await sources.identities()), isSecret: true, encrypted: text };
@@ -89,7 +94,7 @@ function openProject(context: IchorContext, flags: ImportTalhelperFlags, file: s
   };
   const has = async (name: string): Promise<boolean> => existsSync(resolve(folder, name));
   const [envFiles, secretFiles] = [namedFiles(context, flags.envFile), namedFiles(context, flags.secretFile)];
-  return readProject({
+  const project = await readProject({
     file: basename(file),
     read,
     has,
@@ -97,6 +102,7 @@ function openProject(context: IchorContext, flags: ImportTalhelperFlags, file: s
     ...(envFiles !== undefined && { envFiles }),
     ...(secretFiles !== undefined && { secretFiles: secretFiles.map((name) => pathFrom(folder, name)) }),
   });
+  return { project, sources: [...texts].map(([name, text]) => ({ file: name, text })) };
 }
 
 /** When a step fails because a value is missing, the error names that value. */

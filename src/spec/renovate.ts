@@ -1,0 +1,33 @@
+/** The comments that tell Renovate where the releases of a version in the cluster file are listed. */
+
+export const RENOVATE_COMMENTS = {
+  talos: '# renovate: datasource=github-releases depName=siderolabs/talos',
+  // Talos can run a release only after Sidero has built its kubelet.
+  kubernetes: '# renovate: datasource=docker depName=ghcr.io/siderolabs/kubelet',
+} as const;
+
+export interface RenovateComment {
+  readonly text: string;
+  /** The index of its line. */
+  readonly line: number;
+  /** The index of the line that it is about: the next one, or its own if it stands beside a value. */
+  readonly targetLine: number;
+  /** That line, without a comment. */
+  readonly target: string;
+}
+
+export function renovateCommentsIn(text: string): readonly RenovateComment[] {
+  const lines = text.split(/\r?\n/);
+  return lines.flatMap((content, line) => {
+    const start = content.search(/#\s*renovate:/);
+    if (start < 0) return [];
+    const targetLine = content.trimStart().startsWith('#') ? line + 1 : line;
+    const [target = ''] = (lines[targetLine] ?? '').split('#');
+    return { text: content.slice(start).trimEnd(), line, targetLine, target };
+  });
+}
+
+/** The versions of a new file. The usual regex managers take an unquoted value from the line below the comment. */
+export function versionLines(talos: string, kubernetes: string): readonly string[] {
+  return [RENOVATE_COMMENTS.talos, `talos: ${talos}`, RENOVATE_COMMENTS.kubernetes, `kubernetes: ${kubernetes}`];
+}
