@@ -122,9 +122,15 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'etcd defrag': [['ichor etcd defrag', 'Defragment all members, one at a time']],
   kubeconfig: [
     ['ichor kubeconfig', 'Merge the context into ~/.kube/config'],
-    ['ichor kubeconfig --to ci.kubeconfig --days 7', 'Write a file that is valid for a week'],
+    [
+      'ichor kubeconfig --group viewers --to ci.kubeconfig --days 7',
+      'Write a file with the rights of a group, valid for a week',
+    ],
   ],
-  talosconfig: [['ichor talosconfig', 'Merge the context into ~/.talos/config']],
+  talosconfig: [
+    ['ichor talosconfig', 'Merge the context into ~/.talos/config'],
+    ['ichor talosconfig --role os:reader --to reader.talosconfig', 'Write a file that cannot change a node'],
+  ],
   explain: [
     ['ichor explain network.vip', 'Explain a key of the cluster file'],
     ['ichor explain no-identity', 'Explain a warning, and how to accept it'],

@@ -8,6 +8,7 @@ import {
   mergeKubeconfig,
   withCurrentContext,
   type KubeconfigEntry,
+  currentContextOf,
 } from './kubeconfig.ts';
 import {
   mergeTalosconfig,
@@ -55,7 +56,7 @@ export async function mergeKubeconfigFile(
 ): Promise<MergedFile> {
   return mergeFile(options, {
     next: { ...entry, endpoints: [entry.server] },
-    previousIn: (existing) => kubeconfigCredential(existing, entry.clusterName),
+    previousIn: (existing) => kubeconfigCredential(existing, entry),
     merge: (existing) => mergeKubeconfig(existing, entry, { ...options, file: options.path }),
   });
 }
@@ -73,10 +74,16 @@ type KubeconfigFiles = Omit<MergeFileOptions, 'name' | 'path'> & { readonly path
 async function mergeIntoFiles(entry: KubeconfigEntry, { paths, ...options }: KubeconfigFiles): Promise<MergedFile> {
   const texts = await Promise.all(paths.map((path) => readOptionalFile(path)));
   const main = paths.find((_, index) => texts[index] !== undefined) ?? paths.at(-1) ?? '';
-  const holder = paths.find((_, index) => hasKubeconfigEntry(texts[index], entry.clusterName)) ?? main;
+  const holder = paths.find((_, index) => hasKubeconfigEntry(texts[index], entry)) ?? main;
   const merged = await mergeKubeconfigFile(entry, { ...options, path: holder });
   if (holder !== main && options.activate)
     await replacePrivateFile(main, withCurrentContext(await readOptionalFile(main), merged.name, main));
+  // kubectl takes the first current context that it finds, so a new one would hide that of a later file.
+  const isCurrentElsewhere =
+    texts.some((text) => currentContextOf(text) !== undefined) &&
+    currentContextOf(texts[paths.indexOf(holder)]) === undefined;
+  if (!options.activate && isCurrentElsewhere)
+    await replacePrivateFile(holder, withCurrentContext(merged.text, '', holder));
   return merged;
 }
 

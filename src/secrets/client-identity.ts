@@ -3,7 +3,12 @@
  * the certificate, and the chain includes the new CA cross-signed by the old one.
  */
 import type { Random } from '../base/system.ts';
-import { crossSign, issueKubernetesClientCertificate, issueTalosClientCertificate } from '../pki/issue.ts';
+import {
+  crossSign,
+  issueKubernetesClientCertificate,
+  issueTalosClientCertificate,
+  type KubernetesClientOptions,
+} from '../pki/issue.ts';
 import type { PemPair } from '../pki/pem.ts';
 import type { BundleCertificate, SecretsBundle, SecretValue } from '../talos/secrets-bundle.ts';
 import { decodePair, decodePem } from './bundle.ts';
@@ -30,7 +35,7 @@ export function talosIdentity(
   return identityOf(bundle.certs.os, next, options, (ca) => issueTalosClientCertificate(ca, options));
 }
 
-export function kubernetesIdentity(bundle: SecretsBundle, options: IdentityOptions): Promise<ClientIdentity> {
+export function kubernetesIdentity(bundle: SecretsBundle, options: KubernetesClientOptions): Promise<ClientIdentity> {
   const next = bundle.ichor?.rotation?.next['kubernetes-ca'];
   return identityOf(bundle.certs.k8s, next, options, (ca) => issueKubernetesClientCertificate(ca, options));
 }

@@ -1,9 +1,9 @@
 /**
- * Generates the admin kubeconfig from the bundle, without contacting a node. Writes it in talosctl's format, or merges it into the user's
+ * Generates a kubeconfig from the bundle, without contacting a node. Writes it in talosctl's format, or merges it into the user's
  * kubeconfig.
  */
 import { delimiter, join } from 'node:path';
-import { isMap, isSeq, type YAMLMap } from 'yaml';
+import { isMap, isSeq, type YAMLMap, parseDocument } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { kubernetesIdentity } from './client-identity.ts';
 import type { Random } from '../base/system.ts';
@@ -23,6 +23,8 @@ import {
 
 export interface KubeconfigEntry {
   readonly clusterName: string;
+  /** The name before the `@` of the context and its user. Defaults to `admin`. */
+  readonly user?: string;
   readonly server: string;
   /** All CAs that may have signed the API server's certificate, as base64-encoded PEM. */
   readonly ca: string;
@@ -40,25 +42,44 @@ export interface KubeconfigOptions {
   readonly ttlMs?: number;
   /** CAs to trust in addition to the bundle's, as PEM, for example during a CA rotation. */
   readonly acceptedAuthorities?: readonly string[];
+  /** Whom the certificate is for. Defaults to the admin. */
+  readonly subject?: { readonly user: string; readonly groups: readonly string[] } | undefined;
 }
 
 export async function createKubeconfig(bundle: SecretsBundle, options: KubeconfigOptions): Promise<KubeconfigEntry> {
-  const admin = await kubernetesIdentity(bundle, options);
-  const authorities = [...(options.acceptedAuthorities ?? []), admin.caPem];
+  const { subject } = options;
+  const client = await kubernetesIdentity(bundle, {
+    ...options,
+    ...(subject && { commonName: subject.user, organization: subject.groups }),
+  });
+  const authorities = [...(options.acceptedAuthorities ?? []), client.caPem];
   return {
     clusterName: options.clusterName,
+    ...(subject && { user: subject.user }),
     server: options.endpoint,
     ca: encodePem(authorities.join('')),
-    crt: encodePem(admin.certPem),
-    key: encodePem(admin.keyPem),
+    crt: encodePem(client.certPem),
+    key: encodePem(client.keyPem),
   };
+}
+
+type EntryName = Pick<KubeconfigEntry, 'clusterName' | 'user'>;
+
+/** The name of the entry's context, and of its user. */
+export function contextNameOf({ clusterName, user = 'admin' }: EntryName): string {
+  return `${user}@${clusterName}`;
+}
+
+/** Another user gets a cluster entry of its own, so that it never changes the admin's server or CA. */
+function clusterEntryOf(entry: EntryName): string {
+  return entry.user === undefined ? entry.clusterName : contextNameOf(entry);
 }
 
 /** Matches the bytes that `talosctl kubeconfig` writes to a new file (client-go sorts the keys). */
 export function renderKubeconfig(entry: KubeconfigEntry): string {
-  const { clusterName, server, ca, crt, key } = entry;
-  const user = goScalar(`admin@${clusterName}`);
-  const cluster = goScalar(clusterName);
+  const { server, ca, crt, key } = entry;
+  const user = goScalar(contextNameOf(entry));
+  const cluster = goScalar(clusterEntryOf(entry));
   const lines = [
     'apiVersion: v1',
     'clusters:',
@@ -93,7 +114,7 @@ export function mergeKubeconfig(
   options: Omit<MergeOptions, 'name'>,
 ): Merged {
   if (existing === undefined || existing.trim() === '') {
-    return { text: renderKubeconfig(entry), name: `admin@${entry.clusterName}`, change: 'added' };
+    return { text: renderKubeconfig(entry), name: contextNameOf(entry), change: 'added' };
   }
   const document = openForMerge(existing, options.file);
   if (isMap(document.get('contexts', true)))
@@ -105,18 +126,19 @@ export function mergeKubeconfig(
     contexts: listOf(document, 'contexts'),
     users: listOf(document, 'users'),
   };
+  const userOf = (name: string): string => (entry.user === undefined ? `admin@${name}` : name);
   const stateOf = (name: string): AuthorityState => {
     const present = named(lists.clusters, name)?.getIn(['cluster', 'certificate-authority-data']);
     if (
       named(lists.clusters, name) === undefined &&
-      named(lists.users, `admin@${name}`) === undefined &&
-      named(lists.contexts, `admin@${name}`) === undefined
+      named(lists.users, userOf(name)) === undefined &&
+      named(lists.contexts, userOf(name)) === undefined
     )
       return 'absent';
     return typeof present === 'string' && isSameAuthority(decodePem(present), decodePem(entry.ca)) ? 'same' : 'other';
   };
-  const { name, change } = chooseContextName({ ...options, name: entry.clusterName }, stateOf);
-  const user = `admin@${name}`;
+  const { name, change } = chooseContextName({ ...options, name: clusterEntryOf(entry) }, stateOf);
+  const user = userOf(name);
   const put = (list: Items, key: string, title: string, fields: Readonly<Record<string, string>>): void => {
     const present = change === 'renewed' ? named(list, title) : undefined;
     if (present === undefined) {
@@ -148,21 +170,21 @@ export function kubeconfigPaths(env: Readonly<Record<string, string | undefined>
 }
 
 /** True if the file has an entry for this cluster. False if the file cannot be parsed. */
-export function hasKubeconfigEntry(text: string | undefined, clusterName: string): boolean {
+export function hasKubeconfigEntry(text: string | undefined, entry: EntryName): boolean {
   try {
     const document = openForMerge(text, '');
     const has = (list: string, name: string): boolean => named(listOf(document, list), name) !== undefined;
-    return has('clusters', clusterName) || has('contexts', `admin@${clusterName}`);
+    return has('clusters', clusterEntryOf(entry)) || has('contexts', contextNameOf(entry));
   } catch {
     return false;
   }
 }
 
-/** The admin credential of a cluster. Undefined unless the file embeds CA, certificate and key. */
-export function kubeconfigCredential(text: string, clusterName: string): ClientCredential | undefined {
+/** The credential that the file has for this entry. Undefined unless the file embeds CA, certificate and key. */
+export function kubeconfigCredential(text: string, entry: EntryName): ClientCredential | undefined {
   const document = openForMerge(text, '');
-  const cluster = named(listOf(document, 'clusters'), clusterName);
-  const user = named(listOf(document, 'users'), `admin@${clusterName}`);
+  const cluster = named(listOf(document, 'clusters'), clusterEntryOf(entry));
+  const user = named(listOf(document, 'users'), contextNameOf(entry));
   const [server, ca, crt, key] = [
     cluster?.getIn(['cluster', 'server']),
     cluster?.getIn(['cluster', 'certificate-authority-data']),
@@ -170,6 +192,11 @@ export function kubeconfigCredential(text: string, clusterName: string): ClientC
     user?.getIn(['user', 'client-key-data']),
   ].map((value) => (typeof value === 'string' ? value : undefined));
   return server && ca && crt && key ? { endpoints: [server], ca, crt, key } : undefined;
+}
+
+export function currentContextOf(text: string | undefined): string | undefined {
+  const current: unknown = parseDocument(text ?? '').get('current-context');
+  return typeof current === 'string' && current !== '' ? current : undefined;
 }
 
 /** The same file with another current context. */

@@ -1,4 +1,4 @@
-/** `ichor kubeconfig`: the admin kubeconfig, made from the cluster's secrets and merged into the user's own. */
+/** `ichor kubeconfig` and `ichor talosconfig`: client configs, made from the cluster's secrets and merged into the user's own. */
 import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import { fileArgument, withFileArgument } from '../file-argument.ts';
@@ -15,6 +15,12 @@ export interface ClientConfigFlags extends FileFlags, OutputFlags {
 
 export interface KubeconfigFlags extends ClientConfigFlags {
   readonly controlPlanes: boolean;
+  readonly group?: readonly string[];
+  readonly user?: string;
+}
+
+export interface TalosconfigFlags extends ClientConfigFlags {
+  readonly role?: readonly string[];
 }
 
 export function parseDays(text: string): number {
@@ -56,6 +62,21 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
   parameters: {
     flags: {
       ...flags,
+      group: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Give only the rights that RBAC binds to these groups',
+        optional: true,
+        variadic: ',',
+        placeholder: 'GROUP',
+      },
+      user: {
+        kind: 'parsed',
+        parse: String,
+        brief: "The user's name in RBAC and the audit log (default: that of --group)",
+        optional: true,
+        placeholder: 'NAME',
+      },
       controlPlanes: {
         kind: 'boolean',
         brief: 'Add a context for each control plane, for when the endpoint is down',
@@ -67,17 +88,31 @@ export const kubeconfigCommand = buildCommand<KubeconfigFlags, [string?], IchorC
   },
   docs: docsOf(
     BRIEFS.kubeconfig,
-    'It creates the credentials from the secrets. The context is merged into $KUBECONFIG or ~/.kube/config, and becomes the current one.',
+    'It creates the credentials from the secrets. The context is merged into $KUBECONFIG or ~/.kube/config, and becomes the current one. With --group or --user it is added as USER@CLUSTER, and the current context stays.',
     REPLACING,
   ),
 });
 
-export const talosconfigCommand = buildCommand<ClientConfigFlags, [string?], IchorContext>({
+export const talosconfigCommand = buildCommand<TalosconfigFlags, [string?], IchorContext>({
   loader: withFileArgument(async () => (await import('./kubeconfig.run.ts')).runTalosconfig),
-  parameters: { flags, aliases: { f: 'file', o: 'output' }, positional: fileArgument },
+  parameters: {
+    flags: {
+      ...flags,
+      role: {
+        kind: 'parsed',
+        parse: String,
+        brief: 'Give only these roles, such as os:reader (default os:admin)',
+        optional: true,
+        variadic: ',',
+        placeholder: 'ROLE',
+      },
+    },
+    aliases: { f: 'file', o: 'output' },
+    positional: fileArgument,
+  },
   docs: docsOf(
     BRIEFS.talosconfig,
-    'It creates the credentials from the secrets. The endpoints are the control planes, never the VIP. The context is merged into $TALOSCONFIG or ~/.talos/config, and becomes the current one.',
+    'It creates the credentials from the secrets. The endpoints are the control planes, never the VIP. The context is merged into $TALOSCONFIG or ~/.talos/config, and becomes the current one. With --role it is added as ROLE@CLUSTER, and the current context stays.',
     REPLACING,
   ),
 });

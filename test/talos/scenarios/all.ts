@@ -47,6 +47,7 @@ import {
   singleRebuild,
 } from './single-node.ts';
 import { longRun } from '../long-run/long-run.ts';
+import { limitedAccess } from './access.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -64,6 +65,7 @@ export const SCENARIOS: readonly Scenario[] = [
   removeControlPlane,
 
   badMirror,
+  limitedAccess,
   twoRuns,
   lastCopy,
   kubeletSetting,
