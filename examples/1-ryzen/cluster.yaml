@@ -50,7 +50,8 @@ features:
   # /etc/cri/containerd.toml was overwritten as a whole, and 20-customization.part written twice: the one freezes containerd's
   # configuration over upgrades, the other keeps the node from coming up. Neither is carried over: the feature brings the extension, and holds
   # containerd's part back until Firecracker and the scratch file are on the node. `ichor status` says which is missing.
-  kata-firecracker: { after: blockfile-scratch }
+  # Firecracker comes with an installer of your own (`image.installer`); theirs replaces Kata's stock configuration.
+  kata-firecracker: { after: blockfile-scratch, config: /usr/local/share/kata-containers/configuration.toml }
 
 patches:
   - machine:

@@ -50,6 +50,8 @@ export interface WantedImage {
   readonly contentId?: string;
   /** The wanted extensions. Absent if just a schematic id is known, or if the spec lists none for a custom installer. */
   readonly extensions?: readonly string[];
+  /** `extensions` are only those that hardware and features need of a custom installer, which may have more. */
+  readonly mayHaveMore?: boolean;
   /** The schematic's kernel arguments, if known. */
   readonly kernelArgs?: readonly string[];
   /** Extensions and arguments that the spec lists next to a pinned image. If the image lacks them, no upgrade adds them. */
@@ -76,7 +78,7 @@ export interface ImageDrift {
 }
 
 export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDrift {
-  const extensions = diffExtensions(running.extensions, wanted.extensions ?? running.extensions);
+  const extensions = extensionDrift(running.extensions, wanted);
   const kernelArgs = diffLists(
     running.kernelArgs ?? wanted.kernelArgs ?? [],
     wanted.kernelArgs ?? running.kernelArgs ?? [],
@@ -99,6 +101,14 @@ export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDri
       ...orderText(running.kernelArgs ?? [], wanted.kernelArgs ?? []),
     ],
   };
+}
+
+export function extensionDrift(
+  running: readonly string[],
+  { extensions = running, mayHaveMore }: WantedImage,
+): ListDiff {
+  const diff = diffExtensions(running, extensions);
+  return mayHaveMore === true ? { ...diff, removed: [] } : diff;
 }
 
 export function installerDrift(from: string | undefined, to: string): ImageDrift {

@@ -32,6 +32,7 @@ export function imageFindings(
       ...use,
       ...listed,
       isOwnFactory: !isPublicFactory(request.factory) || request.installer !== undefined,
+      isOwnInstaller: request.installer !== undefined,
       extensions: [...extensions.written, ...fromHardware],
       platform,
       talos,

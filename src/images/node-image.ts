@@ -148,14 +148,17 @@ export function wantedImage(plan: ImagePlan): WantedImage {
 
 /** The installer's content, as far as the spec describes it. The content is unknown if the spec gives just a schematic id. */
 function contentOf(
-  { schematic, extensions, kernelArgs }: ImagePlan,
+  { schematic, extensions, kernelArgs, explain }: ImagePlan,
   installer: 'named' | 'factory' | 'vanilla' | 'custom',
-): Pick<WantedImage, 'extensions' | 'kernelArgs' | 'contentId'> {
+): Pick<WantedImage, 'extensions' | 'kernelArgs' | 'contentId' | 'mayHaveMore'> {
   switch (installer) {
     case 'factory':
       return schematic === undefined ? {} : { extensions, kernelArgs, contentId: contentId(schematic) };
     case 'custom':
-      return extensions.length === 0 ? {} : { extensions };
+      if (extensions.length === 0) return {};
+      return explain.some(({ because }) => because === 'image.extensions')
+        ? { extensions }
+        : { extensions, mayHaveMore: true };
     default:
       return {};
   }

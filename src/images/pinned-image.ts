@@ -20,6 +20,13 @@ export function pinnedImageFindings(cluster: Cluster): readonly Finding[] {
   return [...byPlace.values()].toReversed();
 }
 
+export function ownArgumentsText(node: string, kernelArgs: readonly string[]): { message: string; hint: string } {
+  return {
+    message: `${node} gets the kernel arguments ${kernelArgs.join(' ')} only if your installer was built with them`,
+    hint: 'Pass each to the imager as `--extra-kernel-arg`. Ichor checks them after the boot.',
+  };
+}
+
 interface Pin {
   /** The pin's name in messages. */
   readonly what: string;
@@ -69,7 +76,7 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     overlay: image.overlay !== undefined,
   };
   const hint = `To change the image, remove ${what}, and list everything that the image contains (\`ichor import cluster\` reads that from the nodes).`;
-  return Object.entries(isWritten)
+  const ignored = Object.entries(isWritten)
     .filter(([, written]) => written)
     .map(([key]) =>
       at(
@@ -79,4 +86,8 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
         hint,
       ),
     );
+  const implied = listed.kernelArgs.filter((argument) => !image.kernelArgs.includes(argument));
+  if (id !== undefined || implied.length === 0) return ignored;
+  const text = ownArgumentsText(name, implied);
+  return [...ignored, at('notice', 'installer', text.message, text.hint)];
 }

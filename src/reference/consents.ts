@@ -41,7 +41,7 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
     'Deleting an old encryption key for Secrets, such as `key2`. Snapshots that Ichor does not know about may still need it.',
   ],
   'install:NODE': [
-    'An upgrade to the installer image in the cluster file, if Ichor cannot tell whether the node already runs that image.',
+    'An upgrade to the installer image in the cluster file, if Ichor cannot tell whether the node already runs that image, or has recorded it as another version.',
   ],
   'adopt:NODE/installer': [
     "Recording that the node already runs the cluster file's installer image, instead of upgrading it.",

@@ -63,6 +63,8 @@ export interface BootImage {
   readonly schematic?: string;
   readonly kernelArgs?: readonly string[];
   readonly overlay?: SchematicOverlay;
+  /** The content of files that its own extensions bring, by path. */
+  readonly files?: Readonly<Record<string, string>>;
   readonly extensions?: readonly string[];
   /** Tells apart the images of one version on a disk with systemd-boot. */
   readonly entryIndex?: number;

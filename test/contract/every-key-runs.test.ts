@@ -92,8 +92,8 @@ it.each(TRIED.map((key) => [key.name, key] as const))(
     const up = await before.apply();
     // The sample manifests hold no CNI or feature that could become ready.
     if (!name.endsWith('manifests.0')) expect(up.exit, up.message).toBe(0);
-    // Neither thin pool exists, so the same finding says before and after that the config is held back.
-    const known = name.endsWith('firecracker.pool') ? [] : await objections(before);
+    // Neither thin pool or file exists, so the same finding says before and after that the config is held back.
+    const known = /firecracker\.(pool|config)$/.test(name) ? [] : await objections(before);
     const after = await operatorWorld(
       { text: second, files: SAMPLE_FILES },
       { ...OPTIONS, inside: before, confirmed: ['sync:manifests'] },

@@ -164,6 +164,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
     /^features\.proxmox-csi/,
     'proxmox: { node: pve }\nnodes: { cp-1: { proxmox: { vmid: 100 } }, w-1: { proxmox: { vmid: 101 } } }',
   ],
+  [/^features\.kata-firecracker\.config/, 'features: { kata-firecracker: { snapshotter: blockfile } }'],
   [/^features\.kata-firecracker\.pool/, 'features: { kata-firecracker: { snapshotter: devmapper } }'],
   [/^features\.tailscale/, 'features: { tailscale: { authKey: { env: K }, tags: "tag:a" } }'],
   [/^features\.proxmox-csi/, 'features: { proxmox-csi: { url: "https://pve.lan:8006", tokenId: "a@pve!b" } }'],

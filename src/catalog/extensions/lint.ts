@@ -28,6 +28,8 @@ export interface ExtensionUse {
   readonly isVirtual?: boolean;
   /** A custom Image Factory or installer may have extensions that no catalogue knows. */
   readonly isOwnFactory?: boolean;
+  /** The list describes a custom installer, so no factory has to know its names. */
+  readonly isOwnInstaller?: boolean;
 }
 
 /** Talos' boot waits 70 minutes for every service, then restarts the machine (`constants.BootTimeout`). */
@@ -91,9 +93,9 @@ function resolve(use: ExtensionUse): ResolvedUse {
  */
 function severityOf(
   kind: 'exact' | 'renamed' | 'unavailable' | 'unknown',
-  { talos, isOwnFactory }: ExtensionUse,
+  { talos, isOwnFactory, isOwnInstaller }: ExtensionUse,
 ): CatalogFinding['severity'] {
-  if (kind === 'renamed') return 'notice';
+  if (kind === 'renamed' || (kind === 'unknown' && isOwnInstaller === true)) return 'notice';
   return isOwnFactory === true || isNewerThanExtensionList(talos) ? 'warning' : 'error';
 }
 

@@ -128,6 +128,8 @@ export interface GateCondition {
   readonly path: string;
   /** Text that the file must not contain. */
   readonly lacks?: string;
+  /** Text that the file must contain. */
+  readonly contains?: string;
   /** The instruction for a node where the condition is not met. */
   readonly todo: string;
 }

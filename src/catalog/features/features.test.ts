@@ -164,6 +164,7 @@ describe('Kata with Firecracker', () => {
     expect(awaited({})).toEqual([]);
     expect(awaited({ after: 'scratch' }, { volumes })).toEqual([
       '/usr/local/bin/firecracker',
+      '/usr/local/share/kata-containers/configuration-fc.toml',
       '/var/mnt/scratch/containerd-blockfile/scratch',
       '/etc/cri/containerd.toml',
     ]);

@@ -18,6 +18,7 @@ import { textOption } from './options.ts';
 import { KVM, lintNestedVirtualisation, OTHER_KERNEL, ownKernelProof } from './virtualisation.ts';
 
 const NAME = 'kata-firecracker';
+const DEFAULT_CONFIG = '/usr/local/share/kata-containers/configuration-fc.toml';
 
 export const KATA_FIRECRACKER: FeatureDefinition = {
   name: NAME,
@@ -29,6 +30,10 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
       values: ['blockfile', 'devmapper'],
     },
     pool: { kind: 'text', brief: 'name of the thin pool for devmapper; it must exist on the node' },
+    config: {
+      kind: 'text',
+      brief: "path on the node of Kata's configuration for Firecracker, from your installer or from `machine.files`",
+    },
   },
   image: () => ({ extensions: ['kata-containers'] }),
   manifests: (use) => {
@@ -67,7 +72,7 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
     'With `after: VOLUME`, the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. Using a subfolder of the mount does not help at boot, because containerd does not wait for user volumes. If containerd starts first, kata-fc pods wait until it restarts. Without a volume the file is on EPHEMERAL, which is always mounted first.',
     'The long-running container of the scratch pod must not mount the volume, or Talos cannot unmount it.',
     'discard_unpacked_layers is set to false: a second snapshotter unpacks the same layers again. This includes the pause image, which must be pulled again.',
-    'Kata’s shim is /usr/local/bin/containerd-shim-kata-v2, its own configuration /usr/local/share/kata-containers/configuration.toml; Firecracker’s is configuration-fc.toml beside it.',
+    'Kata’s shim is /usr/local/bin/containerd-shim-kata-v2, its own configuration /usr/local/share/kata-containers/configuration.toml, which is for Cloud Hypervisor. No official extension has one for Firecracker: ship configuration-fc.toml beside it, or name yours in `config`.',
     'After each upgrade of Talos compare your patched containerd.toml with the new shipped one.',
   ],
   source: 'https://github.com/containerd/containerd/blob/main/docs/snapshotters/blockfile.md',
@@ -84,7 +89,8 @@ function snapshotterOf(use: FeatureUse): string | undefined {
 
 function firecrackerAddon([use]: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const objects = snapshotterOf(use) === 'blockfile' ? [scratchFileDaemonSet(use).document] : [];
-  return { namespace: 'kube-system', objects, proof: ownKernelProof('kata-fc') };
+  // Its pods only prepare the node. Whether Kata runs shows in the test.
+  return { title: `${NAME}'s node setup`, namespace: 'kube-system', objects, proof: ownKernelProof('kata-fc') };
 }
 
 const MAIN_CONFIG = '/etc/cri/containerd.toml';
@@ -139,7 +145,7 @@ function containerdTables(use: FeatureUse, snapshotter: string): FeatureDocument
     snapshotter,
     privileged_without_host_devices: true,
     pod_annotations: ['io.katacontainers.*'],
-    options: { ConfigPath: '/usr/local/share/kata-containers/configuration-fc.toml' },
+    options: { ConfigPath: configPath(use) },
   };
   return {
     plugins: {
@@ -148,6 +154,10 @@ function containerdTables(use: FeatureUse, snapshotter: string): FeatureDocument
       'io.containerd.cri.v1.runtime': { containerd: { runtimes: { 'kata-fc': runtime } } },
     },
   };
+}
+
+function configPath({ options }: FeatureUse): string {
+  return textOption(options, 'config') ?? DEFAULT_CONFIG;
 }
 
 function pluginOf(snapshotter: string): string {
@@ -164,6 +174,11 @@ function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
   const firecracker: GateCondition = {
     path: '/usr/local/bin/firecracker',
     todo: 'no official extension has it, so specify an installer that does (`image: {installer: …}`)',
+  };
+  const config: GateCondition = {
+    path: configPath(use),
+    contains: '[hypervisor.firecracker]',
+    todo: `set \`features.${NAME}.config\` to the path of your Kata configuration for Firecracker`,
   };
   const own: readonly GateCondition[] =
     snapshotter === 'blockfile'
@@ -182,7 +197,7 @@ function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
           },
         ]
       : [{ path: `/dev/mapper/${textOption(use.options, 'pool') ?? ''}`, todo: 'create the thin pool' }];
-  return { what: 'the containerd config', part: pluginOf(snapshotter), until: [firecracker, ...own] };
+  return { what: 'the containerd config', part: pluginOf(snapshotter), until: [firecracker, config, ...own] };
 }
 
 function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {

@@ -126,7 +126,8 @@ export function describeProbe(probe: Probe): string {
   }
 }
 
-function describeCondition({ path, lacks }: GateCondition): string {
+function describeCondition({ path, lacks, contains }: GateCondition): string {
+  if (contains !== undefined) return `${path} contains ${contains}`;
   return lacks === undefined ? `${path} exists` : `${path} does not contain ${lacks}`;
 }
 

@@ -4,6 +4,7 @@ import type { SimFactories } from '../../sim/factory/factories.ts';
 import type { ImageContent } from '../../sim/machine/turn.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
+import { gatesOf } from '../../spec/node-features.ts';
 
 /** Adds schematics that the spec names only by id to the simulated Image Factory. The real factory issued the ids, so it knows them. */
 export function registerPinnedSchematics(cluster: Cluster, factories: SimFactories): void {
@@ -22,11 +23,12 @@ export function registerPinnedSchematics(cluster: Cluster, factories: SimFactori
 /** Image contents keyed by installer reference. A custom installer is assumed to match the spec. */
 export function imageContents(cluster: Cluster): ReadonlyMap<string, ImageContent> {
   const planOf = createImagePlanner(cluster);
+  const files = awaitedFiles(cluster);
   return new Map(
     cluster.nodes.flatMap((node): readonly (readonly [string, ImageContent])[] => {
       const { talos, extensions, kernelArgs, schematic, schematicId, urls } = planOf(node);
       const installer = parseInstallerImage(urls.installer);
-      if (installer.kind === 'custom') return [[urls.installer, { talos, extensions }]];
+      if (installer.kind === 'custom') return [[urls.installer, { talos, extensions, kernelArgs, files }]];
       const isOwn = schematic !== undefined && installer.kind === 'factory' && installer.schematicId === schematicId;
       return isOwn
         ? [
@@ -37,5 +39,13 @@ export function imageContents(cluster: Cluster): ReadonlyMap<string, ImageConten
           ]
         : [];
     }),
+  );
+}
+
+/** The files that features wait for, and that only an extension can bring. Nodes may share an installer, so all of them count. */
+function awaitedFiles(cluster: Cluster): Readonly<Record<string, string>> {
+  const conditions = cluster.nodes.flatMap((node) => gatesOf(cluster, node)).flatMap(({ gate }) => gate.until);
+  return Object.fromEntries(
+    conditions.filter(({ path }) => path.startsWith('/usr/local/')).map(({ path, contains = '' }) => [path, contains]),
   );
 }

@@ -31,6 +31,7 @@ import { createRunView, type RunView } from '../terminal/run-view.ts';
 import { renderStatus } from '../terminal/status.ts';
 import { simulatedEnvironment } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
+import { isCustomInstaller } from '../../images/same-installer.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags);
@@ -252,6 +253,10 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
     'image downloads',
     'real disks and drivers (a simulated disk is sized to fit its volumes, unless its selector has a size)',
   ];
+  if ([...imageContents(cluster).keys()].some(isCustomInstaller))
+    left.push(
+      'your own installer (assumed to have the extensions, kernel arguments and files that the cluster file needs)',
+    );
   if (createdVmsText(cluster) !== '') left.push('storages, bridges, permissions and locks of your Proxmox VE');
   if (cluster.nodes.some(({ power }) => power !== undefined)) left.push('your BMCs, plugs and power commands');
   if (withEffectiveNetwork(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');

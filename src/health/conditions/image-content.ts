@@ -2,7 +2,7 @@
  * Every node has exactly the extensions that its image should have. For a custom installer this is the only check of its content.
  */
 import { isContainer } from '../../catalog/platforms.ts';
-import { diffExtensions, isFactoryImage, type WantedImage } from '../../images/drift.ts';
+import { isFactoryImage, type WantedImage, extensionDrift } from '../../images/drift.ts';
 import type { BootedImage } from '../../talos-api/resources/extensions.ts';
 import { skipped, type HealthCheck } from '../check.ts';
 import { askEach } from '../every-node.ts';
@@ -40,9 +40,9 @@ function problemOf({ extensions, schematic }: BootedImage, wanted: WantedImage |
     if (!isFactoryImage(wanted) || schematic === undefined || ids.includes(schematic.id)) return undefined;
     return `runs schematic ${schematic.id.slice(0, 12)}…, not ${wanted.schematicId.slice(0, 12)}…`;
   }
-  const { added, removed } = diffExtensions(
+  const { added, removed } = extensionDrift(
     extensions.map(({ name }) => name),
-    wanted.extensions,
+    wanted,
   );
   const parts = [
     ...(added.length === 0 ? [] : [`the image does not have ${added.join(', ')}`]),

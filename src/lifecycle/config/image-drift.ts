@@ -85,14 +85,19 @@ function extensionGaps({ facts }: NodeObservation, wanted: WantedImage): readonl
   ];
 }
 
-function argumentGaps({ facts }: NodeObservation, wanted: WantedImage): readonly string[] {
+function argumentGaps(observed: NodeObservation, wanted: WantedImage): readonly string[] {
+  const missing = lackedArguments(observed, wanted);
+  return missing.length === 0 ? [] : [`it was started without the kernel arguments ${missing.join(' ')}`];
+}
+
+/** The file's kernel arguments that the running kernel was started without. */
+export function lackedArguments({ facts }: NodeObservation, wanted: WantedImage): readonly string[] {
   const running = valueOf(facts.kernelArgs);
   const asked = wanted.kernelArgs ?? wanted.listed?.kernelArgs;
   if (running === undefined || asked === undefined) return [];
   const present = new Set(running.commandLine);
   // A leading `-` removes one of Talos' default arguments.
-  const missing = asked.map(shownArgument).filter((text) => !text.startsWith('-') && !present.has(text));
-  return missing.length === 0 ? [] : [`it was started without the kernel arguments ${missing.join(' ')}`];
+  return asked.map(shownArgument).filter((text) => !text.startsWith('-') && !present.has(text));
 }
 
 /** Whether the running config already asks for the wanted installer. */

@@ -18,7 +18,14 @@ export {
 export { changeText, isSendable, isHostname, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
 export { deleteKubeVipPod } from './end-kube-vip.ts';
 export { kubeVipDelayFinding } from './held-vip.ts';
-export { contentGaps, driftDifferences, lackedExtensions, nodeImageDrift, type NodeImageDrift } from './image-drift.ts';
+export {
+  contentGaps,
+  driftDifferences,
+  lackedArguments,
+  lackedExtensions,
+  nodeImageDrift,
+  type NodeImageDrift,
+} from './image-drift.ts';
 export { endRelease, moveVipAway } from './move-vip.ts';
 export { EFFECT_FACTS, firecrackerFindings, notInEffectOn, notInEffectText, planReadBacks } from './not-in-effect.ts';
 export { oneConfigAtATime } from './one-config-at-a-time.ts';

@@ -33,17 +33,26 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
   });
 }
 
-/** Warns if a node's installer lacks Firecracker. Warning before the reboot that installs Kata saves a second reboot to switch installers. */
-export function firecrackerFindings({ input: { cluster, rendered, images, observation } }: Draft): readonly Finding[] {
+/** Warns if a node lacks something for Firecracker. Warning before the reboot that installs Kata saves a second reboot to switch installers. */
+export function firecrackerFindings({
+  input: { cluster, rendered, images, observation },
+  steps,
+}: Draft): readonly Finding[] {
   const names = cluster.features.find(({ name }) => name === 'kata-firecracker')?.nodes ?? [];
   return cluster.nodes
     .filter(({ name }) => names.includes(name))
     .flatMap((node) => {
       const seen = nodeIn(observation, node.name);
-      const isHeld =
-        rendered.get(node.name)?.released !== undefined && (seen && valueOf(seen.facts.config))?.hasHeldParts !== true;
-      if (!isHeld || node.image.factory !== undefined || isCustomInstaller(images?.get(node.name)?.installer ?? ''))
-        return [];
+      const config = seen && valueOf(seen.facts.config);
+      if (rendered.get(node.name)?.released === undefined || config?.hasHeldParts === true) return [];
+      if (node.image.factory !== undefined || isCustomInstaller(images?.get(node.name)?.installer ?? '')) {
+        // A step of this plan may bring what is missing.
+        if (steps.length > 0 || config?.heldBackBy === undefined) return [];
+        return findingAboutNode(node, {
+          ...byRule('not-in-effect'),
+          message: `${node.name}: kata-fc is not in effect, because ${config.heldBackBy}`,
+        });
+      }
       return findingAboutNode(node, {
         ...byRule('not-in-effect'),
         message: `${node.name}: kata-fc is not in effect until the node's installer includes Firecracker, and no official extension provides it`,

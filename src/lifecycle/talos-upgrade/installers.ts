@@ -1,14 +1,21 @@
-/** Handles a node that runs the desired version and extensions but may have been installed from a different installer image. */
+/** Plans for an installer that the file pins. Ichor cannot look into it, and Talos does not report which one was installed. */
 import { isContainer } from '../../catalog/platforms.ts';
 import { installerDrift, type WantedImage } from '../../images/drift.ts';
-import { installerState } from '../../observe/facts/installer.ts';
+import { installerState, installerRecord } from '../../observe/facts/installer.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { driftDifferences, lackedExtensions, type NodeImageDrift } from '../config/index.ts';
+import { driftDifferences, lackedExtensions, type NodeImageDrift, lackedArguments } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { requestConsent, offerConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { adoptInstaller } from './steps/adopt-installer.ts';
+import { isCustomInstaller } from '../../images/same-installer.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import type { CatalogFinding } from '../../catalog/finding.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
+import { ownArgumentsText } from '../../images/pinned-image.ts';
+import { shownArgument } from '../../observe/machine-config/redact.ts';
 
 /**
  * Plans a change of installer. If the running installer is unknown, the reboot needs its own consent, so that scripts written for earlier
@@ -32,6 +39,7 @@ export function planInstaller(
       why: 'the file pins an image without these extensions: they are not in effect until `image.schematic` or `image.installer` is changed or removed',
     });
   const state = installerState(seen, installer);
+  if (state?.verdict === 'same') reportLackedArguments(draft, seen, wanted);
   if (state === undefined || state.verdict === 'same') return { kind: 'same' };
   const drift = installerDrift(state.from, installer);
   const loss = `${node} is recorded as already installed from ${installer}, so it is not upgraded to that image`;
@@ -58,4 +66,49 @@ export function planInstaller(
     why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
   });
   return { kind: 'same' };
+}
+
+/** No step can help, since the node already runs this installer. */
+function reportLackedArguments(draft: Draft, seen: NodeObservation, wanted: WantedImage): void {
+  const lacked = isCustomInstaller(wanted.installer) ? lackedArguments(seen, wanted) : [];
+  if (lacked.length === 0) return;
+  draft.differences.push({
+    node: seen.node,
+    differences: lacked.map((to) => ({ document: 'image', path: 'kernelArgs', change: 'added', to })),
+    why: "your installer lacks these kernel arguments: build it with the imager's `--extra-kernel-arg`, and write its new digest or tag",
+  });
+}
+
+/** Says before the reboot which kernel arguments a custom installer has to bring. */
+export function installerArgumentFindings(node: NodeSpec, { installer, listed }: WantedImage): readonly Finding[] {
+  const needed = listed?.kernelArgs ?? [];
+  if (!isCustomInstaller(installer) || needed.length === 0) return [];
+  return [
+    findingAboutNode(node, {
+      ...byRule('installer-arguments'),
+      ...ownArgumentsText(node.name, needed.map(shownArgument)),
+    }),
+  ];
+}
+
+/** Refuses a new version from the digest that installed the present one. `install:NODE` overrides a wrong record. */
+export function staleInstaller(
+  draft: Draft,
+  seen: NodeObservation,
+  { installer, talos }: WantedImage,
+): readonly CatalogFinding[] {
+  const { node } = seen;
+  const record = installerRecord(seen);
+  if (record === undefined || record.talos === talos || !isCustomInstaller(installer)) return [];
+  const hasDigests = [installer, record.image].every((reference) => reference?.includes('@') === true);
+  if (!hasDigests || installerState(seen, installer)?.verdict !== 'same') return [];
+  const loss = `${node} reboots into ${installer}, which is recorded as Talos ${record.talos}`;
+  if (requestConsent(draft, { action: 'install', subject: node, node, loss, need: 'override' })) return [];
+  return [
+    {
+      ...byRule('installer-stale'),
+      message: `${node} got Talos ${record.talos} from the installer with this digest, so it cannot install ${talos}`,
+      hint: `Write the digest of your installer for ${talos}. If the node was not installed from this one, add ${confirmText([`install:${node}`])}.`,
+    },
+  ];
 }

@@ -32,7 +32,7 @@ import { barredNodes } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
 import { installDiskMoved } from '../volumes/index.ts';
 import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
-import { planInstaller } from './installers.ts';
+import { planInstaller, installerArgumentFindings, staleInstaller } from './installers.ts';
 import { etcd36Obstacles } from './old-talos.ts';
 import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
@@ -65,6 +65,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     );
     const refusals = [
       ...versionIncompatibilities(draft, observed, wanted),
+      ...staleInstaller(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
       ...etcd36Obstacles(draft.input, node, wanted.talos),
       ...installDiskMoved({ node, observed, config: configOf(draft, node.name) }).map((remark) => ({
@@ -76,11 +77,13 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const why = refusals.length > 0 ? refusalText(refusals) : whyRebootMustWait(draft, node);
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
-      findings.push(...bootServerFindings(node, wanted));
+      findings.push(...bootServerFindings(node, wanted), ...installerArgumentFindings(node, wanted));
     } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), why });
   }
   // Bar these nodes from all steps, since their configs are rendered for a Talos version that they will not run.
-  for (const name of barredNodes(findings.filter(({ rule }) => rule === 'talos-downgrade' || rule === ETCD_OBSTACLE)))
+  for (const name of barredNodes(
+    findings.filter(({ rule }) => ['talos-downgrade', 'installer-stale', ETCD_OBSTACLE].includes(rule)),
+  ))
     draft.barred.add(name);
   return [...findings, ...onlyVoterFindings(draft)];
 }
@@ -190,6 +193,7 @@ function upgradeArgs(
     schematic: wanted.schematicId,
     ...(wanted.schematicIdOlder === undefined ? {} : { schematicOlder: wanted.schematicIdOlder }),
     ...(wanted.extensions === undefined ? {} : { extensions: wanted.extensions }),
+    ...(wanted.mayHaveMore === true && { mayHaveMore: true }),
     fromTalos: valueOf(observed.facts.talos) ?? 'unknown',
     fromSchematic: valueOf(observed.facts.schematic) ?? 'none',
     addedExtensions: drift.extensions.added,

@@ -44,6 +44,7 @@ import type { ConfigObservation } from './observation.ts';
 import type { IsDefault } from '../machine-config/talos-defaults.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
+import { optional } from '../../base/record.ts';
 
 export interface ConfigReading {
   /** The node's addresses with prefix lengths. Called only if etcd's subnets differ. */
@@ -52,8 +53,8 @@ export interface ConfigReading {
   readonly digest: Digest;
   /** The node's Talos version. Called only if the configs differ. */
   readonly talos: () => Promise<string>;
-  /** Whether the node meets the prerequisites for its held-back config. Called only if the node does not run that config yet. */
-  readonly isOpen?: () => Promise<boolean>;
+  /** The prerequisite for its held-back config that the node lacks. Called only if the node does not run that config yet. */
+  readonly whyHeldBack?: () => Promise<string | undefined>;
   /** The machine's links. Called only if the configs differ. Without them, link selectors are compared literally. */
   readonly links?: () => Promise<readonly MachineLink[]>;
   /** A container ignores the settings for the install and for Talos' own partitions. */
@@ -91,16 +92,19 @@ export async function readConfig(
 async function compareNodeConfigs(
   session: Pick<ResourceCalls, 'getResource'>,
   nodeConfigs: HeldMachineConfigs,
-  { wanted: whole, digest, talos, isOpen, links: readLinks, addresses, isContainer }: ConfigReading,
+  { wanted: whole, digest, talos, whyHeldBack, links: readLinks, addresses, isContainer }: ConfigReading,
   options: CallOptions,
 ): Promise<ConfigObservation> {
   const active = nodeConfigs.active.text;
   const { running, nearer } = formsOf(whole, active);
   const due = nearer.config === whole.released ? undefined : fullVariant(whole);
-  const wanted = due !== undefined && (await isOpen?.()) === true ? due : nearer;
+  const heldBackBy = due && (await whyHeldBack?.());
+  const wanted = due !== undefined && whyHeldBack !== undefined && heldBackBy === undefined ? due : nearer;
   const { gates = [] } = whole;
   const parts =
-    gates.length > 0 && gates.every(({ part }) => active.includes(part)) ? { hasHeldParts: true as const } : {};
+    gates.length > 0 && gates.every(({ part }) => active.includes(part))
+      ? { hasHeldParts: true as const }
+      : optional('heldBackBy', heldBackBy);
   // Fast path for the usual case: parsing dominates the cost of observing a hundred nodes.
   if (running === wanted.config) {
     const unwanted = await compareStagedConfig(nodeConfigs, {

@@ -373,6 +373,8 @@ export interface ConfigObservation {
   readonly handover?: Handover & { readonly isKept: boolean };
   /** The config includes all parts that features initially hold back. Absent if no feature holds any back. */
   readonly hasHeldParts?: true;
+  /** What the node lacks for those parts, and what to do about it. */
+  readonly heldBackBy?: string;
   /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */
   readonly isRewritten?: true;
   /** Changes staged for the next boot that the spec does not ask for, if any. */

@@ -59,7 +59,7 @@ function runningNodeObservation(node: NodeSpec, { members, image, config }: Synt
       stage: read({ stage: 'running', ready: true, unmet: [] }, SOURCE),
       ...(image === undefined ? {} : { schematic: read(image.schematicId, SOURCE) }),
       extensions: read(image?.extensions ?? [], SOURCE),
-      kernelArgs: read(argumentsOf(image?.kernelArgs), SOURCE),
+      kernelArgs: read(argumentsOf(image?.kernelArgs ?? image?.listed?.kernelArgs), SOURCE),
       volumes: read(volumesOf(config), SOURCE),
       configTrial: read({ isTried: false, isWanted: false, changes: 1 }, SOURCE),
       notInEffect: read([], SOURCE),

@@ -1,7 +1,7 @@
 /** Reads the facts of one reachable machine in parallel. A failed read is not an error: the fact is marked unread, with the reason. */
 import { comparableVersion } from '../../catalog/builds.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { areGatesOpen } from '../probes/gate.ts';
+import { findUnmetCondition } from '../probes/gate.ts';
 import { createNodeReader } from '../probes/node-reader.ts';
 import { createMemo } from '../../base/once.ts';
 import type { CallOptions, ServiceInfo } from '../../talos-api/port.ts';
@@ -174,14 +174,14 @@ async function configFact(reading: FactsRequest): Promise<NodeFacts['config']> {
   const links = async (): Promise<readonly ObservedLink[]> =>
     connection.links ?? (await readLinks(connection.session, options));
   const reader = createNodeReader(connection.session, options.signal ?? new AbortController().signal);
-  const isOpen = (): Promise<boolean> => areGatesOpen(wantedConfig.gates ?? [], reader);
+  const whyHeldBack = () => findUnmetCondition(wantedConfig.gates ?? [], reader);
   const config = await readConfig(
     connection.session,
     {
       wanted: wantedConfig,
       digest,
       talos,
-      isOpen,
+      whyHeldBack,
       links,
       addresses: () => readAddresses(connection.session, options),
       isContainer: isContainer(reading.node),

@@ -9,43 +9,40 @@ import type { NodeReader } from './node-reader.ts';
 /** The file into which Talos merges all containerd config fragments. */
 const MERGED_CRI_CONFIG = '/etc/cri/conf.d/cri.toml';
 
-/** The gate's first unmet condition. Undefined if the gate is open. */
-async function firstUnmetCondition(gate: FeatureGate, reader: NodeReader): Promise<GateCondition | undefined> {
-  for (const condition of gate.until) if (!(await isMet(condition, reader))) return condition;
+/** The first unmet condition, with what to do about it. Undefined if all gates are open. */
+export async function findUnmetCondition(
+  gates: readonly FeatureGate[],
+  reader: NodeReader,
+): Promise<string | undefined> {
+  for (const condition of gates.flatMap(({ until }) => until)) {
+    const why = await whyUnmet(condition, reader);
+    if (why !== undefined) return `${why}: ${condition.todo}`;
+  }
   return undefined;
 }
 
-/** Whether the node meets the conditions of all gates. */
-export async function areGatesOpen(gates: readonly FeatureGate[], reader: NodeReader): Promise<boolean> {
-  for (const gate of gates) if ((await firstUnmetCondition(gate, reader)) !== undefined) return false;
-  return true;
-}
-
 export async function askGate(gate: FeatureGate, reader: NodeReader): Promise<ProbeAnswer> {
-  const [missing, isThere] = await Promise.all([
-    firstUnmetCondition(gate, reader),
+  const [why, isThere] = await Promise.all([
+    findUnmetCondition([gate], reader),
     hasText(reader, MERGED_CRI_CONFIG, gate.part),
   ]);
-  if (missing === undefined)
+  if (why === undefined)
     return isThere
       ? holds(`${gate.what} is on the node, and its prerequisites are met`)
       : waits(`${gate.what} can be applied now that its prerequisites are met: run \`ichor apply\``);
-  const why = `${unmetText(missing)}: ${missing.todo}`;
   return isThere
     ? fails(`${gate.what} is on the node, but a prerequisite is missing: ${why}`)
     : waits(`${gate.what} is held back: ${why}`);
 }
 
-async function isMet({ path, lacks }: GateCondition, reader: NodeReader): Promise<boolean> {
-  if ((await reader.file(path)) === undefined) return false;
-  return lacks === undefined || !(await hasText(reader, path, lacks));
+async function whyUnmet({ path, lacks, contains }: GateCondition, reader: NodeReader): Promise<string | undefined> {
+  if ((await reader.file(path)) === undefined) return `${path} does not exist`;
+  if (lacks !== undefined && (await hasText(reader, path, lacks))) return `${path} names ${lacks}`;
+  if (contains !== undefined && !(await hasText(reader, path, contains))) return `${path} has no ${contains}`;
+  return undefined;
 }
 
 async function hasText(reader: NodeReader, path: string, text: string): Promise<boolean> {
   if ((await reader.file(path)) === undefined) return false;
   return new TextDecoder().decode(await reader.session.readFile(path, reader.options)).includes(text);
-}
-
-function unmetText({ path, lacks }: GateCondition): string {
-  return lacks === undefined ? `${path} does not exist` : `${path} names ${lacks}`;
 }

@@ -42,6 +42,11 @@ export const FEATURE_OPTIONS: Readonly<Record<string, OptionEntry>> = {
   'bird2.config': ['required', '{ file: bird.conf }', 'restart'],
   'kube-vip.link': ['the link with the default route', 'bond0', 'addon'],
   'kata-firecracker.snapshotter': ['`blockfile` with `install` or `after`', 'devmapper', 'varies'],
+  'kata-firecracker.config': [
+    '`/usr/local/share/kata-containers/configuration-fc.toml`',
+    '/var/kata/firecracker.toml',
+    'varies',
+  ],
   'kata-firecracker.pool': ['none', 'containerd-pool', 'varies'],
   'longhorn.engine': ['`v1`', 'v2', 'varies'],
   'longhorn.volume': ['`longhorn`', 'data', 'varies'],

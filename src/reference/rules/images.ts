@@ -59,7 +59,7 @@ export const IMAGE_RULES = {
     { breaks: ['install', 'upgrade'] },
   ],
   'extension-unknown': [
-    'error or warning',
+    'any',
     'The extension is not an official one.',
     'Fix the name. `ichor explain extensions` lists them.',
     { breaks: ['install', 'upgrade'] },

@@ -101,6 +101,17 @@ export const MACHINE_RULES = {
     "Another machine answers at the node's address.",
     'Correct `mac`, `uuid` or `serial`, or pass the address with `--at`.',
   ],
+  'installer-arguments': [
+    'warning',
+    'A node is upgraded to your own installer, to which Ichor cannot add the kernel arguments of the file.',
+    'Build the installer with them.',
+    'in-plan',
+  ],
+  'installer-stale': [
+    'error',
+    '`talos` has changed, but your own installer has the digest that installed the running version.',
+    'Write the digest of the new installer.',
+  ],
   'image-content': [
     'warning',
     'A node lacks an extension or kernel argument that its schematic should have.',

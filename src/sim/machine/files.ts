@@ -12,6 +12,9 @@ import { visibleFiles } from './written-files.ts';
 import { datedCertificate, YEAR_MS } from './own-certificates.ts';
 import { loaderVariables } from './boot-loader.ts';
 
+/** The official extension configures Cloud Hypervisor. */
+const STOCK_KATA_CONFIG = ['/usr/local/share/kata-containers/configuration.toml', '[hypervisor.clh]\n'] as const;
+
 /** Cached, since one request reads the file list several times. */
 const filesCache = new WeakMap<RunningView, ReadonlyMap<string, string>>();
 
@@ -48,6 +51,9 @@ function readFiles(view: RunningView): ReadonlyMap<string, string> {
     ['/etc/cri/containerd.toml', containerdConfig(view)],
     ['/etc/cri/conf.d/cri.toml', containerdConfigFragments(view)],
     ...(runningExtensions(view).includes('firecracker') ? ([['/usr/local/bin/firecracker', '']] as const) : []),
+    ...(runningExtensions(view).includes('kata-containers') ? [STOCK_KATA_CONFIG] : []),
+    ...Object.entries(run.image.files ?? {}),
+    ...machineFiles(view).filter(([path]) => path.startsWith('/var/')),
     ...deviceFiles(view),
     ...loaderVariables(view.machine),
     ...kubeletFiles(view),
@@ -73,12 +79,14 @@ function containerdConfig(view: RunningView): string {
   return written.at(-1) ?? 'version = 3\ndisabled_plugins = ["io.containerd.snapshotter.v1.blockfile"]\n';
 }
 
-function machineFile({ run }: RunningView, path: string): readonly string[] {
-  return (run.config?.facts.documents ?? []).flatMap((document) =>
-    listAt(document, 'machine', 'files').flatMap((file) =>
-      textAt(file, 'path') === path ? [textAt(file, 'content') ?? ''] : [],
-    ),
-  );
+function machineFile(view: RunningView, path: string): readonly string[] {
+  return machineFiles(view).flatMap(([written, content]) => (written === path ? content : []));
+}
+
+function machineFiles({ run }: RunningView): readonly (readonly [path: string, content: string])[] {
+  return (run.config?.facts.documents ?? [])
+    .flatMap((document) => listAt(document, 'machine', 'files'))
+    .map((file) => [textAt(file, 'path') ?? '', textAt(file, 'content') ?? '']);
 }
 
 /** The containerd config fragments from the machine config. Talos' built-in fragments are not simulated (siderolabs/talos controllers/cri). */

@@ -28,6 +28,8 @@ export interface ImageContent {
   readonly extensions?: readonly string[];
   readonly kernelArgs?: readonly string[];
   readonly overlay?: SchematicOverlay;
+  /** The content of files that its own extensions bring, by path. */
+  readonly files?: Readonly<Record<string, string>>;
 }
 
 /** The result of a pull. */

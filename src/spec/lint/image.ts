@@ -12,9 +12,10 @@ import type { Finding } from '../finding.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
 import { featureImage, featuresOf } from '../node-features.ts';
-import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
+import { listAt, textsAt, valueAt, type PatchDocument, createPatchReader } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
+import { patchedInstaller } from '../patched-installer.ts';
 
 export const imageRules: readonly LintRule[] = [
   {
@@ -93,6 +94,7 @@ function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
       ...documents.flatMap(modulesOf),
     ],
     ...(isVirtual(node) && { isVirtual: true }),
+    isOwnInstaller: (node.image.installer ?? patchedInstaller(node, createPatchReader())) !== undefined,
     isOwnFactory: node.image.factory !== undefined || node.image.installer !== undefined,
   };
 }

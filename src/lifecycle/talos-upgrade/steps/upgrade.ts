@@ -56,6 +56,8 @@ export type UpgradeStep = NodeStep<
       schematic: string;
       schematicOlder?: string;
       extensions?: Texts;
+      /** The image may have more than `extensions`. */
+      mayHaveMore?: true;
       fromTalos: string;
       fromSchematic: string;
       addedExtensions: Texts;
@@ -301,7 +303,9 @@ function targetImage(step: UpgradeStep): WantedImage {
     installer: step.args.installer,
     schematicId: step.args.schematic,
     ...(typeof older === 'string' ? { schematicIdOlder: older } : {}),
-    ...(step.args.extensions === undefined ? {} : { extensions: step.args.extensions }),
+    ...(step.args.extensions === undefined
+      ? {}
+      : { extensions: step.args.extensions, mayHaveMore: step.args.mayHaveMore === true }),
   };
 }
 
