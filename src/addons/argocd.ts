@@ -55,6 +55,22 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants): Recipe {
   };
 }
 
+/** The objects and Secrets for an Argo CD that the user's own chart installs. It has none that the file does not ask for, which could shadow the user's. */
+export function argoCdSync(
+  cluster: Cluster,
+  wants: ArgoCdWants,
+  namespace: string,
+): Pick<Recipe, 'objects' | 'secrets'> {
+  const { repo, credentials, labels, annotations } = wants;
+  return {
+    objects: [
+      ...((labels ?? annotations) === undefined ? [] : [clusterSecret(cluster, wants)]),
+      ...(repo === undefined ? [] : [application({ ...wants, repo }, namespace)]),
+    ],
+    secrets: repo === undefined || credentials === undefined ? [] : [repositorySecret({ ...wants, repo })],
+  };
+}
+
 /** Argo CD's built-in schema lacks fields of newer Kubernetes versions. Without server-side diff, such fields make the sync status Unknown. */
 const SERVER_SIDE_DIFF = { 'controller.diff.server.side': 'true' };
 
@@ -99,16 +115,19 @@ function pullSecret({ name, registry, username, password }: PullSecret): SecretR
 
 type WithRepository = ArgoCdWants & { readonly repo: string };
 
-function application({ repo, path = '.', revision = 'HEAD', recurse = false }: WithRepository): Manifest {
+function application(
+  { repo, path = '.', revision = 'HEAD', recurse = false }: WithRepository,
+  namespace = NAMESPACE,
+): Manifest {
   return {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'Application',
-    metadata: { name: 'cluster', namespace: NAMESPACE },
+    metadata: { name: 'cluster', namespace },
     spec: {
       project: 'default',
       // Set `directory` only for `recurse`: if the field is present, Argo CD no longer detects a kustomization or a chart.
       source: { repoURL: repo, path, targetRevision: revision, ...(recurse && { directory: { recurse } }) },
-      destination: { server: LOCAL_CLUSTER, namespace: NAMESPACE },
+      destination: { server: LOCAL_CLUSTER, namespace },
       syncPolicy: {
         automated: { selfHeal: true },
         syncOptions: ['ServerSideApply=true', 'CreateNamespace=true'],

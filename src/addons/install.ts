@@ -4,20 +4,24 @@ import { optional } from '../base/record.ts';
 import { writeAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { applyAddon, type Addon, type AddonOutcome } from '../kubernetes/addons/apply.ts';
 import { KindResolver } from '../kubernetes/addons/kinds.ts';
-import { objectKey, referenceOf } from '../kubernetes/addons/manifests.ts';
+import { objectKey, referenceOf, isCrd, definedApis } from '../kubernetes/addons/manifests.ts';
 import { baselineOf } from '../kubernetes/addons/stale-pods.ts';
-import type { Manifest } from '../kubernetes/port.ts';
+import type { Manifest, LiveObject } from '../kubernetes/port.ts';
 import { RECORD_FIELDS } from '../kubernetes/records.ts';
 import { isLocalChart, type ChartRequest, type ChartPreview } from './helm/commands.ts';
 import { removeRecords, storageOf } from './helm/records.ts';
-import { restoreObjects, uninstallRelease, upgradeRelease, type HelmRun } from './helm/release.ts';
+import { restoreObjects, uninstallRelease, upgradeRelease, type HelmRun, ensureNamespace } from './helm/release.ts';
 import { findReleaseObjects, isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
 import { extraObjects, isMissing, addonConfigReaders } from './observe.ts';
 import { immutableChanges, immutableText, lostEdits, refuseEdits, refuseForeignObjects } from './obstacles.ts';
-import type { Recipe } from './recipe.ts';
+import { type Recipe, installsRelease } from './recipe.ts';
 import { buildChartRequest, isOtherVersion, releaseChanges, wantedVersion } from './release-changes.ts';
 import { secretManifest, secretToApply } from './secrets.ts';
 import type { AddonSources } from './sources.ts';
+import { isBuiltIn } from '../kubernetes/built-in.ts';
+import { isSyncObject } from './sync-now.ts';
+import { readFirstSync } from '../kubernetes/addons/first-sync.ts';
+import { ownerOf, FIELD_MANAGER } from '../kubernetes/addons/owner.ts';
 
 export interface InstallOptions {
   readonly recipeDigest: string;
@@ -45,8 +49,13 @@ export async function install(run: Installation): Promise<AddonOutcome> {
   const { recipe, addon, session, signal, adopts } = run;
   const { objects: server } = session;
   const isForeign = addon.otherOwner !== undefined && !adopts;
-  const core = isForeign ? unchangedCore(addon) : await prepareCore(run);
-  const manifests = [...core.objects, ...(isForeign ? extraObjects(recipe) : recipe.objects)];
+  const unserved = isForeign ? undefined : await findUnservedKind(run);
+  if (unserved !== undefined) return { kind: 'waiting', waitingFor: unserved };
+  const core = isForeign || recipe.onlySyncs === true ? unchangedCore(addon) : await prepareCore(run);
+  const manifests = [
+    ...core.objects,
+    ...(await withoutSecondSync(isForeign ? extraObjects(recipe) : recipe.objects, run)),
+  ];
   const secrets = await Promise.all(
     (recipe.secrets ?? []).map(async (secret) => {
       const { live } = await new KindResolver(server).find(referenceOf(secretManifest(secret)), { signal });
@@ -61,7 +70,7 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     digest: (isForeign || run.onlyRepairs ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
     objects: [...manifests, ...secrets],
     baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
-    takes: (live) => adopts || (!isForeign && isOwnObject(addon, live)),
+    takes: (live) => adopts || (!isForeign && (isOwnObject(addon, live) || isBareNamespace(live, recipe))),
     ...optional('onlyMissing', recipe.onlyMissing),
     ...optional('defaultedBy', recipe.defaultedBy),
     async record() {
@@ -72,7 +81,44 @@ export async function install(run: Installation): Promise<AddonOutcome> {
       if (recipe.onlyMissing !== true) await writeAppliedManifests(server, recipe.name, [...all.values()], { signal });
     },
   };
+  if (recipe.item?.role === 'secrets' || recipe.onlySyncs === true) await ensureNamespacesOf(wanted.objects, run);
   return applyAddon(server, wanted, { signal, force: run.overwrites || adopts });
+}
+
+/** An operator of the chain may create its CRDs some time after its pod is ready. Helm would fail at once. */
+async function findUnservedKind(run: Installation): Promise<string | undefined> {
+  const { recipe, addon } = run;
+  if (recipe.item === undefined || recipe.name === 'cni' || !installsRelease(recipe) || addon.release !== undefined)
+    return undefined;
+  const { crds, objects } = await run.render();
+  const own = new Set([...crds, ...objects].flatMap(definedApis));
+  const custom = objects.filter(({ apiVersion, kind }) => !isBuiltIn(apiVersion) && !own.has(`${apiVersion}/${kind}`));
+  const missing = (await findLiveObjects(custom, run)).find(({ address }) => address === undefined)?.reference;
+  return missing && `the kind ${missing.kind} (${missing.apiVersion}) to be served`;
+}
+
+/** Leaves out Ichor's sync objects if the chain has brought its own. */
+async function withoutSecondSync(
+  objects: readonly Manifest[],
+  { recipe, addon, session, signal }: Installation,
+): Promise<readonly Manifest[]> {
+  if (recipe.onlySyncs !== true || addon.plain.some(({ reference }) => isSyncObject(reference))) return objects;
+  const { hasOtherRoot } = await readFirstSync(session.objects, signal);
+  return hasOtherRoot ? objects.filter((object) => !isSyncObject(object)) : objects;
+}
+
+async function ensureNamespacesOf(objects: readonly Manifest[], run: Installation): Promise<void> {
+  for (const name of new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? [])))
+    await ensureNamespace(name, run);
+}
+
+/** A namespace that was made only to hold a Secret or a release still needs the labels of the add-on that declares it. */
+function isBareNamespace(live: LiveObject, { item }: Recipe): boolean {
+  const owner = ownerOf(live);
+  if (live.kind !== 'Namespace' || owner.kind !== 'other') return false;
+  if (item?.role !== 'namespaces' && owner.managers.some((manager) => manager !== FIELD_MANAGER)) return false;
+  const { labels, annotations } = live.metadata;
+  return Object.keys({ ...labels, ...annotations }).every((key) => key === 'kubernetes.io/metadata.name');
 }
 
 function unchangedCore({ inventory }: LiveAddon): Core {
@@ -148,7 +194,6 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
 async function prepareRepair(run: Installation): Promise<Core> {
   const { addon } = run;
   const { release, released, plain } = addon;
-  const isCrd = ({ kind }: { readonly kind: string }): boolean => kind === 'CustomResourceDefinition';
   const keys = released.map(({ reference }) => objectKey(reference));
   const broken = [
     ...released.filter(isMissing).map(({ reference }) => objectKey(reference)),

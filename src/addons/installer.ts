@@ -7,7 +7,7 @@ import type { AddonOutcome } from '../kubernetes/addons/apply.ts';
 import { handOver } from '../kubernetes/addons/hand-over.ts';
 import { writeInventory } from '../kubernetes/addons/inventory.ts';
 import { KindResolver } from '../kubernetes/addons/kinds.ts';
-import { referenceOf } from '../kubernetes/addons/manifests.ts';
+import { referenceOf, isCrd } from '../kubernetes/addons/manifests.ts';
 import { listWorkloads, type AddonPreview } from '../kubernetes/addons/observe.ts';
 import { removeAddon, type RemovalOutcome, type AddonRemovalOptions } from '../kubernetes/addons/remove.ts';
 import { baselineOf, hasNewConfig, rollsOutAutomatically } from '../kubernetes/addons/stale-pods.ts';
@@ -28,6 +28,7 @@ import { isSyncObject, syncNow } from './sync-now.ts';
 import type { Report } from '../base/report.ts';
 import { withChartLogins } from './helm/login.ts';
 import { map, objects as objectsIn, text as textIn } from '../kubernetes/objects.ts';
+import { GitItems } from './chain/git-items.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -42,6 +43,7 @@ const PREVIEW_TIMEOUT_MS = 30_000;
 
 export class AddonInstaller {
   readonly sources: AddonSources;
+  readonly gitItems: GitItems;
   readonly #clock: Clock;
   readonly #digest: (text: string) => string;
   readonly #rendered = new Map<string, ChartPreview>();
@@ -50,6 +52,7 @@ export class AddonInstaller {
 
   constructor(sources: AddonSources, clock: Clock, digest: (text: string) => string) {
     this.sources = sources;
+    this.gitItems = new GitItems(sources);
     this.#clock = clock;
     this.#digest = digest;
   }
@@ -204,7 +207,13 @@ export class AddonInstaller {
           }
         : await previewChart(helm, chartRequest ?? { ...source, version }, session, signal));
     this.#rendered.set(key, rendered);
-    return rendered;
+    if (recipe.item?.role !== 'crds') return rendered;
+    // Some charts give their CRDs a namespace.
+    const objects = [...rendered.crds, ...rendered.objects].filter(isCrd).map((crd) => {
+      const { namespace: _, ...metadata } = crd.metadata;
+      return { ...crd, metadata };
+    });
+    return { ...rendered, crds: [], objects };
   }
 
   /** Removes any Helm pod left by a killed run. Returns a Helm that runs locally and falls back to a pod. */

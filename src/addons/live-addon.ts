@@ -10,7 +10,7 @@ import { readHelmHistory, runningRevision, type HelmRelease } from '../kubernete
 import { map, text } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest, NamespacedName, ObjectServer } from '../kubernetes/port.ts';
 import { isIchorsRevision, isLegacyRecord, releaseOutline, storageOf } from './helm/records.ts';
-import { hasUnversionedManifests, type Recipe } from './recipe.ts';
+import { hasUnversionedManifests, type Recipe, installsRelease, runsNoPods } from './recipe.ts';
 
 export interface AddonObject extends FoundObject {
   /** The last applied manifest, if recorded. */
@@ -65,7 +65,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
     ...released.flatMap(({ live }) => live ?? []).filter(({ kind }) => !NEVER_PRUNED.has(kind)),
     ...[...plain, ...given].flatMap(({ live }) => live ?? []).filter(({ kind }) => isCoreKind(kind)),
   ];
-  const otherOwner = findOtherOwner(addon, core);
+  const otherOwner = recipe !== undefined && runsNoPods(recipe) ? undefined : findOtherOwner(addon, core);
   const version =
     main && release === undefined && hasUnversionedManifests(recipe)
       ? workloadVersion(main)
@@ -95,9 +95,16 @@ function isCoreKind(kind: string): boolean {
   return WORKLOADS.has(kind) || kind === 'ConfigMap';
 }
 
-function isMainWorkload({ name, product, source }: Recipe, workload: LiveObject): boolean {
+function isMainWorkload(recipe: Recipe, workload: LiveObject): boolean {
+  const { name, product, source } = recipe;
+  if (recipe.onlySyncs === true || runsNoPods(recipe)) return false;
   if (name === 'cni' || name === 'gitops') return productOf(workload) === product;
   const { namespace, name: own } = workload.metadata;
+  // A namesake, such as Talos' own CoreDNS, is not the release.
+  if (recipe.item !== undefined && source.kind === 'chart')
+    return (
+      namespace === source.namespace && workload.metadata.labels?.['app.kubernetes.io/instance'] === source.release
+    );
   const isInstalled = source.kind === 'chart' || source.places.length > 0;
   const prefix = source.kind === 'chart' ? source.release : name;
   return (
@@ -113,7 +120,9 @@ function candidateReleases(inventory?: Inventory, recipe?: Recipe, main?: LiveOb
   return [
     ...(inventory?.releases ?? []),
     ...(marked === undefined ? [] : [marked, { ...marked, namespace: fluxNamespace ?? marked.namespace }]),
-    ...(recipe?.source.kind === 'chart' ? [{ name: recipe.source.release, namespace: recipe.source.namespace }] : []),
+    ...(recipe?.source.kind === 'chart' && installsRelease(recipe)
+      ? [{ name: recipe.source.release, namespace: recipe.source.namespace }]
+      : []),
   ];
 }
 

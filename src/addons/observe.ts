@@ -25,13 +25,14 @@ import { stateOf } from '../kubernetes/addons/state.ts';
 import { texts } from '../kubernetes/objects.ts';
 import type { ObjectServer, FieldConflict } from '../kubernetes/port.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
-import type { Recipe } from './recipe.ts';
+import { type Recipe, runsNoPods } from './recipe.ts';
 import { changedValues, isOtherVersion, releaseChanges } from './release-changes.ts';
 import { comparableContent, secretManifest } from './secrets.ts';
 import { settingDigests } from './setting-digests.ts';
 import type { AddonSources } from './sources.ts';
 import { recipeText } from './recipes.ts';
 import { FROM_GIT } from '../kubernetes/addons/inventory.ts';
+import { dependsOnRepository } from '../kubernetes/addons/first-sync.ts';
 
 export interface ObserveDeps {
   readonly server: ObjectServer;
@@ -51,12 +52,16 @@ export async function observeAddon(
   const objects = maintainedObjects(addon, recipe).toSorted(
     (one, other) => installRank(one.reference) - installRank(other.reference),
   );
-  const live = objects.flatMap((object) => object.live ?? []);
+  // The sync objects of a release may need the credentials that the GitOps add-on brings later. That add-on waits for them.
+  const live = objects
+    .flatMap((object) => object.live ?? [])
+    .filter((object) => recipe?.item === undefined || !dependsOnRepository(object));
   const extras = await compareExtras(addon, recipe, tools);
   const edits = [...objects.flatMap((object) => findEdits(addon, object, recipe)), ...extras.edits];
   // A restart would roll out a manual edit that is not in the cluster file.
   const stale = edits.length > 0 ? [] : await staleReaders(addon, tools);
-  const handedOver = describeHandovers(addon);
+  // A later release of the chain is expected to take over CRDs and namespaces.
+  const handedOver = recipe !== undefined && runsNoPods(recipe) ? [] : describeHandovers(addon);
   const details = {
     changes: recipe === undefined || otherOwner !== undefined ? [] : releaseChanges(recipe, addon),
     ...extras,
@@ -144,7 +149,7 @@ function maintainedObjects(
   { otherOwner, released, plain }: LiveAddon,
   recipe: Recipe | undefined,
 ): readonly AddonObject[] {
-  if (otherOwner === undefined) return [...released, ...plain];
+  if (otherOwner === undefined && recipe?.onlySyncs !== true) return [...released, ...plain];
   const extras =
     recipe === undefined
       ? []

@@ -4,7 +4,7 @@ import { conflictError } from '../kubernetes/addons/conflicts.ts';
 import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';
 import { objectKey, objectText } from '../kubernetes/addons/manifests.ts';
 import type { ImmutableChange } from '../kubernetes/addons/observe.ts';
-import { FIELD_MANAGER, ownerOf, ownerText } from '../kubernetes/addons/owner.ts';
+import { FIELD_MANAGER, ownerOf, ownerText, type Owner } from '../kubernetes/addons/owner.ts';
 import type { FieldConflict, NamespacedName, ObjectServer } from '../kubernetes/port.ts';
 import { isInRelease } from './helm/release.ts';
 import { isOwnObject, type AddonObject, type LiveAddon } from './live-addon.ts';
@@ -73,6 +73,8 @@ export function refuseEdits(addon: LiveAddon, wanted: readonly AddonObject[]): v
 export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObject[], release: NamespacedName): void {
   for (const { live, reference } of wanted) {
     if (!live || live.kind === 'Namespace' || isOwnObject(addon, live) || isInRelease(live, release)) continue;
+    // `bootstrap.crds` installs a chart's CRDs ahead of its release.
+    if (isChainCrd(ownerOf(live))) continue;
     throw new IchorError(
       'refused',
       `the Helm release ${release.name} needs ${objectText(reference)}, which belongs to ${ownerText(ownerOf(live))}`,
@@ -81,4 +83,8 @@ export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObj
       },
     );
   }
+}
+
+function isChainCrd(owner: Owner): boolean {
+  return owner.kind === 'ichor' && owner.addon.startsWith('crds-');
 }

@@ -37,6 +37,31 @@ export interface Recipe {
   readonly onlyMissing?: true;
   /** Install as soon as the first API server answers, and test once pods have a network. */
   readonly needsNoNetwork?: true;
+  /** The add-ons before this one in the bootstrap chain. Absent outside a chain. */
+  readonly follows?: readonly string[];
+  /** Present if `bootstrap` defines the add-on. */
+  readonly item?: ChainItem;
+  /** A release of the chain brings the GitOps tool, so this add-on has only its credentials and sync objects. */
+  readonly onlySyncs?: true;
+}
+
+/** What a chart is for in the bootstrap chain. Of a `crds` chart, only the CRDs are applied. */
+export type ChartRole = 'crds' | 'cni' | 'flux' | 'argocd' | 'other';
+
+export interface ChainItem {
+  readonly role: ChartRole | 'namespaces' | 'secrets';
+  /** Its key in the cluster file. */
+  readonly path: readonly (string | number)[];
+  readonly helmfile?: string;
+  /** The recipe's `source` is empty until `GitItems` completes it. */
+  readonly inGit?: GitReference;
+}
+
+/** Names a HelmRelease or an Application. `values` override those in Git. */
+export interface GitReference {
+  readonly name: string;
+  readonly namespace?: string;
+  readonly values?: Fields;
 }
 
 /** The test that verifies that the add-on works. */
@@ -74,6 +99,8 @@ export interface ChartSource {
   readonly namespace: string;
   /** The namespace of Helm's release Secret. Default: `namespace`. */
   readonly storage?: string;
+  /** Set in the bootstrap chain. A simulation chooses the chart's stand-in by it. */
+  readonly role?: ChartRole;
   readonly values: Readonly<Record<string, unknown>>;
 }
 
@@ -92,4 +119,13 @@ export interface FileSource {
 /** True for the user's own manifests without a `version`. Only their workloads show which version they install. */
 export function hasUnversionedManifests({ version, source }: Recipe): boolean {
   return version === undefined && source.kind === 'files' && !source.places.some((place) => place.includes('VERSION'));
+}
+
+export function installsRelease({ source, item }: Recipe): boolean {
+  return source.kind === 'chart' && item?.role !== 'crds';
+}
+
+/** True for the namespaces, Secrets and CRDs of the bootstrap chain. */
+export function runsNoPods({ item }: Recipe): boolean {
+  return ['namespaces', 'secrets', 'crds'].includes(item?.role ?? '');
 }

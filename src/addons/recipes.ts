@@ -12,17 +12,27 @@ import { podNetworkProof } from '../kubernetes/addons/pod-network-proof.ts';
 import { podImages } from './pod-images.ts';
 import type { Recipe, RecipeProof } from './recipe.ts';
 import type { RunningAddon } from '../kubernetes/addons/observe.ts';
+import { chainRecipes } from './chain/recipes.ts';
 
 /** A feature without a pinned version keeps its version from `running`, so that upgrading Ichor upgrades no add-on. */
 export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = []): readonly Recipe[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   const { argocd, flux } = gitOpsOf(cluster);
+  const platform = {
+    cni: wants === undefined ? [] : [{ ...cniRecipe(cluster, wants), written: wants }],
+    kept: keptSecrets(cluster),
+    gitops: [
+      ...(argocd === undefined ? [] : [{ ...argoCdRecipe(cluster, argocd), written: argocd }]),
+      ...(flux === undefined ? [] : [{ ...fluxRecipe(cluster, flux), written: flux }]),
+    ],
+  };
+  const first =
+    cluster.bootstrap === undefined
+      ? [...platform.cni, ...platform.kept, ...platform.gitops]
+      : chainRecipes(cluster, cluster.bootstrap, platform);
   const recipes = [
-    ...(wants === undefined ? [] : [{ ...cniRecipe(cluster, wants), written: wants, proof: networkProof(cluster) }]),
-    ...keptSecrets(cluster),
-    ...(argocd === undefined ? [] : [{ ...argoCdRecipe(cluster, argocd), written: argocd }]),
-    ...(flux === undefined ? [] : [{ ...fluxRecipe(cluster, flux), written: flux }]),
+    ...first.map((recipe) => (recipe.name === 'cni' ? { ...recipe, proof: networkProof(cluster) } : recipe)),
     ...installedFeatures(cluster).map((feature) => ({
       ...featureRecipe(atRunningVersion(feature, running), podImages(cluster).test, cluster.file),
       written: feature.wants,
@@ -78,8 +88,8 @@ export function recipeFromGit({ name, product, title }: Recipe, { version, sourc
 }
 
 /** Serialises the add-on's inputs; any change to them is an upgrade. An unpinned version is left out. */
-export function recipeText({ product, version, source, contents, objects, secrets }: Recipe): string {
-  return JSON.stringify({ product, version, source, contents, objects, secrets });
+export function recipeText({ product, version, source, contents, objects, secrets, item }: Recipe): string {
+  return JSON.stringify({ product, version, source, contents, objects, secrets, inGit: item?.inGit });
 }
 
 /** The digests, keyed by add-on name. */

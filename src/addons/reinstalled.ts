@@ -5,6 +5,7 @@ import { gitOpsOf } from '../spec/gitops.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { Recipe } from './recipe.ts';
 import { recipesOf } from './recipes.ts';
+import { gitOpsRelease } from '../spec/bootstrap/roles.ts';
 
 /** The workload names that identify each product. */
 const WORKLOADS: Readonly<Record<string, RegExp>> = {
@@ -68,8 +69,11 @@ function isInstalledByTalos(
 }
 
 function isSynced({ object, sync }: Installation, cluster: Cluster): boolean {
-  const { repo, path = '.' } = gitOpsOf(cluster)[object.kind === 'Application' ? 'argocd' : 'flux'] ?? {};
-  if (sync === undefined || repo === undefined) return false;
+  const tool = object.kind === 'Application' ? 'argocd' : 'flux';
+  const { repo, path = '.' } = gitOpsOf(cluster)[tool] ?? {};
+  if (sync === undefined) return false;
+  // Without `repo`, the values of the chain's releases name the repository.
+  if (repo === undefined) return gitOpsRelease(cluster)?.provides === tool;
   return repositoryKey(repo) === repositoryKey(sync.repo) && posix.resolve('/', path) === posix.resolve('/', sync.path);
 }
 
@@ -82,13 +86,15 @@ function repositoryKey(url: string): string {
     .replace(/(\.git)?\/*$/, '');
 }
 
-function isInstalledByRecipe({ object, owner, sync }: Installation, { name, product, source }: Recipe): boolean {
+function isInstalledByRecipe({ object, owner, sync }: Installation, { name, product, source, item }: Recipe): boolean {
   if (owner.kind === 'ichor') return owner.addon === name;
   if (owner.kind === 'helm' && source.kind === 'chart' && owner.release === `${source.namespace}/${source.release}`)
     return true;
+  if (owner.kind === 'helm' && item?.role !== 'crds' && owner.release.split('/')[1] === item?.inGit?.name) return true;
   if (sync !== undefined) return false;
   const known = WORKLOADS[product];
   if (known !== undefined) return known.test(object.metadata.name);
+  if (item !== undefined) return object.metadata.name === product;
   // Longhorn and others make workloads in their own namespace, without an owner reference.
   const hasOwnNamespace = !['kube-system', 'default'].includes(source.namespace);
   return hasOwnNamespace ? object.metadata.namespace === source.namespace : object.metadata.name.startsWith(product);

@@ -5,7 +5,7 @@ import { tryParseVersion } from '../catalog/version.ts';
 import { isLocalChart, type ChartRequest } from './helm/commands.ts';
 import { isIchorsRevision } from './helm/records.ts';
 import type { LiveAddon } from './live-addon.ts';
-import { hasUnversionedManifests, type Recipe } from './recipe.ts';
+import { hasUnversionedManifests, type Recipe, installsRelease } from './recipe.ts';
 
 /** Keeps the running version unless the cluster file pins one. */
 export function wantedVersion(recipe: Recipe, running: string | undefined): string | undefined {
@@ -22,7 +22,7 @@ export function isOtherVersion(one = '', other = ''): boolean {
 
 /** The chart, version and release to install. Undefined for plain manifests. An adopted release of the same chart keeps its name. */
 export function buildChartRequest(recipe: Recipe, { release, version: running }: LiveAddon): ChartRequest | undefined {
-  if (recipe.source.kind !== 'chart') return undefined;
+  if (recipe.source.kind !== 'chart' || !installsRelease(recipe)) return undefined;
   const version = wantedVersion(recipe, running);
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
   const isSameChart =
@@ -41,7 +41,13 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
   // Values added by `sourceFor` do not trigger an upgrade by themselves.
   const usual = changedValues(release.values, recipe.source.values);
   const values = changedValues(release.values, chartRequest.values);
+  // The recipe's digest does not cover a version from Git.
+  const hasNewVersion =
+    recipe.item?.inGit !== undefined &&
+    recipe.version !== undefined &&
+    addon.inventory?.title !== `${recipe.product} ${recipe.version}`;
   return [
+    ...(hasNewVersion ? [`use version ${recipe.version} from Git`] : []),
     ...(isFinished ? [] : [`replace Helm revision ${latest.revision} (${latest.status})`]),
     ...(usual.length === 0 ? [] : values),
   ];

@@ -2,11 +2,13 @@
 import type { RepositoryWants } from '../spec/gitops.ts';
 import type { SecretReference } from '../spec/model.ts';
 import type { GitFiles } from './git/held-chart.ts';
-import type { Helm } from './helm/port.ts';
+import type { Helm, HelmCommand } from './helm/port.ts';
 import type { FindChartLogin } from './helm/login.ts';
 
 export interface AddonSources {
   readonly helm: Helm;
+  /** Runs `helm template` on this computer, without a cluster. Fails with `not-found` if Helm is not installed. */
+  readonly template?: (command: HelmCommand, signal: AbortSignal) => Promise<string>;
   /** Absent in a simulation. */
   readonly chartLogin?: FindChartLogin;
   /** The image of the pod that runs Helm if it is not installed locally. */

@@ -129,3 +129,11 @@ function pickSecretReferences(
     }),
   );
 }
+
+/** The repository that charts can be looked up in, if the file names one. */
+export function repositoryToRead(cluster: Cluster): RepositoryWants | undefined {
+  const { argocd, flux } = gitOpsOf(cluster);
+  // Without a revision, Argo CD follows the default branch, and Flux follows main.
+  const repository = argocd ?? (flux && { revision: 'main', ...flux });
+  return (repository?.repo ?? repository?.checkout) === undefined ? undefined : repository;
+}

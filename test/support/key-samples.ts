@@ -7,6 +7,9 @@ const FILES = '[one.yaml, two.yaml]';
 
 /** YAML lists of two, by the end of the path; the first that fits counts. Other keys get their first two choices, or `one` and `two`. */
 export const SAMPLES: readonly (readonly [RegExp, string])[] = [
+  [/^bootstrap\.secrets\.0(\.file)?$/, FILES],
+  [/^bootstrap.*\.helmfile$/, '[helmfile-one.yaml, helmfile-two.yaml]'],
+  [/^bootstrap.*\.provides$/, '[nothing, flux]'],
   [/\.dnsName$/, '[one.lan, two.lan]'],
   [/object\.apiVersion$/, '[v1, apps/v1]'],
   [/^ichor$/, '[1, 2]'],
@@ -172,6 +175,18 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
     /^features\.etcd-backup/,
     'features: { etcd-backup: { install: true } }\nbackup: { to: s3://a/b, recipients: [age1a] }',
   ],
+  [/^bootstrap\.namespaces\.0\./, 'bootstrap: { namespaces: [{ name: own }] }'],
+  [/^bootstrap\.secrets\.0\./, 'bootstrap: { secrets: [{ file: one.yaml }] }'],
+  [/^bootstrap\.(crds|releases)\.0$/, `gitops: { flux: { ${GIT} } }`],
+  [/^bootstrap\.crds\.0\.manifests/, 'bootstrap: { crds: [{ name: own }] }'],
+  [
+    /^bootstrap\.crds\.0\.(?!helmfile|manifests)/,
+    'bootstrap: { crds: [{ name: own, repository: "https://charts.lan" }] }',
+  ],
+  [
+    /^bootstrap\.releases\.0\.(?!helmfile)/,
+    'bootstrap: { releases: [{ name: own, repository: "https://charts.lan" }] }',
+  ],
   [/^keep/, 'keep: { secrets: [a/b] }'],
   [/^chartLogins/, 'chartLogins: { data: { username: a, password: { env: P } } }'],
   [/^podImages/, 'network: { cni: cilium }'],
@@ -181,6 +196,8 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
 export const SAMPLE_FILES: Readonly<Record<string, string>> = {
   'one.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: { name: one }\n',
   'two.yaml': 'apiVersion: v1\nkind: Namespace\nmetadata: { name: two }\n',
+  'helmfile-one.yaml': 'releases: [{ name: own, chart: "oci://charts.lan/own", version: 1.0.0 }]\n',
+  'helmfile-two.yaml': 'releases: [{ name: own, chart: "oci://charts.lan/own", version: 1.1.0 }]\n',
   'base-one.yaml': 'labels: { a: one }\n',
   'base-two.yaml': 'labels: { a: two }\n',
 };

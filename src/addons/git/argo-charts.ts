@@ -9,7 +9,7 @@ import {
   type GitFiles,
   type GitChart,
 } from './held-chart.ts';
-import { resolveDependencies, declaredDependencies } from './outer-chart.ts';
+import { declaredDependencies, chartsOfFolder, type Dependency } from './outer-chart.ts';
 
 export function argoCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap(({ file, fields }) => {
@@ -37,9 +37,9 @@ function chartsOf(application: Fields, { kind, file, files }: ManifestSource): r
     const helm = fieldsOf(source['helm']);
     const version = textField(source, 'targetRevision');
     const { values, unknown } = valuesOf(helm, { sources, files, ...(folder === undefined ? {} : { folder }) });
-    const found =
+    const found: readonly Dependency[] =
       folder !== undefined
-        ? resolveDependencies(folder, files, values)
+        ? chartsOfFolder(folder, files, values)
         : chart === undefined || repository === undefined
           ? []
           : [
@@ -51,6 +51,8 @@ function chartsOf(application: Fields, { kind, file, files }: ManifestSource): r
               },
             ];
     return found.map((one) => ({
+      name,
+      ...(one.isFolder && { isFolder: one.isFolder }),
       place: `${kind} ${name} (${file})`,
       file,
       source: {

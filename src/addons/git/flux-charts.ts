@@ -3,7 +3,7 @@ import { fieldsOf, isRecord, listField, textField, type Fields } from '../../bas
 import { merge } from '../../base/merge.ts';
 import { chartReference, folderOf, resolveInRepository, isBelow, valuesIn } from './held-chart.ts';
 import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
-import { resolveDependencies } from './outer-chart.ts';
+import { chartsOfFolder, type Dependency } from './outer-chart.ts';
 
 export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap((document) => {
@@ -15,14 +15,16 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
     const target = textField(spec, 'targetNamespace');
     const { values, unknown } = valuesOf(document, spec, { documents, files });
     const folder = folderOfChart(spec);
-    const single = folder === undefined ? sourceOf(spec, documents) : undefined;
-    const found =
+    const single = folder === undefined ? sourceOf(spec, nearestFirst(documents, file)) : undefined;
+    const found: readonly Dependency[] =
       folder === undefined
         ? single === undefined
           ? []
           : [{ ...single, values, unknown: [] }]
-        : resolveDependencies(folder, files, values);
+        : chartsOfFolder(folder, files, values);
     return found.map((one) => ({
+      name,
+      ...(one.isFolder && { isFolder: one.isFolder }),
       place: `HelmRelease ${name} (${file})`,
       file,
       source: {
@@ -38,6 +40,16 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
       unknown: [...unknown, ...one.unknown],
     }));
   });
+}
+
+/** Names repeat across namespaces and clusters, so a reference means the document whose path shares most with the file's. */
+function nearestFirst(documents: readonly GitDocument[], file: string): readonly GitDocument[] {
+  const parts = [...file.split('/'), ''];
+  const ranked = documents.map((document) => {
+    const other = document.file.split('/');
+    return { document, shared: parts.findIndex((part, index) => part !== other[index]) };
+  });
+  return ranked.toSorted((one, other) => other.shared - one.shared).map(({ document }) => document);
 }
 
 /** The chart's folder, if the chart is in the repository. */
@@ -99,8 +111,15 @@ function namespaceOf({ file, fields }: GitDocument, documents: readonly GitDocum
     const namespace = isBeside ? textField(other.fields, 'namespace') : undefined;
     return namespace === undefined ? [] : [namespace];
   });
+  const inherited = nearestFirst(documents, file)
+    .filter((other) => /(^|\/)kustomization\.ya?ml$/.test(other.file) && isBelow(folderOf(other.file), file))
+    .flatMap((other) => textField(other.fields, 'namespace') ?? []);
   return (
-    fluxNamespaces[0] ?? folderNamespaces[0] ?? textField(fieldsOf(fields['metadata']), 'namespace') ?? 'kube-system'
+    fluxNamespaces[0] ??
+    folderNamespaces[0] ??
+    textField(fieldsOf(fields['metadata']), 'namespace') ??
+    inherited[0] ??
+    'kube-system'
   );
 }
 
@@ -119,7 +138,7 @@ function valuesOf(
   let values: Fields = {};
   for (const reference of listField(spec, 'valuesFrom').filter(isRecord)) {
     const [kind, name] = [textField(reference, 'kind') ?? '', textField(reference, 'name') ?? ''];
-    const text = kind === 'ConfigMap' ? configMapText(name, reference, { file, ...repository }) : undefined;
+    const text = referencedText(name, reference, { file, ...repository });
     if (text !== undefined && reference['targetPath'] === undefined) values = merge(values, valuesIn(text));
     else if (reference['optional'] !== true) unknown.push(`the ${kind} ${name}`);
   }
@@ -129,16 +148,17 @@ function valuesOf(
   return { values: merge(values, fieldsOf(spec['values'])), unknown };
 }
 
-function configMapText(
+function referencedText(
   name: string,
   reference: Fields,
   { file, documents, files }: Repository & { readonly file: string },
 ): string | undefined {
   const key = textField(reference, 'valuesKey') ?? 'values.yaml';
-  const written = documents.find(
-    ({ fields }) => fields['kind'] === 'ConfigMap' && fieldsOf(fields['metadata'])['name'] === name,
+  const written = nearestFirst(documents, file).find(
+    ({ fields }) => fields['kind'] === reference['kind'] && fieldsOf(fields['metadata'])['name'] === name,
   );
   if (written !== undefined) return textField(fieldsOf(written.fields['data']), key);
+  if (reference['kind'] !== 'ConfigMap') return undefined;
   for (const other of documents) {
     const generator = listField(other.fields, 'configMapGenerator')
       .filter(isRecord)

@@ -21,11 +21,11 @@ export function fluxVariables(documents: readonly GitDocument[]): ReadonlyMap<st
     postBuilds.flatMap((postBuild) =>
       listField(postBuild, 'substituteFrom')
         .filter(isRecord)
-        .flatMap((reference) => (reference['kind'] === 'ConfigMap' ? (textField(reference, 'name') ?? []) : [])),
+        .map((reference) => `${textField(reference, 'kind')}/${textField(reference, 'name')}`),
     ),
   );
-  const maps = documents.filter(
-    ({ fields }) => fields['kind'] === 'ConfigMap' && names.has(textField(fieldsOf(fields['metadata']), 'name') ?? ''),
+  const maps = documents.filter(({ fields }) =>
+    names.has(`${textField(fields, 'kind')}/${textField(fieldsOf(fields['metadata']), 'name')}`),
   );
   const entries = [
     ...maps.flatMap(({ fields }) => Object.entries(fieldsOf(fields['data']))),
@@ -45,4 +45,10 @@ function substituteInText(text: string, variables: ReadonlyMap<string, string>):
   return text.replaceAll(/\$?\$\{([A-Za-z_]\w*)(?::?[=-]([^}]*))?\}/g, (whole, name: string, defaultValue?: string) =>
     whole.startsWith('$$') ? whole.slice(1) : (variables.get(name) ?? defaultValue ?? whole),
   );
+}
+
+/** The names that the files use without an escape or a default, and that have no value. */
+export function unsetVariables(files: GitFiles, variables: ReadonlyMap<string, string>): ReadonlySet<string> {
+  const used = [...files.values()].flatMap((text) => text.match(/(?<=(?<!\$)\$\{)[A-Za-z_]\w*(?=\})/g) ?? []);
+  return new Set(used.filter((name) => !variables.has(name)));
 }

@@ -4,6 +4,10 @@ import { isRecord, type Fields } from '../../base/record.ts';
 import type { ChartSource } from '../recipe.ts';
 
 export interface GitChart {
+  /** The name of the HelmRelease or Application. */
+  readonly name?: string;
+  /** The chart is a folder of the repository, and `source.chart` is its path there. */
+  readonly isFolder?: true;
   /** Where the chart is declared, for messages: `HelmRelease cilium (apps/cilium/release.yaml)`. */
   readonly place: string;
   /** The path within the repository. */

@@ -2,18 +2,15 @@
  * Finds the CNI in the GitOps repository. If Ichor installs the same chart, version, release and values, the GitOps tool takes over without
  * restarting the agents.
  */
-import { isRecord, listField, textField, fieldsOf, type Fields } from '../../base/record.ts';
+import { isRecord, fieldsOf, type Fields } from '../../base/record.ts';
 import type { Cluster, CniWants } from '../../spec/model.ts';
-import { gitOpsOf, type RepositoryWants } from '../../spec/gitops.ts';
+import { type RepositoryWants, repositoryToRead } from '../../spec/gitops.ts';
 import { missingForTalos, loadsModules } from '../cilium.ts';
-import { argoCharts } from './argo-charts.ts';
-import { fluxCharts } from './flux-charts.ts';
-import { substituteInFiles, fluxVariables } from './flux-variables.ts';
-import { documentsOf, folderOf, resolveInRepository, isBelow } from './held-chart.ts';
-import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
+import { folderOf } from './held-chart.ts';
+import type { GitFiles, GitChart } from './held-chart.ts';
 import { resolveDependencies } from './outer-chart.ts';
-import { kustomizeCharts } from './kustomize-charts.ts';
 import { valuesNeedingCrds } from '../../spec/lint/cilium-values.ts';
+import { readRepositoryCharts, chartsOfCluster, lastPathSegment } from './repository-charts.ts';
 
 export type CniInGit =
   | { readonly kind: 'none' }
@@ -41,11 +38,8 @@ export function cniAndRepository(
 ): { readonly wants: CniWants; readonly repository: RepositoryWants } | undefined {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
-  const { argocd, flux } = gitOpsOf(cluster);
-  // Without a revision, Argo CD follows the default branch, and Flux follows main.
-  const repository = argocd ?? (flux && { revision: 'main', ...flux });
-  if (wants === undefined || wants.product === 'manifests') return undefined;
-  if (repository?.repo === undefined && repository?.checkout === undefined) return undefined;
+  const repository = repositoryToRead(cluster);
+  if (wants === undefined || wants.product === 'manifests' || repository === undefined) return undefined;
   return { wants, repository };
 }
 
@@ -53,14 +47,11 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const both = cniAndRepository(cluster);
   if (both === undefined) return { kind: 'none' };
   const { wants, repository } = both;
-  const documents = documentsIn(files);
-  const variables = fluxVariables(documents);
-  const texts = variables === undefined ? files : substituteInFiles(files, variables);
-  const known = variables === undefined ? documents : documentsIn(texts);
-  const named = [argoCharts, fluxCharts, kustomizeCharts]
-    .flatMap((read) => read(known, texts))
-    .filter(({ source }) => lastPathSegment(source.chart) === chartNameOf(wants));
-  const found = distinctCharts(named.length > 1 ? chartsForThisCluster(named, known, repository.path) : named);
+  const inGit = readRepositoryCharts(files);
+  const named = inGit.charts.filter(
+    ({ source, isFolder }) => !isFolder && lastPathSegment(source.chart) === chartNameOf(wants),
+  );
+  const found = chartsOfCluster(named, inGit, repository.path);
   const [first, second] = found;
   if (first === undefined) return findUninstalledWrapperChart(chartNameOf(wants), files);
   if (second !== undefined)
@@ -147,55 +138,4 @@ function differentKeys(written: Fields, gitValues: Fields, path: string): readon
 function chartNameOf({ product, chart }: CniWants): string {
   if (product === 'chart') return lastPathSegment(chart?.name ?? '');
   return product === 'calico' ? 'tigera-operator' : product;
-}
-
-function lastPathSegment(path: string): string {
-  return path.replace(/\/+$/, '').split('/').at(-1) ?? path;
-}
-
-/** Removes duplicates. A repository may declare the same chart twice, for example again in a bootstrap folder. */
-function distinctCharts(charts: readonly GitChart[]): readonly GitChart[] {
-  const keyOf = ({ version, source, unknown }: GitChart): string => JSON.stringify([version, source, unknown]);
-  return charts.filter((chart, index) => charts.findIndex((other) => keyOf(other) === keyOf(chart)) === index);
-}
-
-/** A repository may serve several clusters. Keeps the charts reachable from this cluster's root Application or Kustomization. */
-function chartsForThisCluster(
-  charts: readonly GitChart[],
-  documents: readonly GitDocument[],
-  path = '',
-): readonly GitChart[] {
-  const folders = new Set([resolveInRepository('', path) ?? '']);
-  // The loop also visits the folders that it adds, so references are followed transitively.
-  for (const folder of folders)
-    for (const { file, fields } of documents)
-      if (isBelow(folder, file)) for (const next of referencedPaths(file, fields)) folders.add(next);
-  const reached = charts.filter(({ file }) => [...folders].some((folder) => isBelow(folder, file)));
-  return reached.length === 0 ? charts : reached;
-}
-
-function referencedPaths(file: string, fields: Fields): readonly string[] {
-  const spec = fieldsOf(fields['spec']);
-  const api = textField(fields, 'apiVersion') ?? '';
-  const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
-  const rootRelativePaths = [
-    ...(api.startsWith('kustomize.toolkit.fluxcd.io/') ? [textField(spec, 'path')] : []),
-    ...(api.startsWith('argoproj.io/') ? sources.map((source) => textField(source, 'path')) : []),
-  ];
-  const isKustomization = /(^|\/)kustomization\.ya?ml$/.test(file);
-  const beside = isKustomization
-    ? ['resources', 'components', 'bases'].flatMap((key) => listField(fields, key).map(String))
-    : [];
-  return [
-    ...rootRelativePaths.flatMap((path) => (path === undefined ? [] : (resolveInRepository('', path) ?? []))),
-    ...beside.flatMap((path) => (path.includes('://') ? [] : (resolveInRepository(folderOf(file), path) ?? []))),
-  ];
-}
-
-/** Most files have nothing to do with charts, so a file is parsed only if it matches this pattern. */
-const CHART_FILE_PATTERN =
-  /fluxcd\.io\/|argoproj\.io\/|helmCharts|configMapGenerator|^\s*kind: ['"]?ConfigMap|^namespace:|^(?:resources|components|bases):/m;
-
-function documentsIn(files: GitFiles): readonly GitDocument[] {
-  return [...files].flatMap(([file, text]) => (CHART_FILE_PATTERN.test(text) ? documentsOf(file, text) : []));
 }

@@ -5,6 +5,7 @@ import { chartReference, valuesIn, type GitFiles, type GitChart } from './held-c
 
 export interface Dependency {
   readonly chart: Pick<GitChart['source'], 'chart' | 'repository'>;
+  readonly isFolder?: true;
   readonly version?: string;
   readonly values: Fields;
   readonly unknown: readonly string[];
@@ -13,6 +14,14 @@ export interface Dependency {
 /** The `dependencies` entries of the folder's Chart.yaml. Empty if the folder has no chart. */
 export function declaredDependencies(folder: string, files: GitFiles): readonly Fields[] {
   return listField(valuesIn(files.get(`${pathPrefix(folder)}Chart.yaml`)), 'dependencies').filter(isRecord);
+}
+
+/** The charts that a folder installs: a wrapper's dependencies, or else the folder's own chart. */
+export function chartsOfFolder(folder: string, files: GitFiles, values: Fields): readonly Dependency[] {
+  const isOwnChart = files.has(`${pathPrefix(folder)}Chart.yaml`) && declaredDependencies(folder, files).length === 0;
+  return isOwnChart
+    ? [{ chart: { chart: folder }, isFolder: true, values, unknown: [] }]
+    : resolveDependencies(folder, files, values);
 }
 
 /** Resolves a wrapper chart's enabled dependencies. `values` override the wrapper chart's `values.yaml`. */

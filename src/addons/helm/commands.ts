@@ -41,11 +41,31 @@ export async function previewChart(
   signal: AbortSignal,
 ): Promise<ChartPreview> {
   const apis = await servedApis(session.objects, { signal });
-  const server = [`--kube-version=${await session.version({ signal })}`, ...apis.map((api) => `--api-versions=${api}`)];
+  const target = { kubernetes: await session.version({ signal }), apis, hasHooks: false };
+  return renderChart((command) => helm(command, session, signal), source, target);
+}
+
+/** Renders the chart for a cluster that need not exist. */
+export async function renderChart(
+  helm: (command: HelmCommand) => Promise<string>,
+  source: ChartRequest,
+  {
+    kubernetes,
+    apis,
+    hasHooks,
+  }: { readonly kubernetes: string; readonly apis: readonly string[]; readonly hasHooks: boolean },
+): Promise<ChartPreview> {
+  const server = [`--kube-version=${kubernetes}`, ...apis.map((api) => `--api-versions=${api}`)];
   const render = async (...flags: readonly string[]): Promise<readonly Manifest[]> => {
-    const args = ['template', ...chartArguments(source), ...flags, '--no-hooks', ...server] as const;
+    const args = [
+      'template',
+      ...chartArguments(source),
+      ...flags,
+      hasHooks ? '--skip-tests' : '--no-hooks',
+      ...server,
+    ] as const;
     // Helm reports an OCI pull before the first document.
-    const output = (await helm({ args, source }, session, signal)).replace(/^(?:(?:Pulled|Digest): .*\n)+/, '');
+    const output = (await helm({ args, source })).replace(/^(?:(?:Pulled|Digest): .*\n)+/, '');
     return readManifests(output, `chart ${source.chart}`);
   };
   // `crds/` is what `--include-crds` prints before the templates. `helm show crds` would add the CRDs of disabled subcharts.

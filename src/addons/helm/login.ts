@@ -20,7 +20,7 @@ export function withChartLogins(helm: Helm, findLogin: FindChartLogin | undefine
   return async (command, session, signal) => helm(await withLogin(command, findLogin), session, signal);
 }
 
-async function withLogin(command: HelmCommand, findLogin: FindChartLogin): Promise<HelmCommand> {
+export async function withLogin(command: HelmCommand, findLogin: FindChartLogin): Promise<HelmCommand> {
   const { chart = '', repository } = command.source ?? {};
   const address = repository ?? (chart.startsWith('oci://') ? chart : '');
   if (!URL.canParse(address)) return command;

@@ -16,7 +16,6 @@ import {
   helmFailure,
   kubeconfigText,
   CLIENT_SIDE_APPLY_SCRIPT,
-  type Helm,
   type HelmCommand,
 } from './port.ts';
 import { FETCH_INDEX_SCRIPT } from './login.ts';
@@ -58,14 +57,22 @@ status=$?
 kill $! 2>/dev/null
 exit $status`;
 
-export function createHelm(options: HelmOptions): Helm {
-  return async (command, { target }, signal) => {
+/** A command that does not change the cluster needs no session. */
+type LocalHelm = (
+  command: HelmCommand,
+  session: { readonly target: KubernetesTarget } | undefined,
+  signal: AbortSignal,
+) => Promise<string>;
+
+export function createHelm(options: HelmOptions): LocalHelm {
+  return async (command, session, signal) => {
+    const target = changesCluster(command) ? session?.target : undefined;
     const folder = await mkdtemp(join(tmpdir(), 'ichor-helm-'));
     let loginFile: CredentialsFile | undefined;
     try {
-      const access = changesCluster(command) ? options.accessTo(target) : undefined;
+      const access = target && options.accessTo(target);
       const kubeconfig = join(folder, 'kubeconfig');
-      await writeFile(kubeconfig, access === undefined ? '' : kubeconfigFor(target, access), { mode: 0o600 });
+      await writeFile(kubeconfig, target && access ? kubeconfigFor(target, access) : '', { mode: 0o600 });
       const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
       if (command.login !== undefined) {
         loginFile = writeCredentialsFile(command.login.text, options);

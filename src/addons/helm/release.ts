@@ -58,7 +58,7 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   await moveRecords(server, place, chartRequest.storage ?? place.namespace, signal);
 }
 
-async function ensureNamespace(name: string, { session: { objects: server }, signal }: HelmRun): Promise<void> {
+export async function ensureNamespace(name: string, { session: { objects: server }, signal }: HelmRun): Promise<void> {
   const address = { apiVersion: 'v1', plural: 'namespaces', name };
   if ((await server.get(address, { signal })) !== undefined) return;
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };

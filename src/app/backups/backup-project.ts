@@ -110,8 +110,8 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
   const rules = ['', '..', '../..', '../../..'].map((up) => join(up, '.sops.yaml'));
   return [
     ...charts,
-    ...fieldsNamed([cluster.network, cluster.gitops, cluster.features], 'manifests').flatMap((path) =>
-      expandVersionPlaceholder(folder, path),
+    ...fieldsNamed([cluster.network, cluster.gitops, cluster.features, cluster.bootstrap], 'manifests').flatMap(
+      (path) => expandVersionPlaceholder(folder, path),
     ),
     ...(cluster.keep === undefined ? [] : [cluster.keep.file]),
     ...(cluster.backup?.s3.ca === undefined ? [] : [cluster.backup.s3.ca]),

@@ -1,14 +1,14 @@
 /** Provides add-on charts and manifests from Helm, files and the web. Simulations use files and stubs. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { changesCluster } from '../../addons/helm/port.ts';
+import { changesCluster, type HelmCommand } from '../../addons/helm/port.ts';
 import { createHelm, type ApiAccess, type HelmOptions } from '../../addons/helm/program.ts';
-import { HELM_COMMANDS, helmOutput } from '../../sim/cluster/helm.ts';
+import { HELM_COMMANDS, helmOutput, ROLE_FLAG } from '../../sim/cluster/helm.ts';
 import { fetchRepository, readCheckout } from '../../addons/git/repository.ts';
 import { podImages } from '../../addons/pod-images.ts';
 import type { AddonSources } from '../../addons/sources.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { fieldsOf } from '../../base/record.ts';
+import { fieldsOf, type Fields } from '../../base/record.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { KubernetesCredentials, KubernetesTarget, Manifest } from '../../kubernetes/port.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
@@ -24,6 +24,7 @@ import { webFetch } from '../environment/environment.ts';
 import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 import { resolverOf, chartLoginsOf } from '../credentials/references.ts';
+import { crdManifestStandIn } from '../../sim/cluster/chain-stand-ins.ts';
 
 export function apiAccess(
   { dialer }: SocketConnectorOptions,
@@ -47,16 +48,18 @@ export function addonSources(
   const folder = dirname(resolve(host.cwd, cluster.file));
   const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
   const { confinement } = host;
-  const helm = createHelm({ env: host.env, folder: host.cwd, accessTo });
+  const program = createHelm({ env: host.env, folder: host.cwd, accessTo });
+  const helm: typeof program = async (command, session, signal) => {
+    if (confinement !== undefined && command.source !== undefined)
+      refuseFinding(chartFinding(confinement, command.source));
+    return program(command, session, signal);
+  };
   return {
     env: host.env,
     secret: (reference) => secrets.resolve(reference),
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
-    async helm(command, session, signal) {
-      if (confinement !== undefined && command.source !== undefined)
-        refuseFinding(chartFinding(confinement, command.source));
-      return helm(command, session, signal);
-    },
+    helm,
+    template: (command, signal) => helm(command, undefined, signal),
     chartLogin: chartLoginsOf(cluster, secrets),
     helmImage: podImages(cluster).helm,
     async readRepository({ checkout, repo = '', revision = 'HEAD', credentials = {} }, signal) {
@@ -104,6 +107,10 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
     readRepository: async ({ checkout }) =>
       checkout === undefined ? undefined : readCheckout(resolve(host.cwd, checkout)),
     async readFile(place, signal) {
+      const crds = cluster.bootstrap?.crds.find(({ manifests, version = '' }) =>
+        manifests?.some((one) => one.replaceAll('VERSION', version) === place),
+      );
+      if (isAddress(place) && crds !== undefined) return crdManifestStandIn(crds.name, place);
       if (isAddress(place)) return simulatedAddons.readFile(place, signal);
       const saved = place === cluster.keep?.file ? simulatedKeptSecretsPath(place, simulated) : undefined;
       if (saved !== undefined && existsSync(saved)) return addonSources(unconfined, cluster).readFile(saved, signal);
@@ -122,17 +129,22 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
 export const simulatedAddons: AddonSources = {
   helmImage: '',
   async helm(command, { objects }, signal) {
-    const { args, source: { values = {} } = {} } = command;
+    const [args, values] = simulatedCall(command);
     if (!changesCluster(command)) return helmOutput(args, values);
     const call = { apiVersion: HELM_COMMANDS.apiVersion, kind: 'Command', metadata: { name: args[0] }, args, values };
     await objects.apply({ ...HELM_COMMANDS, name: args[0] }, call, { manager: 'helm', force: true }, { signal });
     return '';
   },
+  template: async (command) => helmOutput(...simulatedCall(command)),
   readRepository: async () => undefined,
   readFile: async (place) => (isAddress(place) ? standInManifests(place, 'kube-system') : ''),
   secret: async () => 'sample',
   password: () => 'sample',
 };
+
+function simulatedCall({ args, source }: HelmCommand): readonly [args: HelmCommand['args'], values: Fields] {
+  return [source?.role === undefined ? args : [...args, `--${ROLE_FLAG}=${source.role}`], source?.values ?? {}];
+}
 
 function isAddress(place: string): boolean {
   return /^https?:\/\//.test(place);

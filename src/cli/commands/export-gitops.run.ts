@@ -16,6 +16,14 @@ export async function runExportGitOps(this: IchorContext, flags: ExportGitOpsFla
     throw new IchorError('invalid-input', `${cluster.file} specifies no GitOps tool`, {
       hint: 'Set `gitops: {argocd: {repo: …}}` or `gitops: {flux: {repo: …}}` in the cluster file.',
     });
+  if (recipe.onlySyncs === true)
+    throw new IchorError(
+      'invalid-input',
+      `a release of \`bootstrap\` installs the GitOps tool, so Ichor has no files for it`,
+      {
+        hint: 'Declare that release in Git, with the same name and namespace.',
+      },
+    );
   const folder = resolve(this.cwd, flags.to);
   const files = addonFiles(recipe, (place) =>
     place.includes('://') ? place : relative(folder, resolve(this.cwd, place)),

@@ -264,6 +264,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
     left.push(
       `the behaviour of ${cluster.features.map((feature) => feature.name).join(', ')} (services and in-cluster components)`,
     );
+  if (cluster.bootstrap !== undefined) left.push('the charts of `bootstrap` (`ichor plan` renders them)');
   if (cluster.gitops !== undefined) left.push('the contents of your Git repository');
   say(
     context,

@@ -3,6 +3,7 @@ import { isTrue, type KubernetesNode } from '../../kubernetes/port.ts';
 import { failed, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { undecided, unreachableNames } from '../combined-verdict.ts';
+import { leavesCniToUser } from '../../spec/bootstrap/roles.ts';
 
 export const nodesReady: HealthCheck = {
   name: 'nodes-ready',
@@ -28,7 +29,7 @@ export const nodesReady: HealthCheck = {
       if (cni.kind !== 'none' || !unready.every(waitsForCni))
         return { ...failed(`${first.name}: ${notReadyReason(first)}`), ...details };
       const count = `${unready.length} of ${nodes.length} nodes`;
-      return cni.install === undefined
+      return leavesCniToUser(input.cluster)
         ? { ...waiting(`${count} wait for a CNI: the file says \`cni: none\`, install one now`), ...details }
         : { ...failed(`${count} wait for their CNI: \`ichor apply\` installs it`), ...details };
     }),

@@ -1,5 +1,5 @@
 /** Parses and names Kubernetes manifests, and orders them for applying. */
-import { isRecord } from '../../base/record.ts';
+import { isRecord, fieldsOf, listField, textField } from '../../base/record.ts';
 import { createHash } from 'node:crypto';
 import { IchorError } from '../../base/errors.ts';
 import { isBuiltIn } from '../built-in.ts';
@@ -117,3 +117,19 @@ export const NEVER_PRUNED: ReadonlySet<string> = new Set([
   'PersistentVolumeClaim',
   'PersistentVolume',
 ]);
+
+export function isCrd({ kind }: Pick<Manifest, 'kind'>): boolean {
+  return kind === 'CustomResourceDefinition';
+}
+
+/** Each `group/version` and `group/version/Kind` that a CRD serves. Empty for other objects. */
+export function definedApis(object: Manifest): readonly string[] {
+  if (!isCrd(object)) return [];
+  const spec = fieldsOf(object['spec']);
+  const versions = listField(spec, 'versions')
+    .filter(isRecord)
+    .filter(({ served }) => served !== false);
+  return versions
+    .map((version) => `${textField(spec, 'group')}/${textField(version, 'name')}`)
+    .flatMap((api) => [api, `${api}/${textField(fieldsOf(spec['names']), 'kind')}`]);
+}

@@ -1,6 +1,6 @@
 /** Defines the observation of add-ons, and detects the running network plugin and GitOps tool. */
 import { map, number, objects, text } from '../objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectServer, Manifest } from '../port.ts';
 import { objectText, type ObjectReference } from './manifests.ts';
 import { ownerOf, ownerText, type Owner } from './owner.ts';
 import { stateOf } from './state.ts';
@@ -131,7 +131,7 @@ export function productOf({ kind, metadata: { name, labels = {} } }: LiveObject)
 }
 
 /** True if the workload looks like a DNS server for pods. */
-export function isDnsServer({ metadata: { name, labels = {} } }: LiveObject): boolean {
+export function isDnsServer({ metadata: { name, labels = {} } }: Manifest): boolean {
   return labels['k8s-app'] === 'kube-dns' || /core-?dns|(kube|cluster|local)-dns/.test(name);
 }
 

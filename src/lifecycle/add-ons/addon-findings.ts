@@ -8,7 +8,11 @@ import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
 
 /** Reports known or possible differences from the file that the plan leaves unresolved. */
-export function unresolvedAddonFindings(wanted: WantedAddon, { installed, foreign }: AddonState): readonly Finding[] {
+export function unresolvedAddonFindings(
+  wanted: WantedAddon,
+  { installed, foreign, isLeftToGit }: AddonState,
+): readonly Finding[] {
+  if (isLeftToGit === true) return [];
   const { addon, title, adopts, overwrites } = wanted;
   const { edits = [], notCompared = [], foreignSecrets = [], staleUntilDeleted = [] } = installed ?? {};
   return [

@@ -8,6 +8,8 @@ import type { Cluster } from '../../spec/model.ts';
 export interface AddonState {
   readonly installed: AddonObservation | undefined;
   readonly foreign: ForeignAddon | undefined;
+  /** Git owns this item of the bootstrap chain, so Ichor writes nothing. */
+  readonly isLeftToGit?: boolean;
 }
 
 export type WantedAddon = {
@@ -17,6 +19,10 @@ export type WantedAddon = {
   digest: string;
   /** The add-on is installed once; later changes to the file do not reapply it. */
   isOnce?: true;
+  /** Git will own the add-on, so it gets an inventory even if somebody else has installed it. */
+  goesToGit?: true;
+  /** A release of the bootstrap chain brings the GitOps tool. */
+  onlySyncs?: true;
   /** Ichor takes the add-on over from its current owner. */
   adopts?: true;
   /** Other people's edits are undone. */
@@ -35,6 +41,7 @@ export function addonState(name: string, { platform }: Observation): AddonState 
     foreignAddons = [],
     networkAgents = [],
     gitOpsTools = [],
+    leftToGit = [],
   } = (platform && valueOf(platform)) ?? {};
   const installed = addons.find((addon) => addon.name === name);
   // Fall back to the running products: in observation files from earlier Ichor releases, only they show that an add-on has another owner.
@@ -42,12 +49,15 @@ export function addonState(name: string, { platform }: Observation): AddonState 
   const foreign = foreignAddons.find((addon) => addon.name === name);
   return {
     installed,
+    ...(leftToGit.includes(name) && { isLeftToGit: true }),
     foreign: foreign ?? (product && !product.isIchors ? { name, owner: product.owner, ignored: [] } : undefined),
   };
 }
 
 /** True if the chart or the manifests have to be applied, which may restart pods. */
-export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonState): boolean {
+export function needsUpdate(wanted: WantedAddon, { installed, foreign, isLeftToGit }: AddonState): boolean {
+  if (isLeftToGit === true) return false;
+  if (wanted.onlySyncs === true && installed === undefined) return true;
   if (foreign !== undefined) return wanted.adopts === true;
   if (installed?.digest === undefined) return true;
   if (wanted.isOnce === true) return false;
@@ -56,7 +66,10 @@ export function needsUpdate(wanted: WantedAddon, { installed, foreign }: AddonSt
 }
 
 /** Lists the writes that the add-on needs besides an update: setting credentials, restoring deleted objects, and undoing edits if allowed. */
-export function neededRepairs(wanted: WantedAddon, { installed }: AddonState): readonly string[] {
+export function neededRepairs(wanted: WantedAddon, { installed, foreign, isLeftToGit }: AddonState): readonly string[] {
+  if (isLeftToGit === true) return [];
+  if (wanted.goesToGit === true && foreign !== undefined && installed === undefined)
+    return ['record that it is installed'];
   const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
   // Observations from Ichor 0.3 have only the sentences, which begin with the object.
   const { editedObjects = edits, foreignSecretObjects = foreignSecrets } = installed ?? {};

@@ -12,6 +12,7 @@ import { findingAt } from '../../spec/lint/rule.ts';
 import { premiseOf } from '../core/plan/premises.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import type { Step } from '../core/step/step.ts';
+import { mayBringCrdsBeforeCni } from '../../spec/bootstrap/roles.ts';
 
 /** True if the CNI was installed from Git, so that the GitOps tool updates it and the cluster file does not. */
 export function isManagedByGitOps(cluster: Cluster, installed: string | undefined): boolean {
@@ -39,7 +40,7 @@ export function gitFindings(recipe: Recipe, step: Step, { cluster, observation }
 
 function crdFindings(cluster: Cluster, { cniInGit }: Observation): readonly Finding[] {
   const { place, needsCrds } = (cniInGit && valueOf(cniInGit)) ?? {};
-  if (needsCrds === undefined) return [];
+  if (needsCrds === undefined || mayBringCrdsBeforeCni(cluster)) return [];
   const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
   return missingCrdProblems(needsCrds, manifests).map(({ value, message, ...problem }) =>
     findingAt(

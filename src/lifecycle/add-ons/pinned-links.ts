@@ -20,12 +20,15 @@ export async function missingLinks({
   reach,
   signal,
   values,
+  ofChain,
 }: Pick<StepContext, 'cluster' | 'reach' | 'signal'> & {
   /** Replaces the values from the cluster file. */
   readonly values?: Fields;
+  /** The CNI, if the bootstrap chain defines it. */
+  readonly ofChain?: CniWants;
 }): Promise<string | undefined> {
   const { cni } = cluster.network;
-  const wants = cni.kind === 'none' ? cni.install : undefined;
+  const wants = ofChain ?? (cni.kind === 'none' ? cni.install : undefined);
   const pinned = wants === undefined ? [] : pinnedLinks(values === undefined ? wants : { ...wants, values });
   if (pinned.length === 0) return undefined;
   for (const { name } of cluster.nodes) {

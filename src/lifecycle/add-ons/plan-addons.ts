@@ -1,6 +1,6 @@
 /** Plans the add-ons of the cluster file: install or update, restart, test. */
-import type { Recipe } from '../../addons/recipe.ts';
-import { recipeText } from '../../addons/recipes.ts';
+import { type Recipe, runsNoPods } from '../../addons/recipe.ts';
+import { recipeText, recipesOf } from '../../addons/recipes.ts';
 import { disruptsPods, isDowngrade, versionChange, rollbackHint } from '../../addons/upgrade-path.ts';
 import { optional } from '../../base/record.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
@@ -33,14 +33,18 @@ import { findProductConflict } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
 import { planAddonTest } from './steps/try-addon.ts';
+import { chainFindings } from './chain-findings.ts';
+import { gitOpsToolOf, leavesCniToUser } from '../../spec/bootstrap/roles.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  return wantedRecipes(cluster, observation).flatMap((recipe) => {
-    const findings = planAddon(draft, recipe);
+  const recipes = wantedRecipes(cluster, observation);
+  const findings: Finding[] = [];
+  for (const recipe of recipes) {
+    findings.push(...planAddon(draft, recipe));
     planAddonTest(draft, recipe);
-    return findings;
-  });
+  }
+  return [...findings, ...chainFindings(draft, recipes)];
 }
 
 function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
@@ -51,8 +55,10 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
   if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(recipe)];
   const state = addonState(recipe.name, observation);
+  // A new node still waits for the CNI's agent.
+  if (state.isLeftToGit === true && !isCni) return [];
   const wanted = wantedAddon(draft, recipe, state);
-  const path = isCni ? ['network', 'cni'] : recipe.name === 'gitops' ? ['gitops'] : ['features', recipe.name];
+  const path = keyPathOf(recipe);
   const platform = observation.platform && valueOf(observation.platform);
   const other = platform && findProductConflict({ args: wanted }, platform);
   if (other !== undefined) {
@@ -70,6 +76,12 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   if (step !== undefined) draft.steps.push(step);
   planRestart(draft, recipe, step, state);
   return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, step, draft.input) : [])];
+}
+
+function keyPathOf({ name, item }: Recipe): readonly (string | number)[] {
+  if (item !== undefined) return item.path;
+  if (name === 'cni') return ['network', 'cni'];
+  return name === 'gitops' ? ['gitops'] : ['features', name];
 }
 
 function addonDelayFinding(draft: Draft, { name }: Recipe, { installed }: AddonState): Finding | undefined {
@@ -95,6 +107,8 @@ function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: Addon
     product,
     digest: `${isHeld ? FROM_GIT : ''}${digest(recipeText(recipe))}`,
     ...(isOnce && { isOnce }),
+    ...(recipe.item !== undefined && gitOpsToolOf(cluster) !== undefined && { goesToGit: true }),
+    ...optional('onlySyncs', recipe.onlySyncs),
     ...(adopts && { adopts }),
     ...(overwrites && { overwrites }),
   };
@@ -161,6 +175,8 @@ function installStep(
       next: recipe.next ?? '',
       ...(isUnseen && { isUnseen }),
       ...optional('needsNoNetwork', recipe.needsNoNetwork),
+      ...(runsNoPods(recipe) && { runsNoPods: true }),
+      ...(precedesItsNeeds(recipe, wanted, observation) && { awaitsOnlyAgent: true }),
       ...(isAlreadyApplied && { isApplied: true }),
     },
     because: isAlreadyApplied
@@ -175,10 +191,18 @@ function installStep(
       ...earlierSteps(draft, recipe),
       ...joining.map((node) => `node-ready/${node}`),
     ]),
-    waitingFor: isCni ? `${recipe.title} to be ready on every node` : `${recipe.title} to run`,
-    estimateMs: ESTIMATES_MS.installAddon,
+    waitingFor: isCni
+      ? `${recipe.title} to be ready on every node`
+      : `${recipe.title} to ${runsNoPods(recipe) ? 'be applied' : 'run'}`,
+    estimateMs: runsNoPods(recipe) ? ESTIMATES_MS.applyObjects : ESTIMATES_MS.installAddon,
   });
   return joining.length === 0 && installAddon.judge(step, observation).kind === 'done' ? undefined : step;
+}
+
+/** In a chain, the CNI's other pods may need what comes later: Hubble Relay needs DNS, and perhaps a certificate from cert-manager. */
+function precedesItsNeeds({ name, follows }: Recipe, { isUpdate }: PlannedUpdate['args'], seen: Observation): boolean {
+  const { hasDns } = (seen.platform && valueOf(seen.platform)) ?? {};
+  return name === 'cni' && follows !== undefined && !(isUpdate === true && hasDns === true);
 }
 
 function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefined, state: AddonState): void {
@@ -219,13 +243,21 @@ function waitText(installed: AddonObservation | undefined, joining: readonly str
   return `it is installed, and waits for ${installed?.unready[0] ?? 'its pods'}`;
 }
 
-function installText({ name, title }: Recipe, { installed, foreign }: AddonState, seen: Observation): string {
-  if ((installed ?? foreign) !== undefined) return `${title} differs from the cluster file`;
+function installText(
+  { name, title, item, onlySyncs }: Recipe,
+  { installed, foreign }: AddonState,
+  seen: Observation,
+): string {
+  const origin = item?.inGit === undefined ? 'the cluster file' : 'its definition in Git';
+  if ((installed ?? foreign) !== undefined) return `${title} differs from ${origin}`;
+  if (item !== undefined || onlySyncs === true) return `the cluster lacks ${title}, which comes from ${origin}`;
   return `the cluster has no ${title}${name === 'cni' ? originText(seen) : ''}`;
 }
 
 /** The steps that an add-on waits for. A feature's add-on waits for its nodes' changes, and for GitOps, which may install it first. */
-function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork }: Recipe): readonly string[] {
+function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork, follows }: Recipe): readonly string[] {
+  if (follows !== undefined)
+    return [...follows.flatMap(stepsOfAddon), ...(name === 'cni' || needsNoNetwork === true ? [] : apiOutages(draft))];
   // The add-on must not announce an address until the control planes have released it.
   if (needsNoNetwork === true) return draft.steps.flatMap(({ id, kind }) => (CHANGE_CONFIGS.has(kind) ? [id] : []));
   if (name === 'cni' || onlyMissing === true) return [];
@@ -238,7 +270,12 @@ function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork }
   ];
   if (name === 'gitops') return network;
   const ofNodes = draft.steps.filter(({ node }) => node !== undefined && proof?.nodes?.includes(node) === true);
-  return [...network, 'install-addon/gitops', ...ofNodes.map(({ id }) => id)];
+  const chain = recipesOf(draft.input.cluster).flatMap((one) => (one.item === undefined ? [] : stepsOfAddon(one.name)));
+  return [...new Set([...network, ...chain]), 'install-addon/gitops', ...ofNodes.map(({ id }) => id)];
+}
+
+function stepsOfAddon(name: string): readonly string[] {
+  return ['install-addon', 'restart-addon', 'try-addon'].map((kind) => `${kind}/${name}`);
 }
 
 /** The steps during which the only control plane serves no API. */
@@ -253,8 +290,7 @@ const CHANGE_CONFIGS: ReadonlySet<string> = new Set(['change-config', 'change-ne
 
 /** True if the file leaves the CNI to the user (`cni: none`) and no node is Ready, so other pods cannot run yet. */
 function lacksNetwork({ input }: Draft): boolean {
-  const { cni } = input.cluster.network;
-  if (cni.kind !== 'none' || cni.install !== undefined) return false;
+  if (!leavesCniToUser(input.cluster)) return false;
   const { kubernetes } = input.observation;
   return kubernetes.kind === 'unread' || !kubernetes.value.nodes.some(({ ready }) => ready);
 }

@@ -23,7 +23,12 @@ export function findProductConflict(
   platform: PlatformObservation,
 ): { readonly message: string; readonly hint: string } | undefined {
   const { addon, product, title } = step.args;
-  const all = runningProductsFor(step, platform);
+  if (platform.leftToGit?.includes(addon) === true) return undefined;
+  // The user's own chart may run a well-known agent under another release name.
+  const isInstalled = platform.addons.some((one) => one.name === addon && productInTitle(one.title) === product);
+  const all = runningProductsFor(step, platform).filter(
+    ({ isIchors }) => !(isCniStep(step) && isInstalled && isIchors),
+  );
   // The file's GitOps tool may have installed the other tool from Git.
   const isShared = !isCniStep(step) && all.some((candidate) => candidate.product === product);
   const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);

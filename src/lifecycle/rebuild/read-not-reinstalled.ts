@@ -9,6 +9,7 @@ import type { RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
+import { leavesCniToUser, gitOpsRelease } from '../../spec/bootstrap/roles.ts';
 
 const CNI_NAMES = ['cilium', 'calico', 'flannel', 'antrea', 'kube-ovn', 'kube-router', 'weave'];
 
@@ -27,20 +28,19 @@ export async function readNotReinstalled(
   signal.throwIfAborted();
   const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
   const lost = notReinstalled(cluster, manifests, running ?? []);
-  const { cni } = cluster.network;
-  const hasNetwork =
-    cni.kind !== 'none' || cni.install !== undefined || CNI_NAMES.some((name) => manifestsInstall(manifests, name));
+  const hasNetwork = !leavesCniToUser(cluster) || CNI_NAMES.some((name) => manifestsInstall(manifests, name));
   const { flux } = gitOpsOf(cluster);
   const { gitOpsTools = [] } = (observation.platform && valueOf(observation.platform)) ?? {};
   const hasFluxOperator = gitOpsTools.some(({ owner }) => owner.includes('flux-operator'));
   const findings: readonly (Finding | false)[] = [
     hasFluxOperator &&
+      gitOpsRelease(cluster) === undefined &&
       flux !== undefined &&
       flux.manifests === undefined && {
         ...byRule('rebuild-other-flux'),
         message:
           "flux-operator runs Flux now, but the new cluster gets Flux's published manifest, without the settings of the FluxInstance",
-        hint: 'If Git relies on them, as on a default decryption Secret, list manifests with those settings in `gitops.flux.manifests`.',
+        hint: 'If Git relies on them, as on a default decryption Secret, add flux-operator and flux-instance to `bootstrap.releases`.',
       },
     !hasNetwork && {
       ...byRule('rebuild-without-cni'),

@@ -15,7 +15,7 @@ import type { Plan } from '../core/plan/plan.ts';
 import { KEPT_SECRETS } from '../core/precautions/save-kept.ts';
 import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.ts';
 import { specOf } from '../core/step/change-node.ts';
-import { draftOf, type PlanInput } from '../core/step/draft.ts';
+import { draftOf, type PlanInput, requestConsent } from '../core/step/draft.ts';
 import {
   buildAnew,
   rebuildMarkOn,
@@ -31,6 +31,8 @@ import { readNotReinstalled } from './read-not-reinstalled.ts';
 import { optional } from '../../base/record.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import { readCniFact } from '../../observe/observer/cni-in-git.ts';
+import { readChainFindings } from '../core/runner/chain-findings.ts';
+import type { Consent } from '../core/consent/consent.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -43,6 +45,8 @@ export interface Facts extends Readonly<RebuildState> {
   readonly outliving: readonly Finding[];
   /** The CNI that the new cluster would get from Git. The observation lacks it while the old cluster has a CNI. */
   readonly cniInGit?: Observation['cniInGit'];
+  /** What rendering the bootstrap chain for the new cluster has shown. */
+  readonly chainFindings?: readonly Finding[];
 }
 
 /** State carried between the rounds of a run. */
@@ -64,6 +68,8 @@ export function rebuildAll({
     planClusterTeardown(draft, teardown);
     if (draft.steps.length === 0) return planOf(draft);
     draft.findings.push(...outliving, ...announceBuild(draft, undefined));
+    if (input.chainFindings?.some(({ rule }) => rule === 'bootstrap-not-rendered'))
+      requestConsent(draft, UNCHECKED_CHAIN);
     return planOf(draft);
   });
 }
@@ -111,11 +117,14 @@ function createRebuildOperation(
         ...(await readNotReinstalled(deps, input, signal)),
         ...(await readOutliving(deps, input, signal)),
       ];
-      return { ...memory, outliving, cniInGit: await readCniFact(deps.tools.cniInGit, signal) };
+      const chainFindings = await readChainFindings(deps, undefined, signal);
+      return { ...memory, outliving, chainFindings, cniInGit: await readCniFact(deps.tools.cniInGit, signal) };
     },
     plan(input, facts) {
       const observation = { ...input.observation, ...optional('cniInGit', facts.cniInGit) };
-      const wipes = facts.isBuilding ? undefined : planWipes({ ...input, observation }, facts.outliving);
+      const wipes = facts.isBuilding
+        ? undefined
+        : planWipes({ ...input, observation, chainFindings: facts.chainFindings }, facts.outliving);
       if (wipes !== undefined && isWiping(wipes)) return wipes;
       const whole = building(input).plan(withSavedSecrets(input, facts), undefined);
       const plan = withMarks(node === undefined ? whole : withoutAddonUpdates(whole), scope);
@@ -126,6 +135,14 @@ function createRebuildOperation(
     end: async (run) => endingOf(await building(run.input).end(run), run, node),
   };
 }
+
+const UNCHECKED_CHAIN: Consent = {
+  action: 'skip',
+  subject: 'bootstrap-check',
+  loss: 'the machines are wiped although the bootstrap chain could not be rendered, so the new cluster may not come up',
+  hint: '`ichor rebuild --dry-run` shows why the chain could not be rendered.',
+  need: 'required',
+};
 
 const RESUMED: Finding = {
   ...byRule('rebuild-continues'),

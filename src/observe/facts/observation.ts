@@ -492,6 +492,8 @@ export interface PlatformObservation {
   readonly gitOpsTools: readonly RunningProduct[];
   /** Whether a DNS server for pods is installed. Absent if that was not read. */
   readonly hasDns?: boolean;
+  /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */
+  readonly leftToGit?: readonly string[];
 }
 
 export interface KubernetesObservation {

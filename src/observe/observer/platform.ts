@@ -6,13 +6,22 @@ import { recipesOf, recipeText } from '../../addons/recipes.ts';
 import { messageOf } from '../../base/errors.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { FROM_GIT, installedAddons } from '../../kubernetes/addons/inventory.ts';
-import { listWorkloads, runningProducts, isDnsServer } from '../../kubernetes/addons/observe.ts';
+import {
+  listWorkloads,
+  runningProducts,
+  isDnsServer,
+  type AddonObservation,
+  type ForeignAddon,
+} from '../../kubernetes/addons/observe.ts';
 import { ownerOf, type Owner } from '../../kubernetes/addons/owner.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { read, unread, type Fact, type PlatformObservation } from '../facts/observation.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
+import { readChainOwnership } from '../../addons/chain/ownership.ts';
+import type { Recipe } from '../../addons/recipe.ts';
+import { optional } from '../../base/record.ts';
 
 export interface PlatformDeps {
   readonly cluster: Cluster;
@@ -55,40 +64,79 @@ export async function readPlatform(
   isForPlan: boolean,
   signal: AbortSignal,
 ): Promise<PlatformObservation> {
-  const { cluster, digest, addons } = deps;
+  const { cluster, addons } = deps;
   const { objects: server } = session;
   const [workloads, installed] = await Promise.all([
     listWorkloads(server, { signal }),
     installedAddons(server, { signal }),
   ]);
-  const named = new Map(recipesOf(cluster).map((recipe) => [recipe.name, recipe]));
+  const written = recipesOf(cluster);
+  const { sync, leftToGit } = await readChainOwnership(server, written, installed, signal);
+  // The plan reports an item that cannot be read from Git.
+  const complete = async (recipe: Recipe | undefined): Promise<Recipe | undefined> =>
+    recipe === undefined || addons === undefined || leftToGit.includes(recipe.name)
+      ? recipe
+      : addons.gitItems.complete(recipe, cluster, signal).catch(() => recipe);
+  const named = new Map(written.map((recipe) => [recipe.name, recipe]));
   const live = await Promise.all(
-    [...new Set([...installed, ...named.keys()])].map((name) =>
-      readLiveAddon(server, { name, recipe: named.get(name), workloads }, signal),
+    [...new Set([...installed, ...named.keys()])].map(async (name) =>
+      readLiveAddon(server, { name, recipe: await complete(named.get(name)), workloads }, signal),
     ),
   );
   const recipes = live.length === 0 ? [] : recipesOf(cluster, live.map(runningAddon));
   const found = await Promise.all(
-    live.map(async (addon) => {
+    live.map(async (addon): Promise<Comparison> => {
       const recipe = recipes.find(({ name }) => name === addon.name);
-      const own = await observeAddon(addon, recipe, { server, sources: addons?.sources, digest, signal });
-      const foreign = foreignAddon(addon, recipe);
-      if (!isForPlan || recipe === undefined || addons === undefined || recipe.onlyMissing === true)
-        return { own, foreign };
-      const isChanged =
-        own !== undefined && own.digest?.startsWith(FROM_GIT) !== true && own.digest !== digest(recipeText(recipe));
-      if (foreign === undefined ? !isChanged : !deps.isAdopted(addon.name)) return { own, foreign };
-      const preview = await addons.preview(recipe, addon, session, signal);
-      return { own: own && { ...own, preview }, foreign: foreign && { ...foreign, preview } };
+      const isLeftToGit = leftToGit.includes(addon.name);
+      const call = { ...deps, session, signal, previews: isForPlan && !isLeftToGit };
+      const { own, foreign } = await compare(addon, recipe, await complete(recipe), call);
+      if (isLeftToGit) return { own: own && withoutDifferences(own), foreign };
+      if (own === undefined || recipe?.onlySyncs !== true) return { own, foreign };
+      return { own: { ...own, unready: [...new Set([...own.unready, ...(sync?.unready ?? [])])] }, foreign };
     }),
   );
   const foreignAddons = found.flatMap(({ foreign }) => foreign ?? []);
   return {
     addons: found.flatMap(({ own }) => own ?? []),
     ...(foreignAddons.length > 0 && { foreignAddons }),
+    ...(leftToGit.length > 0 && { leftToGit }),
     hasDns: workloads.some(isDnsServer),
     ...runningProducts(workloads, (workload) => ownerAmong(live, workload)),
   };
+}
+
+interface Comparison {
+  readonly own: AddonObservation | undefined;
+  readonly foreign: ForeignAddon | undefined;
+}
+
+/** `recipe` is `written`, completed from Git. */
+async function compare(
+  addon: LiveAddon,
+  written: Recipe | undefined,
+  recipe: Recipe | undefined,
+  call: PlatformDeps & {
+    readonly session: KubernetesSession;
+    readonly signal: AbortSignal;
+    readonly previews: boolean;
+  },
+): Promise<Comparison> {
+  const { addons, digest, session, signal } = call;
+  const own = await observeAddon(addon, recipe, { server: session.objects, sources: addons?.sources, digest, signal });
+  const foreign = foreignAddon(addon, recipe);
+  if (!call.previews || !written || !recipe || !addons || recipe.onlyMissing === true) return { own, foreign };
+  const isChangedInFile =
+    own !== undefined && own.digest?.startsWith(FROM_GIT) !== true && own.digest !== digest(recipeText(written));
+  const isChanged = isChangedInFile || (recipe !== written && own?.changes !== undefined);
+  if (foreign === undefined ? !isChanged : !call.isAdopted(addon.name)) return { own, foreign };
+  const preview = await addons.preview(recipe, addon, session, signal);
+  return { own: own && { ...own, preview }, foreign: foreign && { ...foreign, preview } };
+}
+
+/** What Git changes or removes is no drift. */
+function withoutDifferences({ name, title, version, digest, proved, unready }: AddonObservation): AddonObservation {
+  const identity = { name, title, ...optional('version', version), ...optional('digest', digest) };
+  return { ...identity, proved, unready, size: 0, missing: [], handedOver: [] };
 }
 
 /** The workload's owner. If the workload belongs to an add-on, returns the add-on's owner. */

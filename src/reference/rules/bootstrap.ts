@@ -14,3 +14,36 @@ export const BOOTSTRAP_RULES = {
     { mattersTo: ['bootstrap'] },
   ],
 } as const satisfies RuleEntries;
+
+/** Rules that take Git, Helm or the cluster, so only a plan reports them. */
+export const BOOTSTRAP_RUN_RULES = {
+  'bootstrap-needs-crds': [
+    'warning',
+    'An item of the chain has a kind whose CRD nothing before it installs, or an item of `crds` has no CRD.',
+    'Add the CRD to `bootstrap.crds`.',
+    { breaks: ['addon-install', 'addon-update'] },
+  ],
+  'bootstrap-without-dns': [
+    'warning',
+    'Neither Talos nor the chain installs a DNS server, so the GitOps tool cannot sync.',
+    'Add your DNS chart to `bootstrap.releases`.',
+    { breaks: ['addon-install'] },
+  ],
+  'bootstrap-fails': [
+    'warning',
+    'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods that cannot start.',
+    "Follow the finding's hint.",
+    { breaks: ['addon-install', 'addon-update'] },
+  ],
+  'bootstrap-not-rendered': [
+    'warning',
+    'The chain could not be checked, because Helm is missing or a source did not answer.',
+    'Fix the cause, or rebuild with `--confirm skip:bootstrap-check`.',
+    'in-plan',
+  ],
+  'bootstrap-left-to-git': [
+    'notice',
+    'Git owns an item of the chain, so its entry in the file takes effect at the next rebuild.',
+    'Change the running cluster in Git.',
+  ],
+} as const satisfies RuleEntries;

@@ -12,7 +12,7 @@ import type { Consequence, RuleEntries, RuleEntry } from './rule-entry.ts';
 import { REBUILD_RULES } from './rebuilds.ts';
 import { RUN_RULES } from './runs.ts';
 import { SECRET_RULES } from './secrets.ts';
-import { BOOTSTRAP_RULES } from './bootstrap.ts';
+import { BOOTSTRAP_RULES, BOOTSTRAP_RUN_RULES } from './bootstrap.ts';
 
 export interface RuleGroup {
   readonly title: string;
@@ -48,6 +48,7 @@ const GROUPS = [
   { title: 'The bootstrap chain', about: 'file', rules: BOOTSTRAP_RULES },
   { title: 'Machines and the running cluster', about: 'machines', rules: MACHINE_RULES },
   { title: 'Plans and runs', about: 'run', rules: RUN_RULES },
+  { title: 'The bootstrap chain in a plan', about: 'run', rules: BOOTSTRAP_RUN_RULES },
   { title: 'Rebuilds', about: 'run', rules: REBUILD_RULES },
   { title: 'Files with secrets', about: 'secrets', rules: SECRET_RULES },
   { title: 'Accepted warnings', about: 'accept', rules: ACCEPT_RULES },

@@ -25,7 +25,7 @@ export function ciliumChartError(turn: Turn, values: Tree): string | undefined {
 }
 
 /** The kinds of other projects that the chart renders. */
-function customKinds(values: Tree): readonly string[] {
+export function customKinds(values: Tree): readonly string[] {
   const exporters = Object.entries({
     prometheus: isOn(values, 'prometheus.enabled'),
     'operator.prometheus': isOn(values, 'operator.prometheus.enabled', true),

@@ -42,7 +42,12 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
   if (isSynced && failure === undefined)
     return {
       ...object,
-      status: { observedGeneration, lastHandledReconcileAt, conditions: [condition('Ready', 'True', 'in sync')] },
+      status: {
+        observedGeneration,
+        lastHandledReconcileAt,
+        ...(kind === 'Kustomization' && { lastAppliedRevision: 'main@sha1:simulated' }),
+        conditions: [condition('Ready', 'True', 'in sync')],
+      },
     };
   const ready = condition('Ready', failure === undefined ? 'Unknown' : 'False', failure ?? 'in progress');
   // Flux reports no observed generation until its first success.

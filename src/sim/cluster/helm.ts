@@ -7,10 +7,17 @@ import { servedKinds } from './custom-kinds.ts';
 import type { ObjectPath } from './kinds.ts';
 import { standInManifests } from './stand-ins.ts';
 import { deleteObject, write, writtenObject } from './written-objects.ts';
-import { ciliumAnnotations, ciliumChartError } from './cilium.ts';
+import { ciliumAnnotations, ciliumChartError, customKinds } from './cilium.ts';
+import { chainCrds, chainStandIn, customObjects } from './chain-stand-ins.ts';
 
 /** A simulator-only API resource for running Helm. Applying an object of this kind runs Helm with its `args` and `values`. */
 export const HELM_COMMANDS = { apiVersion: 'helm.simulated/v1', plural: 'commands' } as const;
+
+/** A simulator-only flag with the chart's role in the bootstrap chain. */
+export const ROLE_FLAG = 'simulated-role';
+
+/** Matches Cilium's published chart. A local chart may have other templates and defaults. */
+const CILIUM_CHART = /^(oci:.*\/)?cilium$/;
 
 type Args = readonly string[];
 
@@ -20,9 +27,16 @@ function flag(args: Args, name: string): string | undefined {
 
 /** The output of `helm template` and `helm show chart`. */
 export function helmOutput(args: Args, values: Tree): string {
-  const [verb, release = ''] = args;
+  const [verb, release = '', chart = ''] = args;
   if (verb === 'show') return `version: ${flag(args, 'version') ?? '0.0.0'}\n`;
-  const manifest = standInManifests(release, flag(args, 'namespace') ?? 'default', values);
+  const [role, namespace = 'default'] = [flag(args, ROLE_FLAG), flag(args, 'namespace')];
+  const manifest = [
+    args.includes('--include-crds') ? chainCrds(role) : '',
+    role === undefined
+      ? standInManifests(release, namespace, values)
+      : chainStandIn({ role, release, chart, namespace, values }),
+    verb === 'template' && CILIUM_CHART.test(chart) ? customObjects(customKinds(values), release) : '',
+  ].join('');
   return manifest.replaceAll(/^---\n/gm, `---\n# Source: ${release}/templates/stand-in.yaml\n`);
 }
 
@@ -58,8 +72,7 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
   }
   if (textAt(latest, 'info', 'status')?.startsWith('pending') === true)
     return 'UPGRADE FAILED: another operation (install/upgrade/rollback) is in progress';
-  // A local chart may have other templates and defaults.
-  const isCilium = /^(oci:.*\/)?cilium$/.test(subject);
+  const isCilium = CILIUM_CHART.test(subject);
   const chartError = isCilium ? ciliumChartError(turn, values) : undefined;
   if (chartError !== undefined) return `${version === 1 ? 'INSTALLATION' : 'UPGRADE'} FAILED: ${chartError}`;
   const from = history.findLast((record) => textAt(record, 'info', 'status') === 'deployed') ?? latest;

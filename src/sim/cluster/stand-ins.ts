@@ -108,12 +108,19 @@ function calico(): readonly unknown[] {
   return [namespaceNamed('calico-system'), ...kinds, agent('calico-node', 'calico-system')];
 }
 
-function flux(): readonly unknown[] {
-  const kinds = [
+export function fluxDefinitions(): readonly unknown[] {
+  return [
     definition('source.toolkit.fluxcd.io/v1', 'GitRepository', 'Namespaced', 'gitrepositories'),
     definition('kustomize.toolkit.fluxcd.io/v1', 'Kustomization'),
   ];
-  return [namespaceNamed('flux-system'), ...kinds, controller('flux', 'kustomize-controller', 'flux-system')];
+}
+
+function flux(): readonly unknown[] {
+  return [
+    namespaceNamed('flux-system'),
+    ...fluxDefinitions(),
+    controller('flux', 'kustomize-controller', 'flux-system'),
+  ];
 }
 
 function localPath(): readonly unknown[] {
@@ -131,7 +138,12 @@ function namespaceNamed(name: string): unknown {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
 }
 
-function definition(api: string, kind: string, scope = 'Namespaced', plural = `${kind.toLowerCase()}s`): unknown {
+export function definition(
+  api: string,
+  kind: string,
+  scope = 'Namespaced',
+  plural = `${kind.toLowerCase()}s`,
+): unknown {
   const [group = '', version = ''] = api.split('/');
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -147,12 +159,12 @@ function definition(api: string, kind: string, scope = 'Namespaced', plural = `$
 }
 
 /** A GitOps controller's Deployment, with the labels of the real manifests. */
-function controller(tool: string, component: string, namespace: string): unknown {
+export function controller(tool: string, component: string, namespace: string): unknown {
   const labels = { 'app.kubernetes.io/part-of': tool, 'app.kubernetes.io/component': component };
   return deployment(tool === 'argocd' ? `${tool}-${component}` : component, namespace, labels);
 }
 
-function deployment(
+export function deployment(
   name: string,
   namespace: string,
   labels: Readonly<Record<string, string>> = { app: name, 'k8s-app': name },
@@ -202,6 +214,6 @@ function agent(name: string, namespace: string, volumes: readonly Tree[] = []): 
   });
 }
 
-function documents(objects: readonly unknown[]): string {
+export function documents(objects: readonly unknown[]): string {
   return objects.map((object) => `---\n${stringify(object)}`).join('');
 }

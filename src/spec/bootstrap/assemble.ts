@@ -87,7 +87,10 @@ function helmfileCharts(file: string, path: Path, input: Assembly): readonly Boo
         hint: 'Ichor waits for pods and CRDs by itself. Put the objects that a hook applies into Git, or into a chart.',
         ...where,
       });
-    return releases.map(({ hasHooks: _, ...release }) => ({ ...release, path }));
+    return releases.map((listed) => {
+      const { hasHooks: _, ...release } = listed;
+      return { ...release, path };
+    });
   } catch (reason) {
     if (!(reason instanceof IchorError) || reason.code !== 'invalid-input') throw reason;
     input.findings.push({

@@ -80,7 +80,7 @@ function cniMistake(item: BootstrapChart, cluster: ConfiguredCluster): Mistake |
 /** The keys of `gitops` that describe how Ichor installs the tool by itself. */
 const INSTALL_KEYS = ['version', 'manifests', 'chart', 'repository', 'values', 'pullSecrets'];
 
-function toolMistake({ name, provides = '' }: BootstrapChart, { gitops = {} }: Cluster): Mistake | undefined {
+function toolMistake({ name, provides = 'flux' }: BootstrapChart, { gitops = {} }: Cluster): Mistake | undefined {
   const other = Object.keys(gitops).find((tool) => tool !== provides);
   if (other !== undefined)
     return [

@@ -12,6 +12,7 @@ import {
   type ValuesContext,
 } from './values-problem.ts';
 import { hasUnknownContent } from '../../catalog/manifest-urls.ts';
+import { mayBringCrdsBeforeCni } from '../bootstrap/roles.ts';
 
 type OptionalProblems = readonly (ValuesProblem | false)[];
 
@@ -60,13 +61,14 @@ export function missingCrdProblems(needing: readonly string[], manifests: readon
       ...byRule('cni-needs-crds'),
       value,
       message: `the install fails in a new or rebuilt cluster, which lacks the CRDs for ${names.map((name) => `\`${name}\``).join(', ')}`,
-      hint: "Remove these values, or add the CRDs to Talos' `extraManifests`.",
+      hint: 'Add the CRDs to `bootstrap.crds`, or remove these values.',
       ...(!manifests.some(hasUnknownContent) && { certain: 'in-new-cluster' }),
     },
   ];
 }
 
-function crdProblems({ values, kubernetes }: ValuesContext): OptionalProblems {
+function crdProblems({ cluster, values, kubernetes }: ValuesContext): OptionalProblems {
+  if (mayBringCrdsBeforeCni(cluster)) return [];
   return missingCrdProblems(valuesNeedingCrds(values, []), kubernetes.manifests);
 }
 

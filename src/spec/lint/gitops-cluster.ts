@@ -7,6 +7,7 @@ import { controlPlanes, type NodeSpec } from '../model.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
+import { gitOpsRelease } from '../bootstrap/roles.ts';
 
 export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work in this cluster', check };
 
@@ -26,7 +27,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
   const { domain } = kubernetes ?? cluster.network;
-  const isPublished = wants.manifests === undefined;
+  const isPublished = wants.manifests === undefined && gitOpsRelease(cluster) === undefined;
   // Without a repository nothing is synced, so the install succeeds.
   const syncs = wants.repo !== undefined;
   if (flux !== undefined && isPublished && domain !== 'cluster.local')
@@ -41,10 +42,12 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
       'Name a branch, such as main.',
       syncs && 'always',
     );
-  if (kubernetes?.coreDns === false && !kubernetes.manifests.some((text) => RUNS_DNS.test(text)))
+  // A plan renders the chain's releases, and looks for a DNS server in them.
+  const hasReleases = (cluster.bootstrap?.releases.length ?? 0) > 0;
+  if (kubernetes?.coreDns === false && !hasReleases && !kubernetes.manifests.some((text) => RUNS_DNS.test(text)))
     warn(
       `CoreDNS is switched off, and ${tool} needs the cluster's DNS before it can install anything from Git`,
-      'Leave CoreDNS on, or install your own DNS with an inline manifest.',
+      'Leave CoreDNS on, or add your own DNS chart to `bootstrap.releases`.',
       syncs && isPublished && !mayBringDns(cluster, kubernetes) && 'without-dns',
     );
   const values = argocd?.values ?? {};

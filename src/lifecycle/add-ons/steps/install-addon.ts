@@ -5,8 +5,8 @@
 import type { CniInGit } from '../../../addons/git/held-cni.ts';
 import type { Recipe } from '../../../addons/recipe.ts';
 import { recipeFromGit } from '../../../addons/recipes.ts';
-import { IchorError } from '../../../base/errors.ts';
-import { foreignText } from '../../../kubernetes/addons/apply.ts';
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { foreignText, type AddonOutcome } from '../../../kubernetes/addons/apply.ts';
 import { writeInventory, FROM_GIT } from '../../../kubernetes/addons/inventory.ts';
 import { findUnmetPrerequisite, runsAlready } from '../feature-gate.ts';
 import { readNodeFile } from '../node-file.ts';
@@ -40,6 +40,7 @@ export type InstallStep = ClusterStep<
     /** The user's next step once the add-on runs. */
     next: string;
     needsNoNetwork?: true;
+    runsNoPods?: true;
     /** Nothing was left to apply at planning time, so the step only waits. */
     isApplied?: true;
     /** The cluster's add-ons could not be read, so this one may be installed already. */
@@ -128,6 +129,12 @@ function judge(step: InstallStep, observation: Observation): Judgement {
   // A step that was approved as a wait must not undo a change that was made meanwhile.
   if (step.args.isApplied === true && needsUpdate(step.args, state))
     return { kind: 'replan', why: `${title} was changed meanwhile` };
+  if (
+    state.isLeftToGit === true &&
+    !isCniStep(step) &&
+    (step.args.isUnseen === true || installed?.digest === undefined)
+  )
+    return done(`${title} is left to Git`);
   if (!isApplied(step.args, state)) return due(dueText(step.args, state));
   // Do not wait for readiness: pods that fail on their old config need the restart step first.
   if (installed?.stale !== undefined) return done(`${installed.title} is applied, and its pods have yet to restart`);
@@ -135,7 +142,8 @@ function judge(step: InstallStep, observation: Observation): Judgement {
     unreadyObject(step.args, observation) ??
     (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
-  if (agent === undefined && RECOGNISED_CNIS.has(step.args.product))
+  if (step.args.runsNoPods === true) return done(`${title} is applied`);
+  if (agent === undefined && state.isLeftToGit !== true && isCniStep(step) && RECOGNISED_CNIS.has(step.args.product))
     return pending(`the agent of ${title} to be created`);
   if (waits.length > 0 && step.args.needsNoNetwork !== true) return pending(`the network of ${waits.join(', ')}`);
   const { length } = kubernetes.value.nodes;
@@ -171,7 +179,9 @@ function admit({ args }: InstallStep, observation: Observation): Admission {
 async function run({ args }: InstallStep, context: StepContext): Promise<ActionOutcome> {
   const { addons, cluster, observation, signal, report } = context;
   const inGit = args.digest.startsWith(FROM_GIT) ? await context.cniInGit?.(signal) : undefined;
-  const recipe = recipeToInstall(args.addon, inGit, context);
+  const written = recipeToInstall(args.addon, inGit, context);
+  await addons?.gitItems.forgetFailure();
+  const recipe = written && (await addons?.gitItems.complete(written, cluster, signal));
   const session = context.kubernetes?.();
   if (session === undefined || addons === undefined || recipe === undefined)
     return { kind: 'retry', why: 'the Kubernetes API to answer' };
@@ -195,7 +205,10 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
     adopts: args.adopts === true,
     onlyRepairs: args.isOnce === true && state.installed?.digest !== undefined,
   };
-  const outcome = await addons.install(recipe, order, call).catch((reason: unknown) => {
+  const outcome = await addons.install(recipe, order, call).catch((reason: unknown): AddonOutcome => {
+    // The webhook of an earlier release answers some seconds after its pod is ready.
+    if (recipe.follows !== undefined && messageOf(reason).includes('failed calling webhook'))
+      return { kind: 'waiting', waitingFor: `a webhook to answer (${messageOf(reason)})` };
     if (!(reason instanceof IchorError) || reason.code !== 'failed' || reason.hint !== undefined) throw reason;
     const hint = ['Fix the cause, then run `ichor apply` again to finish applying the add-on.', args.wayBack]
       .filter(Boolean)
@@ -203,7 +216,9 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
     throw new IchorError('failed', reason.message, { hint, cause: reason });
   });
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
-  for (const foreign of outcome.leftAlone) report(`left alone: ${foreignText(foreign)}`, 'notice');
+  // The items of a chain share namespaces and CRDs.
+  const leftAlone = outcome.leftAlone.filter(({ owner }) => recipe.follows === undefined || owner.kind !== 'ichor');
+  for (const foreign of leftAlone) report(`left alone: ${foreignText(foreign)}`, 'notice');
   return { kind: 'accepted' };
 }
 
@@ -226,10 +241,17 @@ function recipeToInstall(
   return own !== undefined && inGit?.kind === 'held' ? recipeFromGit(own, inGit.chart) : own;
 }
 
-async function refuseMissingLinks({ title }: Recipe, inGit: CniInGit | undefined, context: StepContext): Promise<void> {
+async function refuseMissingLinks(
+  { title, item, product, source }: Recipe,
+  inGit: CniInGit | undefined,
+  context: StepContext,
+): Promise<void> {
   const missing = await missingLinks({
     ...context,
     ...(inGit?.kind === 'held' && { values: inGit.chart.source.values }),
+    ...(item !== undefined &&
+      product === 'cilium' &&
+      source.kind === 'chart' && { ofChain: { product, values: source.values } }),
   });
   if (missing === undefined) return;
   throw new IchorError('refused', `${title} would find no network interface to use: in its values, ${missing}`, {

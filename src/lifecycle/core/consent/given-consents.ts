@@ -126,6 +126,7 @@ function namesSomething(token: string, { cluster, machines, addons, gates, facto
     case 'suspend':
       return head === 'budget' && more.length === 1;
     case 'skip':
+      if (subject === 'bootstrap-check') return true;
       return head === 'gate' ? gates.includes(name) : ['backup', 'way-back'].includes(head) && machines.includes(name);
     case 'interrupt':
       return subject === 'pod-network' || machines.includes(head);

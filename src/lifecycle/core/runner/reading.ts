@@ -37,6 +37,7 @@ import { withDrainFindings } from './drain-findings.ts';
 import type { Operation, Reading, RunDeps } from './operation.ts';
 import { predictedFailures, withConsequences } from '../plan/consequences.ts';
 import { VERSION_CONTROLLERS } from '../../../kubernetes/version-owners.ts';
+import { readChainFindings } from './chain-findings.ts';
 
 interface ReadOptions {
   readonly bundleGuard?: BundleGuard | undefined;
@@ -82,7 +83,9 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
   deps.admit?.(admitted);
   const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
   const { digest } = tools;
+  const platform = observation.platform && valueOf(observation.platform);
   return {
+    chainFindings: operation.converges && (await readChainFindings(deps, platform, signal)),
     cluster,
     admitted,
     rendered,

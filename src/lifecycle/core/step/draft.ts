@@ -149,6 +149,8 @@ export interface PlanInput {
   readonly hasNewSecrets?: boolean | undefined;
   /** The step ids of the saved plan that this run applies. */
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
+  /** What rendering the bootstrap chain has shown. Only operations that apply the file render it. */
+  readonly chainFindings?: readonly Finding[] | undefined;
 }
 
 export interface NodeDifference {

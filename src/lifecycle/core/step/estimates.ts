@@ -38,6 +38,7 @@ export const ESTIMATES_MS = {
   nodeReady: 60_000,
   /** Pulling images on every node, starting the agents, then starting CoreDNS. */
   installAddon: 150_000,
+  applyObjects: 10_000,
   removeAddon: 30_000,
   tryAddon: 30_000,
   probePods: 10_000,

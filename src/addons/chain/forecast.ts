@@ -1,0 +1,85 @@
+/** What a cluster will have at one point of the bootstrap chain, as far as the manifests up to there show it. */
+import { listField } from '../../base/record.ts';
+import { hasUnknownContent, mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
+import { startsSync } from '../../kubernetes/addons/first-sync.ts';
+import { definedApis, readManifests, WORKLOADS } from '../../kubernetes/addons/manifests.ts';
+import { isDnsServer } from '../../kubernetes/addons/observe.ts';
+import { isBuiltIn } from '../../kubernetes/built-in.ts';
+import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
+import type { Manifest } from '../../kubernetes/port.ts';
+
+/** The API groups whose CRDs a well-known operator creates when it runs. */
+const OPERATOR_GROUPS: readonly (readonly [workload: RegExp, group: RegExp])[] = [
+  [/^cilium/, /^cilium\.io\//],
+  [/^(tigera-operator|calico)/, /(projectcalico\.org|tigera\.io|policy\.networking\.k8s\.io)\//],
+  [/flux-operator/, /\.fluxcd\.io\//],
+];
+
+export class Forecast {
+  /** Each `group/version` and `group/version/Kind` that is certain to be served. */
+  readonly apis: Set<string>;
+  hasDns: boolean;
+  hasSync = false;
+  /** Something so far may create CRDs that no manifest shows. */
+  mayHaveOtherCrds = false;
+  mayHaveOtherWorkloads = false;
+  readonly #expectedGroups: RegExp[] = [];
+
+  constructor(apis: readonly string[], hasDns: boolean) {
+    this.apis = new Set(apis);
+    this.hasDns = hasDns;
+  }
+
+  add(objects: readonly Manifest[]): void {
+    for (const api of objects.flatMap(definedApis)) this.apis.add(api);
+    const workloads = objects.filter(({ kind }) => WORKLOADS.has(kind));
+    const known = OPERATOR_GROUPS.filter(([name]) => workloads.some(({ metadata }) => name.test(metadata.name)));
+    this.#expectedGroups.push(...known.map(([, group]) => group));
+    this.hasDns ||= workloads.some(isDnsServer) || objects.some(isDnsService);
+    this.hasSync ||= objects.some(startsSync);
+    this.mayHaveOtherCrds ||= this.hasSync || (known.length === 0 && objects.some(allowsCreatingCrds));
+  }
+
+  /** Adds the text or the URL of one of Talos' manifests. */
+  addTalosManifest(manifest: string): void {
+    if (/^https?:\/\//.test(manifest)) {
+      if (manifest.includes('/gateway-api/')) this.#expectedGroups.push(/^gateway\.networking\./);
+      this.mayHaveOtherCrds ||= hasUnknownContent(manifest);
+      this.mayHaveOtherWorkloads ||= mayHaveUnknownWorkloads(manifest);
+      return;
+    }
+    try {
+      this.add(readManifests(manifest, 'an inline manifest'));
+    } catch {
+      this.mayHaveOtherCrds = this.mayHaveOtherWorkloads = true;
+    }
+  }
+
+  /** The kinds of these objects that nothing so far is known to define, such as `ServiceMonitor (monitoring.coreos.com/v1)`. */
+  missingKinds(objects: readonly Manifest[]): readonly string[] {
+    const missing = objects
+      .filter(({ apiVersion, kind }) => !isBuiltIn(apiVersion) && !this.apis.has(`${apiVersion}/${kind}`))
+      .filter(({ apiVersion }) => !this.#expectedGroups.some((group) => group.test(apiVersion)));
+    return [...new Set(missing.map(({ kind, apiVersion }) => `${kind} (${apiVersion})`))];
+  }
+
+  /** False if the cluster may serve custom APIs that are not in `apis`. */
+  knowsAllApis(): boolean {
+    return !this.mayHaveOtherCrds && this.#expectedGroups.length === 0;
+  }
+}
+
+function isDnsService(object: Manifest): boolean {
+  return object.kind === 'Service' && objectsIn(map(object, 'spec')['ports']).some(({ port }) => port === 53);
+}
+
+function allowsCreatingCrds(object: Manifest): boolean {
+  if (object.kind === 'ClusterRoleBinding') return text(map(object, 'roleRef'), 'name') === 'cluster-admin';
+  const needed = { apiGroups: 'apiextensions.k8s.io', resources: 'customresourcedefinitions', verbs: 'create' };
+  return (
+    object.kind === 'ClusterRole' &&
+    objectsIn(object['rules']).some((rule) =>
+      Object.entries(needed).every(([key, word]) => listField(rule, key).some((one) => one === word || one === '*')),
+    )
+  );
+}

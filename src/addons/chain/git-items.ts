@@ -1,0 +1,60 @@
+/** Completes the items of the bootstrap chain that name something in Git. Git is read once for a command, so a run installs what it planned. */
+import { IchorError } from '../../base/errors.ts';
+import { optional } from '../../base/record.ts';
+import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import type { Manifest } from '../../kubernetes/port.ts';
+import { repositoryToRead } from '../../spec/gitops.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { GitChart } from '../git/held-chart.ts';
+import { findNamedChart } from '../git/named-chart.ts';
+import { readRepositoryCharts, type RepositoryCharts } from '../git/repository-charts.ts';
+import type { ChartSource, Recipe } from '../recipe.ts';
+import type { AddonSources } from '../sources.ts';
+
+export class GitItems {
+  readonly #sources: AddonSources;
+  #charts: Promise<RepositoryCharts | undefined> | undefined;
+
+  constructor(sources: AddonSources) {
+    this.#sources = sources;
+  }
+
+  /** Returns the recipe with the chart, version and values from Git. Any other recipe is returned as it is. */
+  async complete(recipe: Recipe, cluster: Cluster, signal: AbortSignal): Promise<Recipe> {
+    const { inGit, role = 'other' } = recipe.item ?? {};
+    if (inGit === undefined || role === 'namespaces' || role === 'secrets') return recipe;
+    const charts = await (this.#charts ??= this.#read(cluster, signal));
+    if (charts === undefined) {
+      // A simulation fetches no repository.
+      const place = { release: inGit.name, namespace: recipe.source.namespace };
+      return { ...recipe, source: { kind: 'chart', chart: `stand-in/${inGit.name}`, ...place, values: {}, role } };
+    }
+    const { path, checkout } = repositoryToRead(cluster) ?? {};
+    const chart = findNamedChart(inGit, charts, path);
+    return { ...recipe, ...optional('version', chart.version), source: { ...sourceOf(chart, checkout), role } };
+  }
+
+  /** Lets the next call fetch again if the last fetch has failed. */
+  async forgetFailure(): Promise<void> {
+    await this.#charts?.catch(() => (this.#charts = undefined));
+  }
+
+  async #read(cluster: Cluster, signal: AbortSignal): Promise<RepositoryCharts | undefined> {
+    const repository = repositoryToRead(cluster);
+    const files = repository && (await this.#sources.readRepository(repository, signal));
+    if (files === undefined) return undefined;
+    const supplied: Manifest[] = [];
+    for (const { file } of cluster.bootstrap?.secrets ?? [])
+      supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
+    return readRepositoryCharts(files, supplied);
+  }
+}
+
+function sourceOf({ source, place, isFolder }: GitChart, checkout: string | undefined): ChartSource {
+  if (isFolder !== true) return source;
+  if (checkout === undefined)
+    throw new IchorError('invalid-input', `the chart of ${place} is a folder of the repository`, {
+      hint: 'Set `checkout` under `gitops` to a clone on this computer.',
+    });
+  return { ...source, chart: `${/^[./]/.test(checkout) ? '' : './'}${checkout}/${source.chart}` };
+}

@@ -1,0 +1,77 @@
+/** Reads whether Flux or Argo CD has begun to apply its repository, whoever has set up that sync. */
+import { map, objects, text } from '../objects.ts';
+import type { LiveObject, Manifest, ObjectServer } from '../port.ts';
+import { objectText, referenceOf } from './manifests.ts';
+import { ownerOf } from './owner.ts';
+import { stateOf } from './state.ts';
+
+/** Each kind comes before those that depend on it. */
+const KINDS = [
+  { kind: 'GitRepository', apiVersion: 'source.toolkit.fluxcd.io/v1', plural: 'gitrepositories' },
+  { kind: 'OCIRepository', apiVersion: 'source.toolkit.fluxcd.io/v1', plural: 'ocirepositories' },
+  { kind: 'FluxInstance', apiVersion: 'fluxcd.controlplane.io/v1', plural: 'fluxinstances' },
+  { kind: 'Kustomization', apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations' },
+  { kind: 'Application', apiVersion: 'argoproj.io/v1alpha1', plural: 'applications' },
+] as const;
+
+export interface FirstSync {
+  /** The tool has applied objects from its repository at least once. */
+  readonly hasSynced: boolean;
+  /** Somebody other than Ichor has set up a sync. */
+  readonly hasOtherRoot: boolean;
+  /** Why no root is in sync. Empty if one is, or if none is expected. */
+  readonly unready: readonly string[];
+}
+
+export async function readFirstSync(server: ObjectServer, signal: AbortSignal): Promise<FirstSync> {
+  const lists = KINDS.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, { signal }));
+  const all = (await Promise.all(lists)).flat();
+  const hasSynced = all.filter(appliesRepository).some(hasApplied);
+  const roots = all.filter(isRoot);
+  const isInSync = roots.filter(appliesRepository).some((root) => stateOf(root).kind === 'current');
+  const reasons = roots.flatMap((root) => {
+    const state = stateOf(root);
+    return state.kind === 'current' ? [] : `${objectText(referenceOf(root))}: ${state.why}`;
+  });
+  // A new FluxInstance has no status, and so looks ready before its operator has made the Kustomization.
+  const starting = hasSynced ? [] : roots.filter(startsSync);
+  return {
+    hasSynced,
+    hasOtherRoot: all.some((one) => startsSync(one) && ownerOf(one).kind !== 'ichor' && isRoot(one)),
+    unready: isInSync
+      ? []
+      : [...reasons, ...starting.map((root) => `${objectText(referenceOf(root))}: nothing is synced yet`)],
+  };
+}
+
+/** True for the kinds that become ready only once the repository can be fetched. */
+export function dependsOnRepository({ kind }: Pick<Manifest, 'kind'>): boolean {
+  return KINDS.some((one) => one.kind === kind);
+}
+
+export function startsSync(object: Manifest): boolean {
+  return appliesRepository(object) || (object.kind === 'FluxInstance' && map(object, 'spec')['sync'] !== undefined);
+}
+
+function appliesRepository({ kind }: Manifest): boolean {
+  return kind === 'Kustomization' || kind === 'Application';
+}
+
+/** These fields outlast a later failure of the sync. */
+function hasApplied(object: LiveObject): boolean {
+  const status = map(object, 'status');
+  return (
+    text(status, 'lastAppliedRevision') !== undefined ||
+    objects(map(status, 'inventory')['entries']).length > 0 ||
+    objects(status['history']).some((entry) => 'deployedAt' in entry) ||
+    text(map(status, 'sync'), 'status') === 'Synced'
+  );
+}
+
+/** A root was not made by another sync. It may manage itself. */
+function isRoot(object: LiveObject): boolean {
+  const { name, namespace } = object.metadata;
+  const owner = ownerOf(object, { isMarkEnough: true });
+  if (owner.kind === 'flux') return owner.by === 'HelmRelease' || owner.name === `${namespace}/${name}`;
+  return owner.kind !== 'argocd' || owner.application === name;
+}

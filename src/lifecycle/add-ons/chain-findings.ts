@@ -1,0 +1,39 @@
+/** The findings that a plan reports about the bootstrap chain. */
+import type { Recipe } from '../../addons/recipe.ts';
+import { recipeText } from '../../addons/recipes.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { findingAt } from '../../spec/lint/rule.ts';
+import { premiseOf } from '../core/plan/premises.ts';
+import type { Draft, PlanInput } from '../core/step/draft.ts';
+import { addonState } from './addon-state.ts';
+
+/** Call it once the add-ons are planned. */
+export function chainFindings({ input, steps }: Draft, recipes: readonly Recipe[]): readonly Finding[] {
+  const predicted = (input.chainFindings ?? []).flatMap((finding) => {
+    const affected = steps.filter(({ id }) => id === `install-addon/${finding.addon}`);
+    if (affected.length === 0) return [];
+    const path = recipes.find(({ name }) => name === finding.addon)?.item?.path ?? ['bootstrap'];
+    const isCertain = premiseOf(finding, affected, input.observation) === 'seen';
+    return { ...findingAt(input.cluster, finding, path), ...(isCertain && { stops: affected.map(({ id }) => id) }) };
+  });
+  return [...predicted, ...leftToGitFindings(input, recipes)];
+}
+
+/** An edit of the file is never ignored in silence. */
+function leftToGitFindings(
+  { cluster, observation, digest }: PlanInput,
+  recipes: readonly Recipe[],
+): readonly Finding[] {
+  const waiting = recipes.filter((recipe) => {
+    const { isLeftToGit, installed } = addonState(recipe.name, observation);
+    return isLeftToGit === true && installed?.digest !== digest(recipeText(recipe));
+  });
+  if (waiting.length === 0) return [];
+  const problem = {
+    ...byRule('bootstrap-left-to-git'),
+    message: `the cluster syncs from Git, so these items of \`bootstrap\` take effect at the next rebuild: ${waiting.map(({ title }) => title).join(', ')}`,
+    hint: 'Change the running cluster in Git. `ichor rebuild --dry-run` checks the chain.',
+  };
+  return [findingAt(cluster, problem, ['bootstrap'])];
+}

@@ -1,0 +1,62 @@
+/** Checks the part of the bootstrap chain that a plan may install. */
+import { checkChain } from './check-chain.ts';
+import { Forecast } from '../../../addons/chain/forecast.ts';
+import type { Recipe } from '../../../addons/recipe.ts';
+import { recipeFromGit, recipesOf } from '../../../addons/recipes.ts';
+import { servedApis } from '../../../kubernetes/addons/kinds.ts';
+import type { PlatformObservation } from '../../../observe/facts/observation.ts';
+import { configOf } from '../../../render/configured.ts';
+import { leavesCniToUser } from '../../../spec/bootstrap/roles.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { controlPlanes } from '../../../spec/model.ts';
+import type { RunDeps } from './operation.ts';
+
+/** Without `platform`, the whole chain is checked for a new cluster. */
+export async function readChainFindings(
+  deps: RunDeps,
+  platform: PlatformObservation | undefined,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const { cluster, tools } = deps;
+  const { addons } = tools;
+  if (cluster.bootstrap === undefined || addons === undefined) return [];
+  // A rebuild writes the saved Secrets anew.
+  const chain = recipesOf(cluster).filter(({ follows, onlyMissing }) => follows !== undefined && !onlyMissing);
+  const due = chain.filter((recipe) => platform === undefined || isDue(recipe, platform));
+  if (due.length === 0) return [];
+  const complete = async (recipe: Recipe): Promise<Recipe> => {
+    // The plan warns by itself if the CNI of `network.cni` cannot be read from Git.
+    const inGit = recipe.name === 'cni' ? await tools.cniInGit?.(signal).catch(() => undefined) : undefined;
+    if (inGit?.kind === 'held') return recipeFromGit(recipe, inGit.chart);
+    return addons.gitItems.complete(recipe, cluster, signal);
+  };
+  const forecast = await startForecast(deps, platform, signal);
+  const { sources } = addons;
+  const findings = await checkChain(due, { sources, kubernetes: cluster.kubernetes, forecast, complete, signal });
+  return findings.filter((one, index) => findings.findIndex(({ message }) => message === one.message) === index);
+}
+
+function isDue({ name }: Recipe, { addons, foreignAddons = [], leftToGit = [] }: PlatformObservation): boolean {
+  if (leftToGit.includes(name) || foreignAddons.some((addon) => addon.name === name)) return false;
+  const installed = addons.find((addon) => addon.name === name);
+  return installed?.digest === undefined || installed.preview !== undefined;
+}
+
+async function startForecast(
+  { cluster, tools }: RunDeps,
+  platform: PlatformObservation | undefined,
+  signal: AbortSignal,
+): Promise<Forecast> {
+  const session = platform && tools.kubernetes?.();
+  const served = session && (await servedApis(session.objects, { signal }).catch(() => undefined));
+  const configs = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes ?? []);
+  const forecast = new Forecast(served ?? [], platform?.hasDns === true || configs.some(({ coreDns }) => coreDns));
+  const manifests = configs.flatMap(({ cni, manifests: own }) => [...own, ...(cni.kind === 'custom' ? cni.urls : [])]);
+  for (const manifest of new Set(manifests)) forecast.addTalosManifest(manifest);
+  // An operator that is still starting has yet to create its CRDs.
+  if (platform !== undefined)
+    forecast.mayHaveOtherCrds ||= served === undefined || platform.addons.some(({ unready }) => unready.length > 0);
+  // Users who bring the CNI may bring more.
+  else if (leavesCniToUser(cluster)) forecast.mayHaveOtherCrds = forecast.mayHaveOtherWorkloads = true;
+  return forecast;
+}

@@ -1,0 +1,196 @@
+/** Renders the bootstrap chain on this computer, in order, and reports what would fail. It needs no cluster, and changes nothing. */
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { timeoutSignal } from '../../../base/system.ts';
+import { isCrd, objectText, readManifests, referenceOf } from '../../../kubernetes/addons/manifests.ts';
+import { map } from '../../../kubernetes/objects.ts';
+import type { Manifest } from '../../../kubernetes/port.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { loadsModules } from '../../../addons/cilium.ts';
+import { isLocalChart, renderChart, type ChartPreview } from '../../../addons/helm/commands.ts';
+import { withLogin } from '../../../addons/helm/login.ts';
+import type { HelmCommand } from '../../../addons/helm/port.ts';
+import { installsRelease, type Recipe } from '../../../addons/recipe.ts';
+import { wantedVersion } from '../../../addons/release-changes.ts';
+import type { AddonSources } from '../../../addons/sources.ts';
+import type { Forecast } from '../../../addons/chain/forecast.ts';
+
+export interface ChainCheck {
+  readonly sources: AddonSources;
+  readonly kubernetes: string;
+  /** The cluster before the first of the recipes. The check adds each recipe to it. */
+  readonly forecast: Forecast;
+  readonly signal: AbortSignal;
+  /** Adds what the recipe takes from Git. */
+  complete(recipe: Recipe): Promise<Recipe>;
+}
+
+type Rendered = Pick<ChartPreview, 'crds' | 'objects'>;
+
+const RENDER_TIMEOUT_MS = 120_000;
+const FAILS = { ...byRule('bootstrap-fails'), certain: 'always' } as const;
+
+/** Each finding names its add-on, and has `certain` only if the install cannot succeed. */
+export async function checkChain(recipes: readonly Recipe[], check: ChainCheck): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  const sync = recipes.find(({ onlySyncs }) => onlySyncs);
+  let toolNamespace = sync?.source.namespace;
+  for (const written of recipes) {
+    const found: Finding[] = [];
+    let recipe = written;
+    try {
+      recipe = await check.complete(written);
+      if (recipe.item?.role === sync?.product) toolNamespace = recipe.source.namespace;
+      found.push(...addToForecast(recipe, await render(recipe, check), check.forecast));
+    } catch (reason) {
+      check.signal.throwIfAborted();
+      found.push(renderFailure(recipe, reason, check.forecast));
+      check.forecast.mayHaveOtherCrds ||= recipe.item?.role !== 'secrets';
+      check.forecast.mayHaveOtherWorkloads ||= recipe.needsNoNetwork !== true && recipe.name !== 'gitops';
+    }
+    if (recipe.name === 'gitops') found.push(...syncFindings(recipe, toolNamespace, check.forecast));
+    findings.push(...found.map((finding) => ({ ...finding, addon: written.name })));
+  }
+  return findings;
+}
+
+async function render(
+  recipe: Recipe,
+  { sources, kubernetes, forecast, signal: parent }: ChainCheck,
+): Promise<Rendered> {
+  const signal = timeoutSignal(RENDER_TIMEOUT_MS, parent);
+  const version = wantedVersion(recipe, undefined);
+  const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
+  if (source.kind === 'files') {
+    const objects: Manifest[] = [];
+    for (const place of source.places.map((one) => one.replaceAll('VERSION', version ?? '')))
+      objects.push(...readManifests(await sources.readFile(place, signal), place));
+    return { crds: objects.filter(isCrd), objects: objects.filter((object) => !isCrd(object)) };
+  }
+  const { template, chartLogin } = sources;
+  if (template === undefined) throw new IchorError('failed', 'no Helm is available without a cluster');
+  const helm = async (command: HelmCommand): Promise<string> =>
+    template(chartLogin === undefined ? command : await withLogin(command, chartLogin), signal);
+  // A release's hooks may create CRDs for later ones.
+  const target = { kubernetes, apis: [...forecast.apis], hasHooks: installsRelease(recipe) };
+  return renderChart(helm, { ...source, version }, target);
+}
+
+function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Forecast): readonly Finding[] {
+  if (recipe.item?.role === 'crds') {
+    const definitions = [...crds, ...objects].filter(isCrd);
+    forecast.add(definitions);
+    const hint = 'Many charts need a value for their CRDs, such as `crds.enabled: true`.';
+    return definitions.length > 0
+      ? []
+      : [{ ...byRule('bootstrap-needs-crds'), message: `${recipe.title} is empty`, hint }];
+  }
+  // Helm resolves every kind before it creates anything, so only `crds/` helps the chart itself. Plain manifests wait for their operator.
+  forecast.add(installsRelease(recipe) ? crds : [...crds, ...objects]);
+  const installed = objects.filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === undefined);
+  const findings = [...crdFindings(recipe, installed, forecast), ...podFindings(recipe, installed)];
+  forecast.add(objects);
+  return findings;
+}
+
+function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: Forecast): readonly Finding[] {
+  const missing = forecast.missingKinds(objects);
+  if (missing.length === 0) return [];
+  const doubt = forecast.mayHaveOtherCrds ? ', unless an operator or a manifest that Ichor has not read does' : '';
+  return [
+    {
+      ...byRule('bootstrap-needs-crds'),
+      message: `${title} needs the CRD of ${missing.join(', ')}, and nothing before it installs that${doubt}`,
+      hint: 'Add the chart or manifest with that CRD to `bootstrap.crds`, or turn the object off in the values.',
+      ...(!forecast.mayHaveOtherCrds && { certain: 'always' }),
+    },
+  ];
+}
+
+function podFindings(
+  { title, item, source, needsNoNetwork }: Recipe,
+  objects: readonly Manifest[],
+): readonly Finding[] {
+  const isCilium = item !== undefined && source.kind === 'chart' && /^(oci:.*\/)?cilium$/.test(source.chart);
+  if (isCilium && loadsModules(source.values) && JSON.stringify(objects).includes('"SYS_MODULE"')) {
+    const message = `the agents of ${title} ask for SYS_MODULE, which Talos grants to no pod`;
+    return [{ ...FAILS, message, hint: 'Set `securityContext.capabilities` without it, or use `cni: cilium`.' }];
+  }
+  const stuck = needsNoNetwork === true ? objects.find(needsPodNetwork) : undefined;
+  if (stuck === undefined) return [];
+  const message = `${title} comes before the CNI, but ${objectText(referenceOf(stuck))} needs the pod network`;
+  return [
+    {
+      ...FAILS,
+      certain: 'in-new-cluster',
+      message,
+      hint: 'Move it after the CNI. If the CNI needs its CRDs, also list it in `bootstrap.crds`.',
+    },
+  ];
+}
+
+function needsPodNetwork(object: Manifest): boolean {
+  const spec = map(object, 'spec');
+  const hasPods = ['Deployment', 'StatefulSet', 'Job'].includes(object.kind) && spec['replicas'] !== 0;
+  return hasPods && map(map(spec, 'template'), 'spec')['hostNetwork'] !== true;
+}
+
+function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecast: Forecast): readonly Finding[] {
+  const { title, objects, source, product, onlySyncs } = recipe;
+  const findings: Finding[] = [];
+  // Argo CD reads Applications only in its own namespace.
+  if (
+    onlySyncs &&
+    product === 'argocd' &&
+    objects.length > 0 &&
+    !forecast.hasSync &&
+    toolNamespace !== source.namespace
+  )
+    findings.push({
+      ...byRule('bootstrap-fails'),
+      certain: 'always',
+      message: `Git installs Argo CD in ${toolNamespace}, but its first Application would be in ${source.namespace}`,
+      hint: `Give its item in \`bootstrap.releases\` the key \`namespace: ${toolNamespace}\`.`,
+    });
+  forecast.add(objects);
+  if (forecast.hasSync && !forecast.hasDns && !forecast.mayHaveOtherWorkloads)
+    findings.push({
+      ...byRule('bootstrap-without-dns'),
+      certain: 'always',
+      message: `${title} needs the cluster's DNS, but Talos' CoreDNS is off and no release of the chain has a DNS server`,
+      hint: 'Add your DNS chart to `bootstrap.releases` after the CNI, or leave CoreDNS on.',
+    });
+  return findings;
+}
+
+/** Helm's errors that neither the network nor the cluster's APIs can cause. */
+const BROKEN_CHART =
+  /don't meet the specifications|parse error|requires kubeVersion|path ".*" not found|missing in charts\/|not found in \S+ repository/;
+const FAILED_TEMPLATE = /execution error at|nil pointer evaluating/;
+
+function renderFailure({ title, source }: Recipe, reason: unknown, forecast: Forecast): Finding {
+  const why = messageOf(reason);
+  const { code, hint } = reason instanceof IchorError ? reason : { code: undefined, hint: undefined };
+  const lacksHelm = source.kind === 'chart' && code === 'not-found';
+  const isLocalFile = source.kind === 'files' && source.places.length > 0 && !source.places.join().includes('://');
+  const isCertain =
+    isLocalFile ||
+    code === 'invalid-input' ||
+    (lacksHelm && isLocalChart(source)) ||
+    BROKEN_CHART.test(why) ||
+    (FAILED_TEMPLATE.test(why) && forecast.knowsAllApis());
+  if (isCertain) {
+    const ofChart = lacksHelm
+      ? 'Install Helm 3.14 or later.'
+      : 'Check the chart, its version and its values. CRDs that it needs go into `bootstrap.crds`.';
+    const advice = source.kind === 'chart' ? ofChart : (hint ?? 'Correct the file.');
+    return { ...FAILS, message: `${title} cannot be installed: ${why}`, hint: advice };
+  }
+  return {
+    ...byRule('bootstrap-not-rendered'),
+    message: `the bootstrap chain is not fully checked: ${lacksHelm ? 'there is no `helm` on the PATH' : why}`,
+    hint: lacksHelm
+      ? 'Install Helm 3.14 or later to have the charts checked first. Without it, a pod in the cluster installs them unchecked.'
+      : 'The install tries again, and fails if the cause remains.',
+  };
+}

@@ -1,0 +1,185 @@
+/** The bootstrap chain on simulated machines: its order, its hand-over to Git, and its check before a wipe. */
+import { beforeAll, describe, expect, test } from 'vitest';
+import { IchorError } from '../../src/base/errors.ts';
+import { deleteInventory, installedAddons } from '../../src/kubernetes/addons/inventory.ts';
+import { readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
+import type { ObjectAddress } from '../../src/kubernetes/port.ts';
+import { operations } from '../../src/lifecycle/subjects.ts';
+import { CHAIN, chainWorld, helmRelease, type ChainOptions } from '../support/chain-repository.ts';
+import type { OperatorWorld } from '../support/example-world.ts';
+import { systemDisksToken } from '../../src/lifecycle/core/consent/consent.ts';
+
+const { signal } = new AbortController();
+const WIPE = systemDisksToken('home');
+const CERT_MANAGER = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'cert-manager', name: 'cert-manager' };
+const SECRET = { apiVersion: 'v1', plural: 'secrets', namespace: 'flux-system', name: 'settings' };
+const ROOT = {
+  apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
+  plural: 'kustomizations',
+  namespace: 'flux-system',
+  name: 'flux-system',
+};
+const APPLICATION = { apiVersion: 'argoproj.io/v1alpha1', plural: 'applications', namespace: 'argo', name: 'cluster' };
+
+const literal = (name: string, more = ''): string =>
+  `{ name: ${name}, chart: "oci://charts.example/${name}", ${more} }`;
+const get = (world: OperatorWorld, address: ObjectAddress) =>
+  world.withKubernetes(({ objects }) => objects.get(address));
+const remove = async (world: OperatorWorld, address: ObjectAddress) => {
+  const { uid = '' } = (await get(world, address))?.metadata ?? {};
+  await world.withKubernetes(({ objects }) => objects.remove(address, uid));
+};
+const coreDns = async (world: OperatorWorld) =>
+  (
+    await world.withKubernetes(({ objects }) =>
+      readHelmHistory(objects, { name: 'coredns', namespace: 'kube-system' }, { signal }),
+    )
+  ).at(-1);
+const planned = async (world: OperatorWorld) => (await world.plan()).plan.steps.map(({ id }) => id);
+const rebuild = (world: OperatorWorld) => world.using((opened) => opened.run(operations.rebuildAll(), {}, signal));
+const failing = (code: IchorError['code'], message: string) => () => Promise.reject(new IchorError(code, message));
+
+async function converged(keys: string, options?: ChainOptions): Promise<OperatorWorld> {
+  const world = await chainWorld(keys, options);
+  const result = await world.apply();
+  expect(result.exit, result.message).toBe(0);
+  expect(await planned(world)).toEqual([]);
+  return world;
+}
+
+describe('a chain from Git', { timeout: 300_000 }, () => {
+  let inside: OperatorWorld;
+  beforeAll(async () => void (inside = await converged(CHAIN)), 300_000);
+
+  test('is installed in order, with the version and values from Git, and keeps its own sync', async () => {
+    const done = inside.events.flatMap((event) =>
+      event.kind === 'step-done' && event.step?.includes('-addon/') ? event.step : [],
+    );
+
+    expect(done.join(' ').replaceAll('install-addon/', '')).toBe(
+      'namespaces secrets-settings crds-prometheus crds-cert-manager cni try-addon/cni release-coredns release-cert-manager release-flux-operator release-flux-instance gitops',
+    );
+    expect(await coreDns(inside)).toMatchObject({
+      version: '1.20.5',
+      values: { zone: 'home.example', script: '${HOME}', label: '{{ .Release.Name }}' },
+    });
+    expect(await get(inside, ROOT)).toMatchObject({ spec: { path: 'own' } });
+    expect(JSON.stringify(inside.events)).not.toContain('home.example');
+  });
+
+  test('belongs to Git after the first sync: nothing comes back, and an edit waits for a rebuild', async () => {
+    await remove(inside, CERT_MANAGER);
+    await remove(inside, SECRET);
+    const addonSources = { readRepository: failing('unreachable', 'Git is down') };
+    const { plan } = await (await chainWorld(CHAIN.replace('disks', 'tapes'), { inside, addonSources })).plan();
+
+    expect(plan.steps).toEqual([]);
+    expect(plan.findings).toMatchObject([
+      { rule: 'bootstrap-left-to-git', message: expect.stringMatching(/: the list of namespaces$/) },
+    ]);
+  });
+
+  test('installs a new item once', async () => {
+    const world = await converged(CHAIN.replace('flux-instance]', `flux-instance, ${literal('cache')}]`), { inside });
+    const cache = { ...CERT_MANAGER, namespace: 'default', name: 'cache' };
+    expect(await get(world, cache)).toBeDefined();
+
+    await remove(world, cache);
+
+    expect(await planned(world)).toEqual([]);
+  });
+
+  test('changes nothing in a synced cluster that somebody else has bootstrapped', async () => {
+    await inside.withKubernetes(async ({ objects }) => {
+      for (const name of await installedAddons(objects)) await deleteInventory(objects, name);
+    });
+
+    expect(await planned(inside)).toEqual([]);
+  });
+
+  const noHelm = { template: failing('not-found', 'no helm') };
+  const certain: readonly (readonly [string, string, ChainOptions])[] = [
+    ['needs the CRD of ServiceMonitor', CHAIN.replace('prometheus, ', ''), {}],
+    ["needs the cluster's DNS", CHAIN.replace('coredns, ', ''), {}],
+    ['no HelmRelease or Application coredsn', CHAIN.replace('coredns', 'coredsn'), {}],
+    ['comes before the CNI', CHAIN.replace('cilium, coredns', 'coredns, cilium'), {}],
+    ['the variable ZONE', CHAIN.replace('settings.yaml', ''), {}],
+    ['no key opens it', CHAIN, { addonSources: { readFile: failing('secret-unavailable', 'no key opens it') } }],
+  ];
+
+  test.each(certain)('stops a first apply: %s', async (why, keys, options) => {
+    const world = await chainWorld(keys, options);
+
+    expect(await world.apply()).toMatchObject({ exit: 4, message: expect.stringContaining(why) });
+    expect(world.changes()).toEqual([]);
+  });
+
+  test.each<(typeof certain)[number]>([
+    ...certain,
+    ['could not be rendered', CHAIN, { addonSources: noHelm }],
+    ['could not be rendered', CHAIN, { addonSources: { readRepository: failing('unreachable', 'Git is down') } }],
+  ])('stops a rebuild before the wipe: %s', async (why, keys, options) => {
+    const world = await chainWorld(keys, { ...options, inside, confirmed: [WIPE] });
+    const before = world.changes();
+
+    expect(await rebuild(world)).toMatchObject({ exit: 4, message: expect.stringContaining(why) });
+    expect(world.changes()).toEqual(before);
+  });
+
+  test.each<ChainOptions>([{ confirmed: [WIPE] }, { confirmed: [WIPE, 'skip:bootstrap-check'], addonSources: noHelm }])(
+    'comes back whole in a rebuild with $confirmed',
+    async (options) => {
+      const world = await chainWorld(CHAIN, { ...options, inside });
+      const births = world.births();
+      const result = await rebuild(world);
+
+      expect(result.exit, result.message).toBe(0);
+      expect(world.births()).toBe(births + 1);
+      expect(await get(world, CERT_MANAGER)).toBeDefined();
+      expect(await get(world, SECRET)).toBeDefined();
+    },
+  );
+});
+
+test('until the first sync, a correction in Git reaches the cluster', async () => {
+  const git = {
+    ...helmRelease('flux-system', 'flux-instance', { instance: { sync: { url: 'https://git.invalid/ops' } } }),
+    ...helmRelease('kube-system', 'coredns', {}, '1.20.4'),
+  };
+  const stop = new AbortController();
+  const onEvent = (event: object): void => void (JSON.stringify(event).includes('lookup git.invalid') && stop.abort());
+  const inside = await chainWorld(CHAIN, { git, onEvent });
+  await inside.apply(stop.signal);
+  expect(stop.signal.aborted).toBe(true);
+
+  expect(await coreDns(await converged(CHAIN, { inside }))).toMatchObject({ version: '1.20.5', revision: 2 });
+}, 300_000);
+
+test.each([
+  ["Ichor's own Flux", 'flux', '', ROOT],
+  ['Flux from a chart', 'flux', literal('flux2'), ROOT],
+  ['Argo CD from a chart', 'argocd', literal('argo-cd', 'namespace: argo'), APPLICATION],
+])(
+  '%s gets its first sync from the file, after the CNI of `network.cni`',
+  async (_, tool, release, root) => {
+    const keys = `gitops: { ${tool}: { repo: "https://git.example/ops" } }
+bootstrap: { crds: [prometheus], releases: [${literal('coredns')}, ${release}] }`;
+
+    expect(await get(await converged(keys, { cni: 'cilium' }), root)).toBeDefined();
+  },
+  300_000,
+);
+
+test('without a GitOps tool, the file updates, repairs and removes the items', async () => {
+  const keys = (version: string, last = literal('cert-manager', 'namespace: cert-manager')): string =>
+    `bootstrap: { crds: [${literal('cert-manager')}], releases: [${literal('podnet', 'provides: cni')}, ${literal('coredns', `namespace: kube-system, version: ${version}`)}, ${last}] }`;
+  const inside = await converged(keys('1.0.0'));
+  await remove(inside, CERT_MANAGER);
+
+  expect(await coreDns(await converged(keys('1.1.0'), { inside }))).toMatchObject({ version: '1.1.0' });
+  expect(await get(inside, CERT_MANAGER)).toBeDefined();
+
+  await converged(keys('1.1.0', ''), { inside, confirmed: ['remove:addon/release-cert-manager'] });
+
+  expect(await get(inside, CERT_MANAGER)).toBeUndefined();
+}, 300_000);
