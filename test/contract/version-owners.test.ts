@@ -4,6 +4,7 @@ import { describeRemainingWork } from '../../src/app/gitops/remainder.ts';
 import { unattendedSubplan } from '../../src/lifecycle/core/index.ts';
 import { callsInTurn, operatorWorld, type OperatorWorld } from '../support/example-world.ts';
 import { fileOf } from '../support/cluster-shape.ts';
+import { importRunning } from '../support/imported-life.ts';
 
 const GROUP = 'tuppr.home-operations.com';
 const MINUTE = 60_000;
@@ -63,6 +64,12 @@ test('a plan names tuppr, and nothing warns while the versions agree', async () 
     'notice: tuppr sets Kubernetes to v1.36.3 (KubernetesUpgrade kubernetes)',
   ]);
   expect((await home.status()).causes).toEqual([]);
+});
+
+test('an import names tuppr', async () => {
+  const { notes } = await importRunning(home);
+
+  expect(notes.map(({ what }) => what)).toContain('tuppr sets Talos to v1.13.7 (TalosUpgrade talos)');
 });
 
 test.each([
