@@ -30,8 +30,13 @@ export interface GitDocument {
 export function documentsOf(file: string, text: string): readonly GitDocument[] {
   return kubernetesDocuments(text).flatMap((document) => {
     if (document.errors.length > 0) return [];
-    const fields: unknown = document.toJS();
-    return isRecord(fields) ? [{ file, fields }] : [];
+    try {
+      const fields: unknown = document.toJS();
+      return isRecord(fields) ? [{ file, fields }] : [];
+    } catch {
+      // An alias without an anchor fails only here.
+      return [];
+    }
   });
 }
 
