@@ -28,6 +28,7 @@ const EXPECTED: Readonly<Record<string, readonly [nodes: number, controlPlanes: 
   '3-talhelper-gpu': [7, 3, 'v1.11.5'],
   '4-pxe-vip': [3, 3, 'v1.11.5'],
   demo: [4, 3, tagOf(recommendedRelease())],
+  'home-ops': [1, 1, 'v1.14.7'],
 };
 
 /** Expected findings that reflect the real setups behind the examples: a USB drive that boots first. */

@@ -8,6 +8,7 @@ import { encryptSops } from '../../src/secrets/sops/file.ts';
 import { PROGRAM, QUICK_MACHINES, Sandbox } from './cli.ts';
 
 const CLUSTERS = fileURLToPath(new URL('../fixtures/guides', import.meta.url));
+const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 
 const LAUNCHER = `#!/bin/sh
 [ "$1" = sim ] && set -- "$@" --latencies '${QUICK_MACHINES}'
@@ -16,6 +17,7 @@ exec '${process.execPath}' '${PROGRAM}' "$@"
 
 const FUNCTIONS = `
 use_cluster() { cp '${CLUSTERS}'/"$1".yaml cluster.yaml; }
+use_example() { cp -R '${EXAMPLES}'/"$1"/. .; }
 edit() { sed "$@" cluster.yaml >cluster.new && mv cluster.new cluster.yaml; }
 use_secrets() {
   mkdir -p ~/.config/sops/age

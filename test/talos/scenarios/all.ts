@@ -1,6 +1,7 @@
 /** Every scenario, in an order in which most take over the real cluster of the one before. */
 import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreMajority } from './backups.ts';
+import { bootstrapChain } from './bootstrap-chain.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { cniMigration } from './cni-migration.ts';
 import { deployment } from './deployment.ts';
@@ -117,6 +118,7 @@ export const SCENARIOS: readonly Scenario[] = [
   fluxRebuild,
   helmPod,
   cniMigration,
+  bootstrapChain,
 
   vmInstall,
   vmUpgrade,
