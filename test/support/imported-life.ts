@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, vi } from 'vitest';
 import { isMap, isSeq, parseDocument } from 'yaml';
-import { importConfigs } from '../../src/app/import/from-configs.ts';
+import { importConfigs, type ImportTools } from '../../src/app/import/from-configs.ts';
 import { readCluster, type ClusterAccess } from '../../src/app/import/read-cluster.ts';
 import { systemRandom } from '../../src/base/system.ts';
 import { verifyCluster } from '../../src/app/project/verify.ts';
@@ -40,7 +40,11 @@ export async function importInto(
 }
 
 /** `ichor import cluster` without its sockets and files. */
-export async function importRunning(cluster: ForeignCluster | OperatorWorld, more: Partial<ClusterAccess> = {}) {
+export async function importRunning(
+  cluster: ForeignCluster | OperatorWorld,
+  more: Partial<ClusterAccess> = {},
+  tools: Partial<ImportTools> = {},
+) {
   const { clock, simulation, credentials } = cluster;
   const network = createInProcessNetwork(simulation);
   const input = await clock.run(
@@ -61,7 +65,7 @@ export async function importRunning(cluster: ForeignCluster | OperatorWorld, mor
   const { context } = silentContext('/');
   return importConfigs(
     { ...input, paths },
-    { random: systemRandom, verify: (loaded) => verifyCluster(context, loaded) },
+    { random: systemRandom, verify: (loaded) => verifyCluster(context, loaded), ...tools },
   );
 }
 

@@ -44,6 +44,7 @@ import { applyPatches } from '../../talos/patch/patch.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { addonNotes, withAddons, type RunningAddons } from './addons/addon-keys.ts';
+import { withProposedChain, type ChainInput } from './chain/propose.ts';
 import { importedImageKeys, pinnedNotes } from './image-keys.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
@@ -56,7 +57,7 @@ import { withValuesInFiles } from './addons/values-files.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { withAddonComments } from './addons/version-comments.ts';
 
-export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'> {
+export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'>, Pick<ChainInput, 'readClone'> {
   readonly random: Random;
   /** True if the cluster file is written to disk instead of printed. Long patches can then go into separate files beside it. */
   readonly writesFiles?: boolean;
@@ -130,7 +131,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
     },
   );
-  const values = withValuesInFiles(input.addons, tools.readFile);
+  const values = withValuesInFiles(await addonsOf(made, input, tools), tools.readFile);
   const { draft, variables } = withAddons(referring, values.addons, input.paths.variables);
   const secrets = [
     ...(input.secrets ?? []),
@@ -159,6 +160,16 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
     bundle: own,
     variables,
   };
+}
+
+function addonsOf(
+  { draft, configs }: ConfigsDraft,
+  { addons }: ConfigsInput,
+  { readClone }: ImportTools,
+): Promise<RunningAddons> {
+  const plane = [...configs.values()].find(({ role }) => role === 'controlplane');
+  const kubernetes = plane && effectiveConfigOf(plane).kubernetes;
+  return withProposedChain({ name: String(draft.values['name']), kubernetes, addons, readClone });
 }
 
 async function writtenFiles(

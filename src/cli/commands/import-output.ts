@@ -1,6 +1,7 @@
 /** Prints an import's result. The cluster file goes to stdout or a file, and the rest to stderr. JSON output contains both. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { readClone } from '../../app/import/chain/clone.ts';
 import type { ImportTools } from '../../app/import/from-configs.ts';
 import { checkedFile, CLUSTER_FILE, type ImportReport } from '../../app/import/report.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -51,6 +52,7 @@ export function importTools(
     writesFiles: namedFileOf(to) !== undefined,
     verify: (cluster) => verifyCluster(context, cluster),
     readFile: (path) => (existsSync(resolve(home, path)) ? readTextFile(resolve(home, path), path) : undefined),
+    readClone: () => readClone(home, context.env['HOME']),
     readSchematic: offline === true ? undefined : readSchematic,
   };
 }

@@ -1,13 +1,16 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { withProposedChain } from '../../app/import/chain/propose.ts';
+import type { ImportTools } from '../../app/import/from-configs.ts';
 import { suggestImporter } from '../../app/import/folder.ts';
 import { importedImageKeys } from '../../app/import/image-keys.ts';
 import { plannedInstaller } from '../../app/import/planned-installer.ts';
-import { checkedFile, comparison } from '../../app/import/report.ts';
+import { checkedFile, comparison, type FileCheck } from '../../app/import/report.ts';
 import { findSchematics } from '../../app/import/schematics.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
+import { configOf } from '../../render/configured.ts';
 import { loadBundle } from '../../secrets/bundle-file.ts';
 import { generateBundle } from '../../secrets/bundle.ts';
 import { readOptionalFile } from '../../secrets/private-file.ts';
@@ -22,7 +25,8 @@ import { importTalhelper, installersOf, type TalhelperImport } from '../../spec/
 import { schematicOf } from '../../spec/import/talhelper/installer.ts';
 import { renderAsTalhelper } from '../../spec/import/talhelper/made.ts';
 import { readProject, type Project, type ProjectFile } from '../../spec/import/talhelper/project.ts';
-import type { Cluster } from '../../spec/model.ts';
+import { specText } from '../../spec/import/write-spec.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import { VARIABLES } from '../../spec/patch-variables.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -63,16 +67,29 @@ export async function runImportTalhelper(
     ...values.filter((value) => value.length > 7),
     ...secretsOfDocuments([project.values]),
   ];
-  const { text, findings, cluster } = await checkedFile(imported.text, { ...tools, secrets, sources });
+  const { text, findings, cluster, chainNotes } = await checkedWithChain(imported, { ...tools, secrets, sources });
   if (cluster === undefined && project.unfilled !== undefined) throw project.unfilled;
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =
     old === undefined
       ? comparison(cluster, (loaded) => differencesOf(loaded, { project, imported, bundle }))
       : { differences: [], notCompared: old.message };
-  const notes = [...imported.notes, ...found.notes, ...renovateNotes(text, sources)];
+  const notes = [...imported.notes, ...found.notes, ...chainNotes, ...renovateNotes(text, sources)];
   await reportImport(this, flags, { text, findings, ...compared, notes, secrets });
   endImport({ findings });
+}
+
+/** The chain depends on what the machine configs leave out, so the file is first loaded without it. */
+async function checkedWithChain({ text, spec }: TalhelperImport, tools: ImportTools & FileCheck) {
+  const plain = await checkedFile(text, tools);
+  const { cluster } = plain;
+  if (cluster === undefined) return { ...plain, chainNotes: [] };
+  const [plane] = controlPlanes(cluster);
+  const kubernetes = plane && configOf(cluster, plane)?.kubernetes;
+  const { gitops, bootstrap, notes } = await withProposedChain({ ...tools, name: cluster.name, kubernetes });
+  if (bootstrap === undefined) return { ...plain, chainNotes: notes };
+  const whole = specText({ ...spec, values: { ...spec.values, gitops, bootstrap } });
+  return { ...(await checkedFile(whole, tools)), chainNotes: notes };
 }
 
 /** Also returns each file that was read, as it is stored. */

@@ -7,12 +7,16 @@ import { withEffectiveNetwork, configOf } from '../../../render/configured.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import type { DraftWithReferences } from '../../../spec/import/secret-variables.ts';
 import { controlPlanes, type Cluster } from '../../../spec/model.ts';
+import type { DeployedChart } from '../chain/charts.ts';
 import { ImportedSecret } from './reading.ts';
 
 export interface RunningAddons {
   /** The settings for `network.cni`. Values here and in `gitops` may be `undefined` or an `ImportedSecret`. */
   readonly cni?: Fields | undefined;
   readonly gitops?: Fields | undefined;
+  readonly bootstrap?: Fields;
+  /** What the GitOps tool deploys. */
+  readonly charts?: readonly DeployedChart[];
   readonly installations: readonly Installation[];
   readonly notes: readonly ImportNote[];
 }
@@ -40,7 +44,11 @@ export function withAddons(
           value instanceof ImportedSecret ? refer(value) : isRecord(value) ? written(value) : value,
         ]),
     );
-  const keys = written({ network: addons?.cni && { cni: addons.cni }, gitops: addons?.gitops });
+  const keys = written({
+    network: addons?.cni && { cni: addons.cni },
+    gitops: addons?.gitops,
+    bootstrap: addons?.bootstrap,
+  });
   return { draft: { ...draft, values: merge(draft.values, keys) }, variables: all };
 }
 

@@ -5,6 +5,7 @@ import { ownerOf } from '../../../kubernetes/addons/owner.ts';
 import type { LiveObject } from '../../../kubernetes/port.ts';
 import { valuesNeedingCrds } from '../../../spec/lint/cilium-values.ts';
 import { mapAt, textAt, valueAt } from '../../../talos/effective/accessors.ts';
+import { crdSourcesFor } from '../chain/charts.ts';
 import { valuesFromObjects } from './cilium-config.ts';
 import { publicValues, withoutValues } from './public-values.ts';
 import { imageVersion, readData, type AddonReading } from './reading.ts';
@@ -30,13 +31,16 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     publicValues(reading, chart?.values ?? {}, chart?.secrets) ?? {},
   );
   // Keep these values if Ichor owns the release, or the next `apply` would remove them.
-  const blocking = chart?.isInstalledByIchor === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
+  const needing = chart?.isInstalledByIchor === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
+  // The proposed chain brings the CRDs of a chart that the GitOps tool deploys.
+  const provided = crdSourcesFor([read], reading.charts).flatMap(({ keys }) => keys);
+  const blocking = needing.filter((name) => !provided.includes(name));
   const [values] = withoutValues(read, (name) => blocking.includes(name));
   if (blocking.length > 0)
     note(
       'lost',
       blocking.join(', '),
-      'these values need CRDs that a new cluster lacks, so a rebuild would get no pod network',
+      'these values need CRDs that a new cluster lacks, so a rebuild would get no pod network. Add them back together with `bootstrap.crds`',
     );
   if (
     valueAt(values, 'encryption', 'enabled') === true &&

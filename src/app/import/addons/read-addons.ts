@@ -6,6 +6,7 @@ import { kindLister, listInstallations, objectName } from '../../../kubernetes/i
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
+import { readDeployedCharts } from '../chain/charts.ts';
 import type { RunningAddons } from './addon-keys.ts';
 import { readArgoCd } from './argocd.ts';
 import { readCni } from './cni.ts';
@@ -24,6 +25,7 @@ export async function readAddons(
 ): Promise<RunningAddons> {
   const list = await kindLister(server, { signal });
   const installations = await listInstallations(list);
+  const charts = await readDeployedCharts(list);
   const workloads = await listWorkloads(server, { signal });
   const { networkAgents, gitOpsTools } = runningProducts(workloads);
   const withWorkload = (running: RunningProduct): readonly ProductWithWorkload[] =>
@@ -33,6 +35,7 @@ export async function readAddons(
     server,
     signal,
     list,
+    charts,
     installations,
     kubernetes,
     note: (kind, what, reason) => void notes.push({ kind, place, what, reason }),
@@ -49,6 +52,7 @@ export async function readAddons(
   return {
     cni: agent && (await readCni(network, agent)),
     gitops: tool && { [tool.product]: await (tool.product === 'flux' ? readFlux : readArgoCd)(sync, tool.workload) },
+    charts,
     installations,
     notes,
   };

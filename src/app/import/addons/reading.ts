@@ -6,11 +6,13 @@ import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
 import { listAt, textAt } from '../../../talos/effective/accessors.ts';
+import type { DeployedChart } from '../chain/charts.ts';
 
 export interface AddonReading {
   readonly server: ObjectServer;
   readonly signal: AbortSignal;
   readonly list: ListKind;
+  readonly charts: readonly DeployedChart[];
   readonly installations: readonly Installation[];
   /** The Kubernetes settings from a control plane's machine config. */
   readonly kubernetes: EffectiveKubernetes;

@@ -16,7 +16,7 @@ import { clusterNameOf } from '../cluster-name.ts';
 import { configDifferences } from '../differences.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
 import { importedEndpoint } from '../endpoint-key.ts';
-import { factorOutSharedValues } from '../factored.ts';
+import { factorOutSharedValues, type FactoredSpec } from '../factored.ts';
 import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import type { ImportNote } from '../note.ts';
 import { asText, plainDocuments, recordList, textList, type PlainMap } from '../plain-yaml.ts';
@@ -63,6 +63,8 @@ export interface ImportedNode {
 
 export interface TalhelperImport {
   readonly text: string;
+  /** What `text` was written from. */
+  readonly spec: FactoredSpec;
   readonly nodes: readonly ImportedNode[];
   /** The variables that the patches refer to, with their values. */
   readonly variables: readonly SecretVariable[];
@@ -114,6 +116,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   const text = specText(spec);
   return {
     text,
+    spec,
     nodes: nodes.map(({ name, source }) => ({ name, source })),
     variables,
     notes: [

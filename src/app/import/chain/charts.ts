@@ -1,0 +1,88 @@
+/** The charts that a GitOps tool deploys, and which of them has the CRDs that some values need. */
+import { argoCharts } from '../../../addons/git/argo-charts.ts';
+import { fluxCharts } from '../../../addons/git/flux-charts.ts';
+import type { GitChart, GitDocument, GitFiles } from '../../../addons/git/held-chart.ts';
+import { optional, type Fields } from '../../../base/record.ts';
+import type { ListKind } from '../../../kubernetes/installations.ts';
+import { leavesOf } from '../../../spec/lint/values-problem.ts';
+
+export interface DeployedChart extends GitChart {
+  readonly name: string;
+  readonly tool: 'flux' | 'argocd';
+}
+
+export function deployedCharts(documents: readonly GitDocument[], files: GitFiles): readonly DeployedChart[] {
+  return [
+    ...fluxCharts(documents, files).map((chart) => ({
+      ...chart,
+      name: chart.name ?? '',
+      tool: 'flux' as const,
+    })),
+    ...argoCharts(documents, files).map((chart) => ({
+      ...chart,
+      name: chart.name ?? '',
+      tool: 'argocd' as const,
+    })),
+  ].filter(({ name }) => !name.includes('{'));
+}
+
+/** Unlike Git, the cluster also has the Applications that templates generate. */
+export async function readDeployedCharts(list: ListKind): Promise<readonly DeployedChart[]> {
+  const objects = await Promise.all([
+    list('helm.toolkit.fluxcd.io', 'helmreleases'),
+    list('source.toolkit.fluxcd.io', 'helmrepositories'),
+    list('source.toolkit.fluxcd.io', 'ocirepositories'),
+    list('argoproj.io', 'applications'),
+  ]);
+  const documents = objects.flat().map((fields) => ({ file: '', fields }));
+  return deployedCharts(documents, new Map());
+}
+
+export function chartName({ source }: GitChart): string {
+  return source.chart.split('/').at(-1) ?? '';
+}
+
+interface CrdNeed {
+  /** Matches `DOTTED.KEY=VALUE`. */
+  readonly setting: RegExp;
+  /** In order of preference. */
+  readonly charts: readonly string[];
+  /** Without these, the chart renders no CRDs. */
+  readonly values?: Fields;
+}
+
+const CRD_NEEDS: readonly CrdNeed[] = [
+  { setting: /monitor\.(enabled|create)=true$/i, charts: ['prometheus-operator-crds', 'kube-prometheus-stack'] },
+  // Its successor `crds.enabled` came only with cert-manager 1.15.
+  { setting: /\.method=certmanager$/, charts: ['cert-manager'], values: { installCRDs: true } },
+];
+
+export interface CrdSource {
+  readonly chart: DeployedChart;
+  /** The item of `bootstrap.crds` that needs no look-up in Git. */
+  readonly item: Fields;
+  /** The dotted keys that need these CRDs. */
+  readonly keys: readonly string[];
+}
+
+export function crdSourcesFor(values: readonly Fields[], charts: readonly DeployedChart[]): readonly CrdSource[] {
+  const leaves = values.flatMap((one) => leavesOf(one));
+  // The cluster file can name neither a folder of a remote repository, nor a URL with a login.
+  const open = charts.filter(
+    ({ source, isFolder }) => isFolder !== true && !/:\/\/[^/]*@/.test(source.repository ?? source.chart),
+  );
+  return CRD_NEEDS.flatMap((need) => {
+    const keys = leaves.filter((leaf) => need.setting.test(leaf.join('='))).map(([key]) => key);
+    const [chart] = need.charts.flatMap((name) => open.filter((one) => chartName(one) === name));
+    if (keys.length === 0 || chart === undefined) return [];
+    const { repository, chart: url } = chart.source;
+    const location = repository === undefined ? { chart: url } : { repository };
+    const item = {
+      name: chartName(chart),
+      ...location,
+      ...optional('version', chart.version),
+      ...optional('values', need.values),
+    };
+    return { chart, item, keys };
+  });
+}

@@ -1,0 +1,31 @@
+/** Finds the helmfiles that bootstrap a cluster. */
+import { basename } from 'node:path';
+import { folderOf } from '../../../addons/git/held-chart.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { readHelmfile, type HelmfileRelease } from '../../../spec/bootstrap/helmfile.ts';
+import { nearest, type Clone } from './clone.ts';
+
+export interface FoundHelmfile {
+  readonly file: string;
+  /** By convention, a helmfile with `crd` in its name is only rendered. */
+  readonly list: 'crds' | 'releases';
+  readonly releases: readonly HelmfileRelease[];
+}
+
+/** Other helmfiles deploy applications. */
+const STARTS_CLUSTER =
+  /\bname: *["']?(cilium|calico|tigera-operator|flannel|coredns|flux[\w-]*|argo-?cd)["']?\s*($|[,}#])/m;
+
+/** The helmfiles of one folder, in helmfile's own order. Throws `invalid-input` if one cannot be read, or several folders qualify. */
+export function findHelmfiles({ files }: Clone, near: string): readonly FoundHelmfile[] {
+  const all = [...files].filter(([file, text]) => /helmfile|bootstrap/.test(file) && /^releases:/m.test(text));
+  const folders = new Set(all.filter(([, text]) => STARTS_CLUSTER.test(text)).map(([file]) => folderOf(file)));
+  const chosen = nearest([...folders], String, near);
+  if (chosen.length > 1) throw new IchorError('invalid-input', `each of ${chosen.join(', ')} has one`);
+  const paths = all.map(([file]) => file).filter((file) => folderOf(file) === chosen[0]);
+  return paths.toSorted().map((file) => ({
+    file,
+    list: basename(file).includes('crd') ? 'crds' : 'releases',
+    releases: readHelmfile(file, (path) => files.get(path)),
+  }));
+}

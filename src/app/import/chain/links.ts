@@ -1,0 +1,141 @@
+/** Chooses the CRDs and releases of an imported chain: those of the helmfiles, or else what the cluster needs before GitOps can start. */
+import { manifestsInstall } from '../../../addons/reinstalled.ts';
+import { IchorError } from '../../../base/errors.ts';
+import type { Fields } from '../../../base/record.ts';
+import type { BootstrapChart } from '../../../spec/bootstrap/model.ts';
+import { cniProductOf, recognisedRole } from '../../../spec/bootstrap/roles.ts';
+import { mapAt } from '../../../talos/effective/accessors.ts';
+import type { EffectiveKubernetes } from '../../../talos/effective/kubernetes.ts';
+import type { RunningAddons } from '../addons/addon-keys.ts';
+import { chartName, crdSourcesFor, type DeployedChart } from './charts.ts';
+import { nearest, pathFromHome, type Clone } from './clone.ts';
+import { findHelmfiles } from './helmfiles.ts';
+
+export interface Found {
+  /** What the machine configs leave to the chain. */
+  readonly kubernetes: EffectiveKubernetes;
+  /** Set only when importing a running cluster. */
+  readonly addons: RunningAddons | undefined;
+  readonly inGit: readonly DeployedChart[];
+  /** The cluster's folder and name, as one path. */
+  readonly near: string;
+}
+
+export interface Links {
+  /** These two are written into the cluster file. */
+  readonly crds: readonly (string | Fields)[];
+  readonly releases: readonly (string | Fields)[];
+  readonly namespaces: readonly string[];
+  readonly roles: readonly BootstrapChart['provides'][];
+  /** The HelmReleases and Applications behind the items. */
+  readonly charts: readonly DeployedChart[];
+}
+
+type Named = Pick<BootstrapChart, 'name' | 'chart'>;
+
+/** Undefined without a helmfile. Throws `invalid-input` if they cannot be read, or do not fit this cluster. */
+export function linksOfHelmfiles(clone: Clone, found: Found): Links | undefined {
+  const helmfiles = findHelmfiles(clone, found.near);
+  if (helmfiles.length === 0) return undefined;
+  const listed = (list: string) => helmfiles.filter((one) => one.list === list);
+  const items = (list: string) => listed(list).map(({ file }) => ({ helmfile: pathFromHome(clone, file) }));
+  const releases = listed('releases').flatMap((one) => one.releases);
+  for (const release of releases) {
+    const why = misfit(release, releases, found);
+    if (why !== undefined)
+      throw new IchorError('invalid-input', `${release.helmfile} installs ${release.name}, but ${why}`);
+  }
+  const charts = helmfiles
+    .flatMap((one) => one.releases)
+    .flatMap(({ name, chart, helmfile }) => {
+      const held = pick(found.inGit, found, (one) => one.name === name);
+      if (held.length > 0 || chart !== undefined) return held;
+      throw new IchorError(
+        'invalid-input',
+        `${name} in ${helmfile} needs a template, and Git has no HelmRelease or Application of that name`,
+      );
+    });
+  const values = [...releases.map((one) => one.values ?? {}), ...charts.map(({ source }) => source.values)];
+  return {
+    crds: listed('crds').length > 0 ? items('crds') : crdsFor(values, found),
+    releases: items('releases'),
+    namespaces: releases.flatMap(({ namespace }) => namespace ?? []),
+    roles: releases.map(roleOf),
+    charts,
+  };
+}
+
+function misfit(release: Named, all: readonly Named[], { kubernetes, addons }: Found): string | undefined {
+  const role = roleOf(release);
+  const rival = all.find(
+    (one) => one !== release && (one.name === release.name || (role !== undefined && roleOf(one) === role)),
+  );
+  if (rival !== undefined) return `another release installs ${rival.name}`;
+  if (role === 'cni' && !lacksCni(kubernetes, release)) return 'the machine configs install a CNI too';
+  if (role === undefined || addons === undefined) return undefined;
+  return (role === 'cni' ? addons.cni : addons.gitops?.[role]) === undefined
+    ? 'the cluster does not run it'
+    : undefined;
+}
+
+/** Of a running cluster, `network.cni` and `gitops` already describe the CNI and a GitOps tool without an operator. */
+export function linksOfCharts(found: Found): Links {
+  const { kubernetes, addons, inGit } = found;
+  const hasRepository = Object.values(addons?.gitops ?? {}).some((tool) => mapAt(tool)['repo'] !== undefined);
+  const running = (addons?.charts ?? []).flatMap((chart) => {
+    const held = pick(inGit, found, ({ name }) => name === chart.name);
+    return held.length === 0 && hasRepository ? chart : held;
+  });
+  const first = (test: (chart: DeployedChart) => boolean) => pick(addons === undefined ? inGit : running, found, test);
+  const named = (...names: readonly string[]) => first((chart) => names.includes(chartName(chart)));
+  const cni = addons === undefined ? first((chart) => lacksCni(kubernetes, { name: chartName(chart) })) : [];
+  const dns = kubernetes.coreDns || manifestsInstall(kubernetes.manifests, 'coredns') ? [] : named('coredns');
+  const operator = [...named('flux-operator'), ...named('flux-instance')];
+  const plainTool = addons === undefined ? named('flux2', 'argo-cd') : [];
+  const tool = (operator.length === 2 ? operator : plainTool).filter(
+    (one) => !manifestsInstall(kubernetes.manifests, one.tool),
+  );
+  const charts = [...cni, ...dns, ...tool];
+  const imported = Object.values({ ...addons?.cni, ...addons?.gitops }).map((one) => mapAt(one, 'values'));
+  const crds = crdsFor([...imported, ...charts.map(({ source }) => source.values)], found);
+  return {
+    crds,
+    releases: charts.map(releaseItem),
+    namespaces: charts.map(({ source }) => source.namespace),
+    roles: charts.map((chart) => roleOf({ name: chartName(chart) })),
+    charts,
+  };
+}
+
+/** The file shows only the name, so it states a role that the name does not give away. */
+function releaseItem(chart: DeployedChart): string | Fields {
+  const { name } = chart;
+  const role = roleOf({ name: chartName(chart) });
+  return role === roleOf({ name }) ? name : { name, provides: role ?? 'nothing' };
+}
+
+/** A chart is named only if Git has all its values, which large charts often take from Secrets. */
+function crdsFor(values: readonly Fields[], { inGit, addons }: Found): readonly (string | Fields)[] {
+  return crdSourcesFor(values, [...inGit, ...(addons?.charts ?? [])]).map(({ chart, item }) => {
+    const isWhole = chart.unknown.length === 0 && !/\$\{|\{\{/.test(JSON.stringify(chart.source));
+    return isWhole && inGit.includes(chart) && !('values' in item) ? chart.name : item;
+  });
+}
+
+function pick(
+  charts: readonly DeployedChart[],
+  { near }: Found,
+  test: (chart: DeployedChart) => boolean,
+): readonly DeployedChart[] {
+  return nearest(charts.filter(test), ({ file }) => file, near).slice(0, 1);
+}
+
+function roleOf(release: Named): BootstrapChart['provides'] {
+  return recognisedRole(release, { kind: 'none' });
+}
+
+/** True if this release is a CNI, and Talos installs none. */
+function lacksCni({ cni, manifests }: EffectiveKubernetes, release: Named): boolean {
+  const product = cniProductOf(release);
+  return product !== undefined && cni.kind === 'none' && !manifestsInstall(manifests, product);
+}

@@ -1,0 +1,146 @@
+/** The chain that an import proposes for variants of examples/home-ops, with the Talos files in `talos/`. */
+import { expect, onTestFinished, test } from 'vitest';
+import { parse, stringify } from 'yaml';
+import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+import { homeOps } from '../../../test/support/home-ops.ts';
+import { writeFiles } from '../../../test/support/imported-life.ts';
+import type { ImportNote } from '../../spec/import/note.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+const { files: EXAMPLE } = await homeOps('token');
+const VERSIONS = 'clusterName: home\ntalosVersion: v1.13.9\nkubernetesVersion: v1.36.3\n';
+const TALOS = {
+  '.git/HEAD': '',
+  'talos/talconfig.yaml': `${VERSIONS}endpoint: https://10.0.4.11:6443
+nodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda }]
+patches: ["@./all/bare.yaml"]
+`,
+  'talos/topf.yaml': `${VERSIONS}clusterEndpoint: https://10.0.4.11:6443
+nodes: [{ host: a, ip: 10.0.4.11, role: control-plane }]
+`,
+  'talos/all/disk.yaml': 'machine: { install: { disk: /dev/sda } }\n',
+  'talos/all/bare.yaml': 'cluster: { network: { cni: { name: none } }, coreDNS: { disabled: true } }\n',
+};
+const NAMES = ['cilium', 'coredns', 'flux-operator', 'flux-instance'];
+const SECRETS = ['../bootstrap/git-login.sops.yaml', '../bootstrap/sops-age.sops.yaml'];
+const BY_NAME = { secrets: SECRETS, crds: ['prometheus-operator-crds'], releases: NAMES };
+const FLUX = { flux: { checkout: '..', path: 'kubernetes/flux/cluster' } };
+const PRIVILEGED = { 'pod-security.kubernetes.io/enforce': 'privileged' };
+
+const templated = (names: readonly string[]): string =>
+  stringify({ releases: names.map((name) => ({ name, inherit: [{ template: 'from-git' }] })) });
+const literal = (name: string, namespace = 'kube-system'): string =>
+  stringify({ releases: [{ name, namespace, chart: `oci://charts.example/${name}`, version: '1.20.5' }] });
+const application = (name: string, chart: string, valuesObject = {}): string =>
+  stringify({
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Application',
+    metadata: { name },
+    spec: { source: { chart, repoURL: 'https://charts.example', targetRevision: '1.20.5', helm: { valuesObject } } },
+  });
+
+async function imported(importer: string, files: Files) {
+  const folder = new CommandFolder();
+  onTestFinished(() => folder.remove());
+  writeFiles(folder, { ...TALOS, ...files });
+  const run = await folder.run(['import', importer, 'talos', '--offline', '--output', 'json'], {
+    HOME: folder.path('me'),
+  });
+  expect(run.code, run.stdout + run.stderr).toBe(0);
+  const { spec, notes }: { spec: string; notes: readonly ImportNote[] } = JSON.parse(run.stdout);
+  const { bootstrap, gitops } = parse(spec);
+  const lost = notes.filter(({ kind, place }) => kind === 'lost' && place === 'bootstrap');
+  return { bootstrap, gitops, lost: lost.map(({ what, reason }) => `${what}: ${reason}`) };
+}
+
+test.each(['talhelper', 'topf'])(
+  'import %s finds helmfiles with templates, and the Secret of variables',
+  async (importer) => {
+    const files = {
+      ...EXAMPLE,
+      'bootstrap/helmfile/apps.yaml': templated(NAMES),
+      'bootstrap/helmfile/crds.yaml': literal('gateway-crds'),
+      'kubernetes/vars.sops.yaml': EXAMPLE['bootstrap/git-login.sops.yaml']?.replace('git-login', 'vars') ?? '',
+      'kubernetes/flux/cluster/system.yaml': `${EXAMPLE['kubernetes/flux/cluster/system.yaml']}  postBuild: { substituteFrom: [{ kind: Secret, name: vars }] }\n`,
+    };
+
+    expect(await imported(importer, files)).toEqual({
+      bootstrap: {
+        secrets: [...SECRETS, '../kubernetes/vars.sops.yaml'],
+        crds: [{ helmfile: '../bootstrap/helmfile/crds.yaml' }],
+        releases: [{ helmfile: '../bootstrap/helmfile/apps.yaml' }],
+      },
+      gitops: FLUX,
+      lost: [],
+    });
+  },
+);
+
+test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lost?: readonly string[] }>([
+  { title: 'only HelmReleases', files: EXAMPLE, bootstrap: BY_NAME, gitops: FLUX },
+  {
+    title: 'a helmfile whose release is nowhere else',
+    files: { ...EXAMPLE, 'helmfile.yaml': templated([...NAMES, 'mirror']) },
+    bootstrap: BY_NAME,
+    gitops: FLUX,
+    lost: ['mirror in helmfile.yaml needs a template'],
+  },
+  {
+    title: 'a Git login outside SOPS, and broken YAML',
+    files: { ...EXAMPLE, 'bootstrap/git-login.sops.yaml': 'kind: Secret\nmetadata: *unknown\n' },
+    bootstrap: { ...BY_NAME, secrets: SECRETS.slice(1) },
+    gitops: FLUX,
+    lost: ['the Secret git-login'],
+  },
+  {
+    title: 'two clusters without GitOps',
+    files: {
+      'home/helmfile.yaml': literal('cilium', 'net'),
+      'work/helmfile.yaml': literal('cilium'),
+      'net.yaml': stringify({ kind: 'Namespace', metadata: { name: 'net', labels: { ...PRIVILEGED, a: 'b' } } }),
+    },
+    bootstrap: { namespaces: [{ name: 'net', labels: PRIVILEGED }], releases: [{ helmfile: '../home/helmfile.yaml' }] },
+  },
+  {
+    title: 'two helmfiles that fit equally',
+    files: { 'a/helmfile.yaml': literal('cilium'), 'b/helmfile.yaml': literal('cilium') },
+    lost: ['each of a, b has one'],
+  },
+  {
+    title: 'a second CNI',
+    files: {
+      'helmfile.yaml': literal('cilium'),
+      'talos/all/bare.yaml': 'machine: { sysctls: { vm.swappiness: "1" } }',
+    },
+    lost: ['the machine configs install a CNI too'],
+  },
+  { title: 'a helmfile of applications', files: { 'helmfile.yaml': literal('shop') } },
+  {
+    title: 'Applications',
+    files: {
+      'apps/net.yaml': application('net', 'cilium', { hubble: { tls: { auto: { method: 'certmanager' } } } }),
+      'apps/certs.yaml': application('certs', 'cert-manager'),
+      'apps/argocd.yaml': application('argocd', 'argo-cd'),
+    },
+    bootstrap: {
+      crds: [
+        {
+          name: 'cert-manager',
+          repository: 'https://charts.example',
+          version: '1.20.5',
+          values: { installCRDs: true },
+        },
+      ],
+      releases: [{ name: 'net', provides: 'cni' }, 'argocd'],
+    },
+    gitops: { argocd: { checkout: '..' } },
+    lost: ['the first sync'],
+  },
+])('a repository with $title', async ({ files, bootstrap, gitops, lost = [] }) => {
+  expect(await imported('topf', files)).toEqual({
+    bootstrap,
+    gitops,
+    lost: lost.map((text) => expect.stringContaining(text)),
+  });
+});
