@@ -4,6 +4,8 @@ import type { Install } from '../spec/model.ts';
 import type { DiskDefinition } from './definition.ts';
 import { machinesFor } from './from-cluster.ts';
 import { diskLinks } from './machine/disk-links.ts';
+import { loadSound, SOUND } from '../../test/support/cluster-file.ts';
+import { variedFile } from '../../test/support/checked.ts';
 
 function diskOf(install: Omit<Install, 'wipe'>): DiskDefinition | undefined {
   const nodes = { 'cp-1': { install: { ...install, wipe: false } } };
@@ -44,4 +46,23 @@ test('the install disk has the symlink that the cluster file refers to', () => {
 
   expect(disk).toMatchObject({ name: 'sda' });
   expect(disk === undefined ? [] : diskLinks(disk)).toContain(link);
+});
+
+test('a disk has room for the volumes of a patch', async () => {
+  const provisioning = '{ diskSelector: { match: system_disk }, minSize: 500GB, maxSize: 500GB }';
+  const cluster = await loadSound(
+    `${SOUND}patches: [{ apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, provisioning: ${provisioning} }]\n`,
+  );
+
+  expect(machinesFor(cluster)[0]?.disks[0]?.sizeBytes).toBeGreaterThan(600e9);
+});
+
+test.each([
+  ['[eno1]', 'eno1'],
+  ['"bond0 enp+"', 'enp1'],
+  ['[bond0]', 'eth0'],
+])("with Cilium's devices %s, a machine has the card %s", async (devices, name) => {
+  const cluster = await loadSound(variedFile(`network: { cni: { cilium: { values: { devices: ${devices} } } } }`));
+
+  expect(machinesFor(cluster)[0]?.links).toMatchObject([{ name }]);
 });

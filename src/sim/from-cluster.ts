@@ -12,6 +12,7 @@ import type { Cluster, DiskSelector, Feature, NodeSpec } from '../spec/model.ts'
 import { diskPathOf } from '../talos/disk-path.ts';
 import type { InstallTarget } from '../talos/effective/storage.ts';
 import { seededBytes, seededUuid } from './seeded.ts';
+import { declaredVolumes } from '../spec/node-volumes.ts';
 
 export interface MachinesOptions {
   /** The content of each node's boot image. If absent, only the spec's explicit image settings are used. */
@@ -61,7 +62,12 @@ function machineFor(cluster: Cluster, node: NodeSpec, place: MachineOptions): Ma
   const schematic = image?.schematicId ?? node.image.schematic;
   const purpose = `${cluster.name}/${node.name}`;
   const isVm = isVirtual(node) || node.platform === 'nocloud';
-  const links = linksFor(node, seed, purpose);
+  const links = linksFor(
+    node,
+    seed,
+    purpose,
+    isVm || node.image.kernelArgs.includes('net.ifnames=0') ? undefined : cardOfCni(cluster),
+  );
   const addresses = [initialAddress(cluster, node, { ...place, mac: links[0]?.mac })];
   const machine: MachineDefinition = {
     name: node.name,
@@ -105,7 +111,20 @@ function hardwareOf({ name, nodes }: Feature, node: NodeSpec): readonly string[]
   return name === 'nvidia' ? ['nvidia-production'] : name === 'amd-gpu' || name === 'zfs' ? [name] : [];
 }
 
-function linksFor(node: NodeSpec, seed: string, purpose: string): readonly LinkDefinition[] {
+/** The first network card that Cilium's `devices` names. */
+function cardOfCni({ network: { cni }, bootstrap }: Cluster): string | undefined {
+  const charts = [
+    bootstrap?.releases.find(({ provides }) => provides === 'cni'),
+    cni.kind === 'none' ? cni.install : undefined,
+  ];
+  const devices = charts.flatMap((chart) => chart?.values?.['devices']).filter((names) => typeof names === 'string');
+  return devices
+    .flatMap((names) => names.split(/[\s,]+/))
+    .find((name) => /^en\w*\+?$/.test(name))
+    ?.replace('+', '1');
+}
+
+function linksFor(node: NodeSpec, seed: string, purpose: string, defaultName = 'eth0'): readonly LinkDefinition[] {
   const named = node.links.filter(
     (link) =>
       link.mac !== undefined || (link.name !== undefined && link.bond === undefined && link.bridge === undefined),
@@ -130,7 +149,7 @@ function linksFor(node: NodeSpec, seed: string, purpose: string): readonly LinkD
   return Array.from({ length: count }, (_, index) => {
     const byMac = named.find((link) => link.mac !== undefined && link.mac === macs[index])?.name;
     return {
-      name: byMac ?? names[index] ?? `eth${index}`,
+      name: byMac ?? names[index] ?? (index === 0 ? defaultName : `eth${index}`),
       mac: macs[index] ?? inventedMac(seed, `${purpose}/mac/${index}`),
       driver: node.proxmox === undefined ? 'e1000e' : 'virtio_net',
       busPath: `0000:0${index + 1}:00.0`,
@@ -213,7 +232,7 @@ function disksFor(node: NodeSpec, isVm: boolean, place: DiskSeed): readonly Disk
     ...place,
   });
   const disks: DiskDefinition[] = [system];
-  for (const volume of node.volumes) {
+  for (const volume of declaredVolumes(node)) {
     if (volume.kind === 'system') continue;
     const bytes = Number(volume.maxSizeBytes ?? volume.minSizeBytes ?? BigInt(100 * GIB));
     const fits = disks.findIndex((disk) => matchesDiskSelector(disk, volume.disk));
