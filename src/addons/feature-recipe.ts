@@ -21,7 +21,7 @@ export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, im
   return {
     name,
     product: name,
-    title: addon.title ?? name,
+    title: name,
     ...(version === undefined ? {} : { version }),
     source: sourceOf(name, addon, wants),
     objects: [...(isPrivileged ? [privilegedNamespace(namespace)] : []), ...objects.flatMap(asManifest)],

@@ -1,7 +1,9 @@
 /** A single node whose operator builds the installer, with Firecracker and the kernel arguments of its GPU. */
-import { expect, test } from 'vitest';
+import { expect, test, onTestFinished } from 'vitest';
 import type { ImageContent } from '../../src/sim/machine/turn.ts';
 import { operatorWorld, type OperatorWorld } from '../support/example-world.ts';
+import { writeFileSync } from 'node:fs';
+import { CommandFolder } from '../support/cli-in-process.ts';
 
 const [FIRST = '', SECOND = ''] = ['a', 'b'].map((digit) => `registry.lan/firecracker@sha256:${digit.repeat(64)}`);
 const CONFIG = '/usr/local/share/kata-containers/configuration.toml';
@@ -63,7 +65,15 @@ test('a rehearsal assumes the installer, and takes a configuration below /var fr
   const patch =
     'patches: [{ machine: { files: [{ path: /var/fc.toml, op: create, permissions: 0o644, content: "[hypervisor.firecracker]" }] } }]\n';
 
-  await expectKataRuns(await operatorWorld(FILE.replace(CONFIG, '/var/fc.toml') + patch, { confirmed }));
+  const folder = new CommandFolder();
+  onTestFinished(() => folder.remove());
+  writeFileSync(folder.path('cluster.yaml'), FILE.replace(CONFIG, '/var/fc.toml') + patch);
+
+  const { code, stdout, stderr } = await folder.run(['rehearse', '--output', 'json']);
+
+  expect(code, stderr).toBe(0);
+  expect(stdout).toMatch(/"step-done".*try-addon.kata-firecracker|try-addon.kata-firecracker.*"step-done"/);
+  expect(stderr).toContain('your own installer (assumed');
 });
 
 test.each([

@@ -3,8 +3,6 @@ import { isRecord, listField, optional, textField } from '../../base/record.ts';
 import type { FeatureDocument, FeatureOptions, FeatureUse } from './feature.ts';
 
 export interface FeatureAddon {
-  /** Its name in plans and runs. Default: the feature's. */
-  readonly title?: string;
   /** The upstream chart, fetched at install time. */
   readonly chart?: FeatureChart;
   /** Addresses of published manifests; `VERSION` in them stands for the version. */

@@ -89,8 +89,7 @@ function snapshotterOf(use: FeatureUse): string | undefined {
 
 function firecrackerAddon([use]: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const objects = snapshotterOf(use) === 'blockfile' ? [scratchFileDaemonSet(use).document] : [];
-  // Its pods only prepare the node. Whether Kata runs shows in the test.
-  return { title: `${NAME}'s node setup`, namespace: 'kube-system', objects, proof: ownKernelProof('kata-fc') };
+  return { namespace: 'kube-system', objects, proof: ownKernelProof('kata-fc') };
 }
 
 const MAIN_CONFIG = '/etc/cri/containerd.toml';

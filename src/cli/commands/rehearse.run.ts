@@ -32,6 +32,7 @@ import { renderStatus } from '../terminal/status.ts';
 import { simulatedEnvironment } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
+import { gatesOf } from '../../spec/node-features.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags);
@@ -112,6 +113,8 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Rehea
     cluster,
     bundle,
     isThrowaway: true,
+    // Config that a feature holds back needs a reboot, which harms no simulated machine.
+    confirmed: cluster.nodes.filter((node) => gatesOf(cluster, node).length > 0).map(({ name }) => `reboot:${name}`),
     environment,
     command: 'ichor rehearse',
     configs: 'checked',

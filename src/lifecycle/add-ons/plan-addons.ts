@@ -32,7 +32,7 @@ import { cniDelayFinding } from './held-cni.ts';
 import { findProductConflict } from './running-product.ts';
 import { installAddon, type InstallStep } from './steps/install-addon.ts';
 import { restartAddon } from './steps/restart-addon.ts';
-import { planAddonTest } from './steps/try-addon.ts';
+import { planAddonTest, isHeldBack } from './steps/try-addon.ts';
 import { chainFindings } from './chain-findings.ts';
 import { gitOpsToolOf, leavesCniToUser } from '../../spec/bootstrap/roles.ts';
 
@@ -177,6 +177,7 @@ function installStep(
       ...optional('needsNoNetwork', recipe.needsNoNetwork),
       ...(runsNoPods(recipe) && { runsNoPods: true }),
       ...(precedesItsNeeds(recipe, wanted, observation) && { awaitsOnlyAgent: true }),
+      ...(draft.input.cluster.nodes.some(({ name }) => isHeldBack(draft, recipe.name, name)) && { isHeldBack: true }),
       ...(isAlreadyApplied && { isApplied: true }),
     },
     because: isAlreadyApplied

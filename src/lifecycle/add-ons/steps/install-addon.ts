@@ -41,6 +41,8 @@ export type InstallStep = ClusterStep<
     next: string;
     needsNoNetwork?: true;
     runsNoPods?: true;
+    /** The feature cannot work until a node gets its held-back config. */
+    isHeldBack?: true;
     /** Nothing was left to apply at planning time, so the step only waits. */
     isApplied?: true;
     /** The cluster's add-ons could not be read, so this one may be installed already. */
@@ -142,6 +144,7 @@ function judge(step: InstallStep, observation: Observation): Judgement {
     unreadyObject(step.args, observation) ??
     (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
+  if (step.args.isHeldBack === true) return done(`${title} is installed, and its machine config is still held back`);
   if (step.args.runsNoPods === true) return done(`${title} is applied`);
   if (agent === undefined && state.isLeftToGit !== true && isCniStep(step) && RECOGNISED_CNIS.has(step.args.product))
     return pending(`the agent of ${title} to be created`);

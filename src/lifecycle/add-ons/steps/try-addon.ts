@@ -91,7 +91,7 @@ function networkSteps({ steps }: Draft): readonly string[] {
 }
 
 /** True if the node still lacks config that the feature holds back. A later round tests that node. */
-function isHeldBack({ input: { cluster, observation } }: Draft, feature: string, node: string): boolean {
+export function isHeldBack({ input: { cluster, observation } }: Draft, feature: string, node: string): boolean {
   const spec = cluster.nodes.find(({ name }) => name === node);
   if (spec === undefined || !gatesOf(cluster, spec).some((gate) => gate.feature === feature)) return false;
   const config = nodeIn(observation, node)?.facts.config;
