@@ -45,14 +45,16 @@ export function readValuesFiles(input: AssembleInput): readonly Finding[] {
   return findings;
 }
 
-/** Reads the documents of a values file. Findings never quote the file, because values may contain secrets. */
+/** Reads the documents of a values file, or with `FILE#KEY` their maps under that key. Findings never quote the file, because values may contain secrets. */
 function documentsOf(
   { tree, file, readThirdPartyFile }: AssembleInput,
   { item, place }: { readonly item: string; readonly place: Path },
   findings: Finding[],
 ): readonly Fields[] {
   const where = originAt(tree, place)?.where;
-  const path = resolveRelativeToFile(where?.file ?? file, item.replace(/^@/, ''));
+  // A key has no dot, so `a#b.yaml` is the name of a file.
+  const [, name = item, key] = /^@?(.*?)(?:#([\w-]+))?$/.exec(item) ?? [];
+  const path = resolveRelativeToFile(where?.file ?? file, name);
   const none = (finding: Finding): readonly Fields[] => {
     findings.push({ ...(where && { where }), ...finding });
     return [];
@@ -81,6 +83,13 @@ function documentsOf(
     });
   }
   if (maps.length === 0) return none({ ...byRule('empty-file'), message: `values file ${path} is empty` });
-  if (maps.every(isRecord)) return maps;
-  return none({ ...byRule('invalid-value'), message: `values file ${path} is not a map of values` });
+  if (!maps.every(isRecord))
+    return none({ ...byRule('invalid-value'), message: `values file ${path} is not a map of values` });
+  const parts = key === undefined ? maps : maps.map((map) => map[key]).filter(isRecord);
+  if (parts.length > 0) return parts;
+  return none({
+    ...byRule('invalid-value'),
+    message: `values file ${path} has no map under \`${key}\``,
+    hint: 'After `#`, name a top-level key of that file.',
+  });
 }

@@ -62,7 +62,7 @@ export const FEATURE_RULES = {
   'addon-values-nested': [
     'warning',
     'Values are nested under a key that the add-on does not have, as for an umbrella chart.',
-    'Move them to the top level.',
+    'Move them to the top level, or name their file as `FILE#KEY`.',
     'advice',
   ],
   'cilium-api-address': [

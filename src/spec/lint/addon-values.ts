@@ -104,7 +104,7 @@ function nestedValuesProblem(wrapper: string): ValuesProblem {
     ...byRule('addon-values-nested'),
     value: wrapper,
     message: `the values under \`${wrapper}\` have no effect, because there is no such top-level value`,
-    hint: 'These values are nested as for an umbrella chart or a complete Kubernetes object. Move them to the top level.',
+    hint: `These values are nested as for an umbrella chart or a complete Kubernetes object. Move them to the top level, or name their file as \`FILE#${wrapper}\`.`,
   };
 }
 
