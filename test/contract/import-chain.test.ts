@@ -38,6 +38,7 @@ const UNDER_FLUX = [
   release('kube-system/cilium', 'cilium 1.20.5', VALUES),
   workload('Deployment kube-system/coredns', 'v1.14.0', ofHelm('kube-system', 'coredns')),
   workload('Deployment flux-system/kustomize-controller', 'v1.8.5', partOf('flux', 'kustomize-controller')),
+  object('CiliumLoadBalancerIPPool by-hand', { apiVersion: 'cilium.io/v2' }),
   secret('flux-system/git-login', { username: 'git', password: 'hidden' }),
   secret('flux-system/sops-age', { 'age.agekey': 'hidden' }),
   object('GitRepository flux-system/flux-system', {
@@ -77,7 +78,7 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
 test('in the clone, the file repeats nothing that Git has', async () => {
   const file = await importAndRebuild(WITHOUT_DNS, UNDER_FLUX, { files: new Map(Object.entries(GIT)), home: '' });
 
-  expect(file).toMatchObject({ network: { cni: 'none' }, values: null, lost: [] });
+  expect(file).toMatchObject({ network: { cni: 'none' }, values: null, lost: ['CiliumLoadBalancerIPPool by-hand'] });
   expect(file.gitops).toEqual({ flux: { checkout: '.', path: PATH } });
   expect(file.bootstrap).toEqual({
     secrets: ['bootstrap/git-login.sops.yaml', 'bootstrap/sops-age.sops.yaml'],

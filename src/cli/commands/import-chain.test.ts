@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 import { homeOps } from '../../../test/support/home-ops.ts';
-import { writeFiles } from '../../../test/support/imported-life.ts';
+import { GitRepository } from '../../../test/support/git-repository.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -11,7 +11,7 @@ type Files = Readonly<Record<string, string>>;
 const { files: EXAMPLE } = await homeOps('token');
 const VERSIONS = 'clusterName: home\ntalosVersion: v1.13.9\nkubernetesVersion: v1.36.3\n';
 const TALOS = {
-  '.git/HEAD': '',
+  '.gitignore': 'scratch/\n',
   'talos/talconfig.yaml': `${VERSIONS}endpoint: https://10.0.4.11:6443
 nodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda }]
 patches: ["@./all/bare.yaml"]
@@ -43,8 +43,9 @@ const application = (name: string, chart: string, valuesObject = {}): string =>
 async function imported(importer: string, files: Files) {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
-  writeFiles(folder, { ...TALOS, ...files });
+  new GitRepository(folder.path('.')).commit({ ...TALOS, ...files });
   const run = await folder.run(['import', importer, 'talos', '--offline', '--output', 'json'], {
+    PATH: process.env['PATH'] ?? '',
     HOME: folder.path('me'),
   });
   expect(run.code, run.stdout + run.stderr).toBe(0);
@@ -115,6 +116,7 @@ test.each<{ title: string; files: Files; bootstrap?: object; gitops?: object; lo
     },
     lost: ['the machine configs install a CNI too'],
   },
+  { title: 'a helmfile that Git ignores', files: { 'scratch/helmfile.yaml': literal('cilium') } },
   { title: 'a helmfile of applications', files: { 'helmfile.yaml': literal('shop') } },
   {
     title: 'Applications',

@@ -52,7 +52,7 @@ export function importTools(
     writesFiles: namedFileOf(to) !== undefined,
     verify: (cluster) => verifyCluster(context, cluster),
     readFile: (path) => (existsSync(resolve(home, path)) ? readTextFile(resolve(home, path), path) : undefined),
-    readClone: () => readClone(home, context.env['HOME']),
+    readClone: () => readClone(home, context),
     readSchematic: offline === true ? undefined : readSchematic,
   };
 }

@@ -50,6 +50,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
       'check',
       'IPsec',
       'after a rebuild, Cilium needs the Secret with the IPsec keys: list that Secret under `keep.secrets`',
+      'Kubernetes',
     );
   noteRenamedRelease(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
   await noteOwnObjects(reading, 'cilium.io', [
@@ -148,5 +149,5 @@ async function noteOwnObjects({ list, note }: AddonReading, group: string, plura
     .filter((object) => !['flux', 'argocd', 'talos'].includes(ownerOf(object).kind))
     .map(({ kind, metadata }) => `${kind} ${metadata.name}`);
   if (names.length > 0)
-    note('lost', names.join(', '), 'the cluster file has no key for these objects; keep them in Git');
+    note('lost', names.join(', '), 'the cluster file has no key for these objects; keep them in Git', 'Kubernetes');
 }

@@ -113,6 +113,7 @@ async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<stri
       'lost',
       `decryption keys in ${lost.join(', ')}`,
       'a cluster file supports age keys from only one Secret; list these Secrets under `keep.secrets`',
+      'Kubernetes',
     );
   if (keys.length > 0) noteOtherSecret(reading, name, 'sops-age');
   return keys.map(([, value]) => value).join('\n');

@@ -38,7 +38,7 @@ export async function readAddons(
     charts,
     installations,
     kubernetes,
-    note: (kind, what, reason) => void notes.push({ kind, place, what, reason }),
+    note: (kind, what, reason, about) => void notes.push({ kind, place: about ?? place, what, reason }),
   });
   for (const owner of await readVersionOwners(server, { signal }))
     readingOf(owner.product.toLowerCase()).note(
@@ -84,7 +84,12 @@ function chooseTool(reading: AddonReading, tools: readonly ProductWithWorkload[]
     tools[0];
   const other = tools.find(({ product }) => product !== tool?.product);
   if (other !== undefined)
-    reading.note('lost', other.product, `${tool?.product} runs too, and a cluster file supports only one GitOps tool`);
+    reading.note(
+      'lost',
+      other.product,
+      `${tool?.product} runs too, and a cluster file supports only one GitOps tool`,
+      'Kubernetes',
+    );
   return tool && unlessInstalledByTalos(reading, tool);
 }
 

@@ -16,8 +16,8 @@ export interface AddonReading {
   readonly installations: readonly Installation[];
   /** The Kubernetes settings from a control plane's machine config. */
   readonly kubernetes: EffectiveKubernetes;
-  /** Adds a note about this add-on to the report. */
-  note(kind: ImportNote['kind'], what: string, reason: string): void;
+  /** Adds a note about this add-on's keys to the report. One about `Kubernetes` stays true if a chain replaces those keys. */
+  note(kind: ImportNote['kind'], what: string, reason: string, about?: 'Kubernetes'): void;
 }
 
 /** A secret value found in an add-on's settings. The cluster file gets a reference instead of the value. */

@@ -33,7 +33,7 @@ export async function readRunningChart(
 ): Promise<RunningChart | undefined> {
   const pod = mapAt(workload, 'spec', 'template', 'spec');
   for (const secret of listAt(pod, 'imagePullSecrets'))
-    reading.note('lost', `the pull Secret ${textAt(secret, 'name')}`, 'list it under `keep.secrets`');
+    reading.note('lost', `the pull Secret ${textAt(secret, 'name')}`, 'list it under `keep.secrets`', 'Kubernetes');
   // Prefer the Application: after Argo CD takes over, the Helm release remains with stale values.
   const application = deployerOf(workload, await reading.list('argoproj.io', 'applications'));
   const chart =

@@ -1,7 +1,11 @@
 /** Reads the Git repository into which a cluster file is imported. */
+import { lstatSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type { GitFiles } from '../../../addons/git/held-chart.ts';
-import { readCheckout } from '../../../addons/git/repository.ts';
+import { run } from '../../../addons/git/repository.ts';
+import { IchorError, messageOf } from '../../../base/errors.ts';
+import { readTextFile } from '../../../base/text-file.ts';
+import type { Host } from '../../environment/host.ts';
 import { findRepositoryRoot } from '../../project/repository.ts';
 
 export interface Clone {
@@ -10,12 +14,29 @@ export interface Clone {
   readonly home: string;
 }
 
-/** A repository in the user's home directory holds dotfiles, and is not searched. */
-export async function readClone(folder: string, homeDirectory: string | undefined): Promise<Clone | undefined> {
+/** Larger files are neither releases nor Secrets. */
+const MAX_FILE_BYTES = 2 ** 20;
+const LIST_FILES = ['-c', 'core.fsmonitor=false', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+
+/** Leaves out what Git ignores. A repository in the user's home directory holds dotfiles, and is not searched. */
+export async function readClone(
+  folder: string,
+  { env, signal }: Pick<Host, 'env' | 'signal'>,
+): Promise<Clone | undefined> {
   const root = findRepositoryRoot(folder);
-  if (root === undefined || root === homeDirectory) return undefined;
-  const files = [...(await readCheckout(root))].filter(([path]) => !/(^|\/)(\.|archived?\/)/.test(path));
-  return { files: new Map(files), home: relative(root, folder) };
+  if (root === undefined || root === env['HOME']) return undefined;
+  const listed = await run('git', ['-C', root, ...LIST_FILES], { env, signal }).catch((reason: unknown) => {
+    signal.throwIfAborted();
+    throw new IchorError('failed', `git cannot list the files of ${root}: ${messageOf(reason)}`);
+  });
+  const files = new Map<string, string>();
+  for (const path of listed.split('\0').toSorted()) {
+    if (!/\.ya?ml$|Chart\.lock$/.test(path) || /(^|\/)(\.|archived?\/)/.test(path)) continue;
+    const entry = lstatSync(resolve(root, path), { throwIfNoEntry: false });
+    if (entry?.isFile() === true && entry.size <= MAX_FILE_BYTES)
+      files.set(path, readTextFile(resolve(root, path), path));
+  }
+  return { files, home: relative(root, folder) };
 }
 
 /** A path in the repository, as the cluster file writes it. */
