@@ -46,7 +46,7 @@ export class GitItems {
     const supplied: Manifest[] = [];
     for (const { file } of cluster.bootstrap?.secrets ?? [])
       supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
-    return readRepositoryCharts(files, supplied);
+    return readRepositoryCharts(files, supplied, repository?.path);
   }
 }
 

@@ -4,6 +4,7 @@ import { merge } from '../../base/merge.ts';
 import { chartReference, folderOf, resolveInRepository, isBelow, valuesIn } from './held-chart.ts';
 import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
 import { chartsOfFolder, type Dependency } from './outer-chart.ts';
+import { isKustomizeFile } from './reach.ts';
 
 export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   return documents.flatMap((document) => {
@@ -20,7 +21,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
       folder === undefined
         ? single === undefined
           ? []
-          : [{ ...single, values, unknown: [] }]
+          : [{ unknown: [], ...single, values }]
         : chartsOfFolder(folder, files, values);
     return found.map((one) => ({
       name,
@@ -37,7 +38,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
         values: one.values,
       },
       ...(one.version === undefined ? {} : { version: one.version }),
-      unknown: [...unknown, ...one.unknown],
+      unknown: [...unknown, ...one.unknown, ...(document.unknown ?? [])],
     }));
   });
 }
@@ -66,27 +67,30 @@ function hasKindAndGroup(fields: Fields, kind: string, group: string): boolean {
 interface FoundSource {
   readonly chart: Pick<GitChart['source'], 'chart' | 'repository'>;
   readonly version?: string;
+  readonly unknown?: readonly string[];
 }
 
 function sourceOf(spec: Fields, documents: readonly GitDocument[]): FoundSource | undefined {
-  const find = (reference: Fields): Fields | undefined => {
+  const find = (reference: Fields): GitDocument | undefined => {
     const [kind, name] = [textField(reference, 'kind') ?? '', textField(reference, 'name')];
-    const found = documents.find(
+    return documents.find(
       ({ fields }) =>
         hasKindAndGroup(fields, kind, 'source.toolkit.fluxcd.io') && fieldsOf(fields['metadata'])['name'] === name,
     );
-    return found === undefined ? undefined : fieldsOf(found.fields['spec']);
   };
   if (isRecord(spec['chartRef'])) {
-    const repository = find(spec['chartRef']);
-    const url = repository === undefined ? undefined : textField(repository, 'url');
-    if (repository === undefined || url === undefined) return undefined;
+    const source = find(spec['chartRef']);
+    const repository = fieldsOf(source?.fields['spec']);
+    const url = textField(repository, 'url');
+    if (url === undefined) return undefined;
     const reference = fieldsOf(repository['ref']);
-    return { chart: { chart: url }, ...versionField(textField(reference, 'tag') ?? textField(reference, 'semver')) };
+    const version = textField(reference, 'semver') ?? textField(reference, 'tag');
+    const unnamed = version === undefined && 'digest' in reference ? ['the version of its digest'] : [];
+    return { chart: { chart: url }, ...versionField(version), unknown: [...(source?.unknown ?? []), ...unnamed] };
   }
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec']);
-  const repository = find(fieldsOf(chart['sourceRef']));
-  const [name, url] = [textField(chart, 'chart'), repository && textField(repository, 'url')];
+  const repository = fieldsOf(find(fieldsOf(chart['sourceRef']))?.fields['spec']);
+  const [name, url] = [textField(chart, 'chart'), textField(repository, 'url')];
   if (name === undefined || url === undefined || chart['sourceRef'] === undefined) return undefined;
   if (fieldsOf(chart['sourceRef'])['kind'] !== 'HelmRepository') return undefined;
   return { chart: chartReference(name, url), ...versionField(textField(chart, 'version')) };
@@ -107,12 +111,12 @@ function namespaceOf({ file, fields }: GitDocument, documents: readonly GitDocum
     return namespace === undefined ? [] : [namespace];
   });
   const folderNamespaces = documents.flatMap((other) => {
-    const isBeside = /(^|\/)kustomization\.ya?ml$/.test(other.file) && folderOf(other.file) === folderOf(file);
+    const isBeside = isKustomizeFile(other.file) && folderOf(other.file) === folderOf(file);
     const namespace = isBeside ? textField(other.fields, 'namespace') : undefined;
     return namespace === undefined ? [] : [namespace];
   });
   const inherited = nearestFirst(documents, file)
-    .filter((other) => /(^|\/)kustomization\.ya?ml$/.test(other.file) && isBelow(folderOf(other.file), file))
+    .filter((other) => isKustomizeFile(other.file) && isBelow(folderOf(other.file), file))
     .flatMap((other) => textField(other.fields, 'namespace') ?? []);
   return (
     fluxNamespaces[0] ??
@@ -128,7 +132,7 @@ interface Repository {
   readonly files: GitFiles;
 }
 
-/** Merges the `valuesFrom` entries in order, then `values` on top. */
+/** Merges the `valuesFrom` entries in order, then `values`, then the entries with a `targetPath`. */
 function valuesOf(
   { file }: GitDocument,
   spec: Fields,
@@ -136,16 +140,27 @@ function valuesOf(
 ): { readonly values: Fields; readonly unknown: readonly string[] } {
   const unknown: string[] = [];
   let values: Fields = {};
+  let targeted: Fields = {};
   for (const reference of listField(spec, 'valuesFrom').filter(isRecord)) {
     const [kind, name] = [textField(reference, 'kind') ?? '', textField(reference, 'name') ?? ''];
     const text = referencedText(name, reference, { file, ...repository });
-    if (text !== undefined && reference['targetPath'] === undefined) values = merge(values, valuesIn(text));
+    const path = textField(reference, 'targetPath');
+    const single = text === undefined || path === undefined ? undefined : valueAt(path, text);
+    if (single !== undefined) targeted = merge(targeted, single);
+    else if (text !== undefined && path === undefined) values = merge(values, valuesIn(text));
     else if (reference['optional'] !== true) unknown.push(`the ${kind} ${name}`);
   }
   if (listField(fieldsOf(fieldsOf(spec['chart'])['spec']), 'valuesFiles').length > 0)
     unknown.push('`valuesFiles` of the chart');
   if (listField(spec, 'postRenderers').length > 0) unknown.push('`postRenderers`');
-  return { values: merge(values, fieldsOf(spec['values'])), unknown };
+  return { values: merge(merge(values, fieldsOf(spec['values'])), targeted), unknown };
+}
+
+/** As `helm --set` reads a plain path and value. Undefined for its lists, quotes and escapes. */
+function valueAt(path: string, text: string): Fields | undefined {
+  if (/[[\\]/.test(path) || /^(null$|[{'"])|[,\\]/.test(text)) return undefined;
+  const value: unknown = /^(true|false|0|-?[1-9]\d{0,14})$/.test(text) ? JSON.parse(text) : text;
+  return fieldsOf(path.split('.').reduceRight((inner, key) => ({ [key]: inner }), value));
 }
 
 function referencedText(

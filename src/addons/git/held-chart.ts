@@ -24,6 +24,8 @@ export type GitFiles = ReadonlyMap<string, string>;
 export interface GitDocument {
   readonly file: string;
   readonly fields: Fields;
+  /** Patches of the document that Ichor could not apply. */
+  readonly unknown?: readonly string[];
 }
 
 /** Parses a file's YAML documents. Skips templates and other invalid YAML. */

@@ -47,7 +47,7 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const both = cniAndRepository(cluster);
   if (both === undefined) return { kind: 'none' };
   const { wants, repository } = both;
-  const inGit = readRepositoryCharts(files);
+  const inGit = readRepositoryCharts(files, [], repository.path);
   const named = inGit.charts.filter(
     ({ source, isFolder }) => !isFolder && lastPathSegment(source.chart) === chartNameOf(wants),
   );

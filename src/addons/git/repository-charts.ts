@@ -1,20 +1,13 @@
 /** Lists the charts that a GitOps repository declares, and selects those of one cluster. */
-import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { texts } from '../../kubernetes/objects.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { argoCharts } from './argo-charts.ts';
 import { fluxCharts } from './flux-charts.ts';
 import { fluxVariables, substituteInFiles, unsetVariables } from './flux-variables.ts';
-import {
-  documentsOf,
-  folderOf,
-  isBelow,
-  resolveInRepository,
-  type GitChart,
-  type GitDocument,
-  type GitFiles,
-} from './held-chart.ts';
+import { documentsOf, type GitChart, type GitDocument, type GitFiles } from './held-chart.ts';
 import { kustomizeCharts } from './kustomize-charts.ts';
+import { preferReached, reachOf } from './reach.ts';
+import { withPatches } from './kustomize-patches.ts';
 
 export interface RepositoryCharts {
   readonly charts: readonly GitChart[];
@@ -23,17 +16,24 @@ export interface RepositoryCharts {
   readonly unsetVariables: ReadonlySet<string>;
 }
 
-/** `supplied` are decrypted Secrets and ConfigMaps that the cluster gets before the charts. */
-export function readRepositoryCharts(files: GitFiles, supplied: readonly Manifest[] = []): RepositoryCharts {
+/** `supplied` are decrypted Secrets and ConfigMaps that the cluster gets before the charts. `path` is the cluster's folder. */
+export function readRepositoryCharts(
+  files: GitFiles,
+  supplied: readonly Manifest[] = [],
+  path?: string,
+): RepositoryCharts {
   const readDocuments = (from: GitFiles): readonly GitDocument[] => [
     ...supplied.map(withPlainData),
     // The Secrets in Git are encrypted.
     ...documentsIn(from).filter(({ fields }) => fields['kind'] !== 'Secret'),
   ];
   const written = readDocuments(files);
-  const variables = fluxVariables(written);
+  const isOfCluster = reachOf(path, written);
+  const variables = fluxVariables(written, isOfCluster);
   const substituted = variables === undefined ? files : substituteInFiles(files, variables);
-  const documents = variables === undefined ? written : readDocuments(substituted);
+  const patched = withPatches(variables === undefined ? written : readDocuments(substituted), substituted, isOfCluster);
+  // Among equally near namesakes, a reference means the cluster's own.
+  const documents = patched.toSorted((one, other) => Number(isOfCluster(other.file)) - Number(isOfCluster(one.file)));
   return {
     charts: [argoCharts, fluxCharts, kustomizeCharts].flatMap((read) => read(documents, substituted)),
     documents,
@@ -56,7 +56,7 @@ export function chartsOfCluster(
   { documents }: RepositoryCharts,
   path: string | undefined,
 ): readonly GitChart[] {
-  return distinctCharts(charts.length > 1 ? chartsForThisCluster(charts, documents, path) : charts);
+  return distinctCharts(charts.length > 1 ? preferReached(charts, reachOf(path, documents)) : charts);
 }
 
 export function lastPathSegment(path: string): string {
@@ -67,39 +67,6 @@ export function lastPathSegment(path: string): string {
 function distinctCharts(charts: readonly GitChart[]): readonly GitChart[] {
   const keyOf = ({ version, source, unknown }: GitChart): string => JSON.stringify([version, source, unknown]);
   return charts.filter((chart, index) => charts.findIndex((other) => keyOf(other) === keyOf(chart)) === index);
-}
-
-/** A repository may serve several clusters. Keeps the charts reachable from this cluster's root Application or Kustomization. */
-function chartsForThisCluster(
-  charts: readonly GitChart[],
-  documents: readonly GitDocument[],
-  path = '',
-): readonly GitChart[] {
-  const folders = new Set([resolveInRepository('', path) ?? '']);
-  // The loop also visits the folders that it adds, so references are followed transitively.
-  for (const folder of folders)
-    for (const { file, fields } of documents)
-      if (isBelow(folder, file)) for (const next of referencedPaths(file, fields)) folders.add(next);
-  const reached = charts.filter(({ file }) => [...folders].some((folder) => isBelow(folder, file)));
-  return reached.length === 0 ? charts : reached;
-}
-
-function referencedPaths(file: string, fields: Fields): readonly string[] {
-  const spec = fieldsOf(fields['spec']);
-  const api = textField(fields, 'apiVersion') ?? '';
-  const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
-  const rootRelativePaths = [
-    ...(api.startsWith('kustomize.toolkit.fluxcd.io/') ? [textField(spec, 'path')] : []),
-    ...(api.startsWith('argoproj.io/') ? sources.map((source) => textField(source, 'path')) : []),
-  ];
-  const isKustomization = /(^|\/)kustomization\.ya?ml$/.test(file);
-  const beside = isKustomization
-    ? ['resources', 'components', 'bases'].flatMap((key) => listField(fields, key).map(String))
-    : [];
-  return [
-    ...rootRelativePaths.flatMap((path) => (path === undefined ? [] : (resolveInRepository('', path) ?? []))),
-    ...beside.flatMap((path) => (path.includes('://') ? [] : (resolveInRepository(folderOf(file), path) ?? []))),
-  ];
 }
 
 /** Most files have nothing to do with charts, so a file is parsed only if it matches this pattern. */
