@@ -70,7 +70,9 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     digest: (isForeign || run.onlyRepairs ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
     objects: [...manifests, ...secrets],
     baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
-    takes: (live) => adopts || (!isForeign && (isOwnObject(addon, live) || isBareNamespace(live, recipe))),
+    takes: (live) =>
+      adopts ||
+      (!isForeign && (isOwnObject(addon, live) || isBareNamespace(live, recipe) || isMovedSecret(live, recipe))),
     ...optional('onlyMissing', recipe.onlyMissing),
     ...optional('defaultedBy', recipe.defaultedBy),
     async record() {
@@ -110,6 +112,12 @@ async function withoutSecondSync(
 async function ensureNamespacesOf(objects: readonly Manifest[], run: Installation): Promise<void> {
   for (const name of new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? [])))
     await ensureNamespace(name, run);
+}
+
+/** A Secret follows its file to a new name, so that removing the old add-on does not delete it. */
+function isMovedSecret(live: LiveObject, { item }: Recipe): boolean {
+  const owner = ownerOf(live);
+  return item?.role === 'secrets' && owner.kind === 'ichor' && owner.addon.startsWith('secrets-');
 }
 
 /** A namespace that was made only to hold a Secret or a release still needs the labels of the add-on that declares it. */

@@ -37,6 +37,8 @@ export interface AddonQuery {
   readonly name: string;
   /** Undefined if the cluster file no longer names the add-on. */
   readonly recipe: Recipe | undefined;
+  /** Git owns the add-on, so its plain objects are not read. CRDs can have megabytes. */
+  readonly isLeftToGit?: boolean;
   /** All workloads of the cluster. */
   readonly workloads: readonly LiveObject[];
 }
@@ -49,7 +51,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
   const history = await findHistory(server, candidateReleases(inventory, recipe, main), signal);
   const release = runningRevision(history);
   const released = release ? await findReleaseObjects(kinds, releaseOutline(release), release.namespace, signal) : [];
-  const listed = inventory?.objects ?? [];
+  const { objects: listed = [], foreign = [] } = (query.isLeftToGit === true ? undefined : inventory) ?? {};
   const manifests = listed.length === 0 ? [] : await readAppliedManifests(server, name, { signal });
   const applied = new Map(manifests.map((object) => [objectKey(referenceOf(object)), object]));
   const inRelease = new Set(released.map(({ reference }) => objectKey(reference)));
@@ -58,7 +60,7 @@ export async function readLiveAddon(server: ObjectServer, query: AddonQuery, sig
       .filter((object) => !inRelease.has(objectKey(object)))
       .map(async (object) => ({ ...(await kinds.find(object, { signal })), applied: applied.get(objectKey(object)) })),
   );
-  const given = await Promise.all((inventory?.foreign ?? []).map((object) => kinds.find(object, { signal })));
+  const given = await Promise.all(foreign.map((object) => kinds.find(object, { signal })));
   const addon = { name, inventory, release, latest: history.at(-1), released, plain };
   const core = [
     ...(main === undefined ? [] : [main]),

@@ -155,6 +155,12 @@ test('until the first sync, a correction in Git reaches the cluster', async () =
   expect(await coreDns(await converged(CHAIN, { inside }))).toMatchObject({ version: '1.20.5', revision: 2 });
 }, 300_000);
 
+test("with only a checkout, the run waits for the chain's own sync", async () => {
+  const world = await converged(CHAIN.replace('repo: "https://git.example/ops"', 'checkout: .'));
+
+  expect(await get(world, ROOT)).toHaveProperty('status.lastAppliedRevision');
+}, 300_000);
+
 test.each([
   ["Ichor's own Flux", 'flux', '', ROOT],
   ['Flux from a chart', 'flux', literal('flux2'), ROOT],

@@ -13,7 +13,7 @@ import type { OutdatedRow } from '../../src/cli/terminal/outdated.ts';
 import { createVirtualClock } from '../../src/sim/virtual-clock.ts';
 import { variedFile } from '../support/checked.ts';
 import { CommandFolder, runInProcess } from '../support/cli-in-process.ts';
-import { loadSound } from '../support/cluster-file.ts';
+import { loadSound, SOUND } from '../support/cluster-file.ts';
 import { simulatedLab } from '../support/simulated-lab.ts';
 import { jsonOf } from '../talos/lab/facts.ts';
 
@@ -240,4 +240,13 @@ test.each(TALOS_MINORS)('no known patch release is newer than the defaults for T
 
   expect(versions.map(({ name }) => name)).toEqual(['talos', 'kubernetes']);
   expect(versions.map(({ patch }) => patch)).toEqual(versions.map(({ file }) => file));
+});
+
+test('--write raises the version of a release in the bootstrap chain', async () => {
+  const release = '{ name: argo-cd, repository: "https://charts.example", version: 9.0.3 }';
+  const { run, rows } = project(`${SOUND}\nbootstrap: { releases: [${release}] }\n`);
+
+  await run('--write', '--patch');
+
+  expect((await rows()).slice(2)).toMatchObject([{ name: 'argo-cd', file: '9.0.5' }]);
 });

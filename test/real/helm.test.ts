@@ -14,6 +14,7 @@ import { poll } from '../support/poll.ts';
 import { startRealKubernetes } from '../support/real-kubernetes.ts';
 import { helmFor, publishCharts } from './kubernetes/helm-program.ts';
 import { registerNode } from './kubernetes/node.ts';
+import { expectChainLife } from './kubernetes/chain.ts';
 
 const CHART = 'test/fixtures/charts/cilium';
 const namespace = 'kube-system';
@@ -131,3 +132,11 @@ describe.skipIf(published === undefined).each(programs)('%s', (_, program) => {
     expect(await previewChart(inPod, order, session, signal)).toEqual({ ...here, objects: bare });
   });
 });
+
+test.skipIf(packer === undefined)(
+  'a bootstrap chain is installed, corrected, and left to Git',
+  async () => {
+    if (session !== undefined && packer !== undefined) await expectChainLife(session, packer.helm);
+  },
+  180_000,
+);

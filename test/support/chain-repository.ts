@@ -38,7 +38,7 @@ export function helmRelease(
   };
 }
 
-export const REPOSITORY: Readonly<Record<string, string>> = {
+const REPOSITORY: Readonly<Record<string, string>> = {
   'cluster/apps.yaml': ROOT,
   ...helmRelease('kube-system', 'cilium', {
     securityContext: { privileged: true },

@@ -12,6 +12,7 @@ import { installedFeatures } from '../../spec/node-features.ts';
 import { createPatchReader } from '../../spec/patch-facts.ts';
 import { patchedInstaller } from '../../spec/patched-installer.ts';
 import type { Feed, Release } from './feeds.ts';
+import type { Path } from '../../spec/tree.ts';
 
 export interface Component {
   /** `talos`, `kubernetes`, or an add-on: `cilium`, `flux`, `longhorn`. */
@@ -19,7 +20,7 @@ export interface Component {
   /** The nodes that share this version field. Set only for Talos and Kubernetes. */
   readonly nodes?: readonly NodeSpec[];
   /** The path of the version field after classes are merged. Its last keys may be absent from the file. */
-  readonly path: readonly string[];
+  readonly path: Path;
   readonly file: string | undefined;
   /** The running versions: several during an upgrade, and none if unknown. */
   readonly running: readonly string[];
@@ -33,7 +34,8 @@ export interface Component {
 
 export function componentsOf(cluster: Cluster, observation?: Observation): readonly Component[] {
   const addons = recipesOf(cluster).filter(
-    ({ name, version }) => version !== undefined || name === 'cni' || name === 'gitops',
+    ({ name, version, item, onlySyncs }) =>
+      version !== undefined || (['cni', 'gitops'].includes(name) && item === undefined && onlySyncs !== true),
   );
   return [
     ...groupsOf(cluster, 'talos').map((nodes) => talosComponent(nodes, observation)),
@@ -104,6 +106,7 @@ function addonComponent(cluster: Cluster, recipe: Recipe, observation: Observati
   const feed = releaseFeedFor(recipe);
   const ownFiles =
     feed === undefined ? 'it comes from your own chart or manifests, which have no list of releases' : undefined;
+  const inHelmfile = recipe.item?.helmfile && `its version is in ${recipe.item.helmfile}, so change it there`;
   return {
     name: recipe.product,
     path: [...addonKeyPath(cluster, recipe), 'version'],
@@ -112,11 +115,16 @@ function addonComponent(cluster: Cluster, recipe: Recipe, observation: Observati
     fallback: feed && (recipe.version ?? recipe.latest),
     feed,
     releases: feed === undefined ? [] : builtInVersions(cluster, recipe).map((version) => ({ version })),
-    unwritable: foreign === undefined ? ownFiles : `it is managed by ${foreign.owner}, so change its version there`,
+    unwritable:
+      foreign === undefined
+        ? (inHelmfile ?? ownFiles)
+        : `it is managed by ${foreign.owner}, so change its version there`,
   };
 }
 
-function addonKeyPath(cluster: Cluster, { name, product }: Recipe): readonly string[] {
+function addonKeyPath(cluster: Cluster, { name, product, item }: Recipe): Path {
+  // The releases of a helmfile share one key.
+  if (item !== undefined) return item.helmfile === undefined ? item.path : [...item.path, name];
   const { cni } = cluster.network;
   if (name === 'cni') return ['network', 'cni', (cni.kind === 'none' && cni.install?.product) || product];
   if (name === 'gitops') return ['gitops', product];

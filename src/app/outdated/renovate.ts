@@ -5,6 +5,7 @@ import { RENOVATE_COMMENTS } from '../../spec/renovate.ts';
 import { componentsOf } from './components.ts';
 import type { Feed } from './feeds.ts';
 import { isExact } from './updates.ts';
+import type { Path } from '../../spec/tree.ts';
 
 const COMMENT = String.raw`# renovate: datasource=(?<datasource>\S+) depName=(?<depName>\S+)(?: registryUrl=(?<registryUrl>\S+))?`;
 const VERSION = String.raw`\b(?:talos|kubernetes|version): +["']?(?<currentValue>v?\d[\w.+-]*)`;
@@ -45,7 +46,7 @@ export function renovateConfig(): object {
 }
 
 export interface VersionComment {
-  readonly path: readonly string[];
+  readonly path: Path;
   readonly comment: string;
 }
 

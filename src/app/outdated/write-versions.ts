@@ -12,6 +12,7 @@ import { verifyCluster } from '../project/verify.ts';
 import { componentsOf, type Component } from './components.ts';
 import { isExact } from './updates.ts';
 import { findSharingClusters, realPathOf, type SharingCluster } from '../project/repository.ts';
+import type { Path } from '../../spec/tree.ts';
 
 export interface NewVersion {
   readonly component: Component;
@@ -68,12 +69,12 @@ export async function writeVersions(
   }));
 }
 
-function changeAt(cluster: Cluster, path: readonly string[], keys: readonly string[], value: string): ValueChange {
+function changeAt(cluster: Cluster, path: Path, keys: readonly string[], value: string): ValueChange {
   const where = cluster.originOf(path)?.where;
   if (where !== undefined) return { where, keys, value };
   if (path.length === 0)
     throw new IchorError('internal', `no position to write ${keys.join('.')} was found in ${cluster.file}`);
-  return changeAt(cluster, path.slice(0, -1), [...path.slice(-1), ...keys], value);
+  return changeAt(cluster, path.slice(0, -1), [...path.slice(-1).map(String), ...keys], value);
 }
 
 /** Checks a cluster file as if the files in `texts` were already written. */

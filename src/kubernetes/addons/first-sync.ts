@@ -25,7 +25,10 @@ export interface FirstSync {
 
 export async function readFirstSync(server: ObjectServer, signal: AbortSignal): Promise<FirstSync> {
   const lists = KINDS.map(({ apiVersion, plural }) => server.list({ apiVersion, plural }, { signal }));
-  const all = (await Promise.all(lists)).flat();
+  return firstSyncOf((await Promise.all(lists)).flat());
+}
+
+export function firstSyncOf(all: readonly LiveObject[]): FirstSync {
   const hasSynced = all.filter(appliesRepository).some(hasApplied);
   const roots = all.filter(isRoot);
   const isInSync = roots.filter(appliesRepository).some((root) => stateOf(root).kind === 'current');

@@ -80,7 +80,11 @@ export async function readPlatform(
   const named = new Map(written.map((recipe) => [recipe.name, recipe]));
   const live = await Promise.all(
     [...new Set([...installed, ...named.keys()])].map(async (name) =>
-      readLiveAddon(server, { name, recipe: await complete(named.get(name)), workloads }, signal),
+      readLiveAddon(
+        server,
+        { name, recipe: await complete(named.get(name)), isLeftToGit: leftToGit.includes(name), workloads },
+        signal,
+      ),
     ),
   );
   const recipes = live.length === 0 ? [] : recipesOf(cluster, live.map(runningAddon));

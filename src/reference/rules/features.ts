@@ -74,7 +74,7 @@ export const FEATURE_RULES = {
   'cni-needs-crds': [
     'warning',
     "The CNI's values need CRDs that a new cluster lacks.",
-    "Remove the values, or add the CRDs to Talos' `extraManifests`.",
+    'Add the CRDs to `bootstrap.crds`, or remove the values.',
     { breaks: ['addon-install'] },
   ],
   'gitops-cluster': [

@@ -13,6 +13,6 @@ export async function withAddonComments(spec: FactoredSpec, readFile: LoadOption
   if (cluster === undefined) return spec;
   const remarks = renovateCommentsFor(cluster)
     .filter(({ path }) => path[0] !== 'nodes')
-    .map(({ path, comment }) => ({ path, above: [comment], below: [] }));
+    .map(({ path, comment }) => ({ path: path.map(String), above: [comment], below: [] }));
   return { ...spec, remarks: [...(spec.remarks ?? []), ...remarks] };
 }

@@ -145,6 +145,8 @@ function judge(step: InstallStep, observation: Observation): Judgement {
     (agent?.isReady === false ? `${agent.object} (${agent.why ?? 'not ready'})` : undefined);
   if (unready !== undefined) return pending(unready, [podsHint(unready), step.args.wayBack].filter(Boolean).join(' '));
   if (step.args.isHeldBack === true) return done(`${title} is installed, and its machine config is still held back`);
+  if (step.args.onlySyncs === true && platform.value.leftToGit === undefined)
+    return done(`${title} has no repository yet`);
   if (step.args.runsNoPods === true) return done(`${title} is applied`);
   if (agent === undefined && state.isLeftToGit !== true && isCniStep(step) && RECOGNISED_CNIS.has(step.args.product))
     return pending(`the agent of ${title} to be created`);
