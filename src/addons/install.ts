@@ -22,6 +22,7 @@ import { isBuiltIn } from '../kubernetes/built-in.ts';
 import { isSyncObject } from './sync-now.ts';
 import { readFirstSync } from '../kubernetes/addons/first-sync.ts';
 import { ownerOf, FIELD_MANAGER } from '../kubernetes/addons/owner.ts';
+import { admitCniAgents } from './pod-security.ts';
 
 export interface InstallOptions {
   readonly recipeDigest: string;
@@ -76,6 +77,8 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     ...optional('onlyMissing', recipe.onlyMissing),
     ...optional('defaultedBy', recipe.defaultedBy),
     async record() {
+      // A copy of the chain's Secrets would outlive their rotation in Git.
+      if (recipe.item?.role === 'secrets') return;
       const retained = addon.plain.flatMap(({ applied, reference }) =>
         applied && core.retains?.(reference) ? applied : [],
       );
@@ -195,7 +198,10 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
   return {
     objects: preview.crds,
     releases: [{ name: chartRequest.release, namespace: chartRequest.storage ?? chartRequest.namespace }],
-    installRelease: () => upgradeRelease(upgrade, run),
+    async installRelease() {
+      if (recipe.name === 'cni' && addon.release === undefined) await admitCniAgents(chartRequest.namespace, run);
+      await upgradeRelease(upgrade, run);
+    },
   };
 }
 

@@ -8,6 +8,7 @@ import { operations } from '../../src/lifecycle/subjects.ts';
 import { CHAIN, chainWorld, helmRelease, type ChainOptions } from '../support/chain-repository.ts';
 import type { OperatorWorld } from '../support/example-world.ts';
 import { systemDisksToken } from '../../src/lifecycle/core/consent/consent.ts';
+import { ENFORCE_LABEL } from '../../src/addons/pod-security.ts';
 
 const { signal } = new AbortController();
 const WIPE = systemDisksToken('home');
@@ -64,6 +65,9 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
       values: { zone: 'home.example', script: '${HOME}', label: '{{ .Release.Name }}' },
     });
     expect(await get(inside, ROOT)).toMatchObject({ spec: { path: 'own' } });
+    expect(
+      await get(inside, { ...SECRET, namespace: 'kube-system', name: 'ichor-applied-secrets-settings' }),
+    ).toBeUndefined();
     expect(JSON.stringify(inside.events)).not.toContain('home.example');
   });
 
@@ -95,6 +99,13 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     });
 
     expect(await planned(inside)).toEqual([]);
+  });
+
+  test('a rebuild warns of a link that the CNI names and the node lacks', async () => {
+    const world = await chainWorld(CHAIN, { inside, git: helmRelease('kube-system', 'cilium', { devices: 'bond0+' }) });
+    const { plan } = await world.using((opened) => opened.preview(operations.rebuildAll(), signal));
+
+    expect(plan.findings.find(({ rule }) => rule === 'bootstrap-fails')?.message).toContain('`devices` names bond0+');
   });
 
   const noHelm = { template: failing('not-found', 'no helm') };
@@ -178,8 +189,10 @@ bootstrap: { crds: [prometheus], releases: [${literal('coredns')}, ${release}] }
 
 test('without a GitOps tool, the file updates, repairs and removes the items', async () => {
   const keys = (version: string, last = literal('cert-manager', 'namespace: cert-manager')): string =>
-    `bootstrap: { crds: [${literal('cert-manager')}], releases: [${literal('podnet', 'provides: cni')}, ${literal('coredns', `namespace: kube-system, version: ${version}`)}, ${last}] }`;
+    `bootstrap: { crds: [${literal('cert-manager')}], releases: [${literal('podnet', 'provides: cni, namespace: net')}, ${literal('coredns', `namespace: kube-system, version: ${version}`)}, ${last}] }`;
   const inside = await converged(keys('1.0.0'));
+  const net = await get(inside, { apiVersion: 'v1', plural: 'namespaces', name: 'net' });
+  expect(net?.metadata.labels).toMatchObject({ [ENFORCE_LABEL]: 'privileged' });
   await remove(inside, CERT_MANAGER);
 
   expect(await coreDns(await converged(keys('1.1.0'), { inside }))).toMatchObject({ version: '1.1.0' });
@@ -189,3 +202,17 @@ test('without a GitOps tool, the file updates, repairs and removes the items', a
 
   expect(await get(inside, CERT_MANAGER)).toBeUndefined();
 }, 300_000);
+
+test.each([
+  ['kube-system', '', false],
+  ['mirror', '', true],
+  ['mirror', `{ name: mirror, labels: { ${ENFORCE_LABEL}: privileged } }`, false],
+])('a node agent in %s with the namespaces [%s] is a certain failure: %s', async (namespace, namespaces, fails) => {
+  const agent =
+    '{ apiVersion: apps/v1, kind: DaemonSet, metadata: { name: a }, spec: { template: { spec: { hostPID: true } } } }';
+  const keys = `bootstrap: { namespaces: [${namespaces}], releases: [${literal('agent', `namespace: ${namespace}`)}] }`;
+  const world = await chainWorld(keys, { cni: 'flannel', addonSources: { template: async () => agent } });
+  const { plan } = await world.plan();
+
+  expect(plan.findings.some(({ rule, certain }) => rule === 'bootstrap-fails' && certain !== undefined)).toBe(fails);
+});

@@ -7,6 +7,7 @@ import { isDnsServer } from '../../kubernetes/addons/observe.ts';
 import { isBuiltIn } from '../../kubernetes/built-in.ts';
 import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
+import { ENFORCE_LABEL } from '../pod-security.ts';
 
 /** The API groups whose CRDs a well-known operator creates when it runs. */
 const OPERATOR_GROUPS: readonly (readonly [workload: RegExp, group: RegExp])[] = [
@@ -23,6 +24,8 @@ export class Forecast {
   /** Something so far may create CRDs that no manifest shows. */
   mayHaveOtherCrds = false;
   mayHaveOtherWorkloads = false;
+  /** The namespaces that admit privileged pods. Undefined if all do, or if that is unknown. */
+  privilegedNamespaces: Set<string> | undefined;
   readonly #expectedGroups: RegExp[] = [];
 
   constructor(apis: readonly string[], hasDns: boolean) {
@@ -32,6 +35,9 @@ export class Forecast {
 
   add(objects: readonly Manifest[]): void {
     for (const api of objects.flatMap(definedApis)) this.apis.add(api);
+    for (const { kind, metadata } of objects)
+      if (kind === 'Namespace' && metadata.labels?.[ENFORCE_LABEL] === 'privileged')
+        this.privilegedNamespaces?.add(metadata.name);
     const workloads = objects.filter(({ kind }) => WORKLOADS.has(kind));
     const known = OPERATOR_GROUPS.filter(([name]) => workloads.some(({ metadata }) => name.test(metadata.name)));
     this.#expectedGroups.push(...known.map(([, group]) => group));

@@ -11,15 +11,19 @@ export interface AddonRow {
 }
 
 export function addonRows({ platform }: Observation): readonly AddonRow[] {
-  const { addons = [], foreignAddons = [] } = (platform && valueOf(platform)) ?? {};
-  const own = addons.filter(({ name, size }) => size > 0 && !foreignAddons.some((other) => other.name === name));
+  const { addons = [], foreignAddons = [], leftToGit = [] } = (platform && valueOf(platform)) ?? {};
+  const own = addons.filter(
+    ({ name, size, release }) =>
+      (leftToGit.includes(name) ? release !== undefined : size > 0) &&
+      !foreignAddons.some((other) => other.name === name),
+  );
   return [
     ...own.map((addon): AddonRow => {
       const state = stateText(addon);
       return {
         name: addon.name,
         version: addon.version ?? '-',
-        owner: 'Ichor',
+        owner: leftToGit.includes(addon.name) ? 'Git' : 'Ichor',
         state,
         tone: state === 'ready' ? 'good' : 'warning',
       };

@@ -3,6 +3,10 @@ import { createNodeReader } from '../../observe/probes/node-reader.ts';
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import type { CniWants } from '../../spec/model.ts';
 import type { StepContext } from '../core/step/step-context.ts';
+import type { RunDeps } from '../core/runner/operation.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { recipesOf } from '../../addons/recipes.ts';
+import { byRule } from '../../reference/rules/rules.ts';
 
 export interface PinnedLinks {
   /** The path in the chart's values, such as `devices`. */
@@ -42,6 +46,24 @@ export async function missingLinks({
       return `\`${missing.setting}\` names ${missing.names.join(', ')}, and ${name} has ${links.join(', ')}`;
   }
   return undefined;
+}
+
+/** Warns before a rebuild if the chain's Cilium names a link that a node lacks now. That is not certain: the file may add the link. */
+export async function readChainLinkFindings(
+  { cluster, tools }: RunDeps,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const written = recipesOf(cluster).find(({ item, product }) => item?.role === 'cni' && product === 'cilium');
+  // The check of the chain reports an item that cannot be read.
+  const recipe = written && (await tools.addons?.gitItems.complete(written, cluster, signal).catch(() => undefined));
+  if (recipe?.source.kind !== 'chart') return [];
+  const ofChain = { product: 'cilium', values: recipe.source.values } as const;
+  // A broken node must stay rebuildable.
+  const missing = await missingLinks({ cluster, reach: tools.reach, signal, ofChain }).catch(() => undefined);
+  if (missing === undefined) return [];
+  const message = `${recipe.title} may find no network interface to use: in its values, ${missing}`;
+  const hint = 'Unless the rebuild creates that link, specify one that every node has.';
+  return [{ ...byRule('bootstrap-fails'), addon: 'cni', message, hint }];
 }
 
 function pinnedLinks({ product, values = {} }: CniWants): readonly PinnedLinks[] {

@@ -33,6 +33,7 @@ import type { Observation } from '../../observe/facts/observation.ts';
 import { readCniFact } from '../../observe/observer/cni-in-git.ts';
 import { readChainFindings } from '../core/runner/chain-findings.ts';
 import type { Consent } from '../core/consent/consent.ts';
+import { readChainLinkFindings } from '../add-ons/index.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -117,7 +118,10 @@ function createRebuildOperation(
         ...(await readNotReinstalled(deps, input, signal)),
         ...(await readOutliving(deps, input, signal)),
       ];
-      const chainFindings = await readChainFindings(deps, undefined, signal);
+      const chainFindings = [
+        ...(await readChainFindings(deps, undefined, signal)),
+        ...(await readChainLinkFindings(deps, signal)),
+      ];
       return { ...memory, outliving, chainFindings, cniInGit: await readCniFact(deps.tools.cniInGit, signal) };
     },
     plan(input, facts) {

@@ -138,9 +138,17 @@ async function compare(
 }
 
 /** What Git changes or removes is no drift. */
-function withoutDifferences({ name, title, version, digest, proved, unready }: AddonObservation): AddonObservation {
+function withoutDifferences({
+  name,
+  title,
+  version,
+  release,
+  digest,
+  proved,
+  unready,
+}: AddonObservation): AddonObservation {
   const identity = { name, title, ...optional('version', version), ...optional('digest', digest) };
-  return { ...identity, proved, unready, size: 0, missing: [], handedOver: [] };
+  return { ...identity, ...optional('release', release), proved, unready, size: 0, missing: [], handedOver: [] };
 }
 
 /** The workload's owner. If the workload belongs to an add-on, returns the add-on's owner. */

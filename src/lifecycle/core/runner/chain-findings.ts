@@ -10,6 +10,9 @@ import { leavesCniToUser } from '../../../spec/bootstrap/roles.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import type { RunDeps } from './operation.ts';
+import { podSecurityExemptions } from '../../../talos/effective/pod-security.ts';
+import { documentsOf } from '../../../talos/effective/documents.ts';
+import { configValues } from '../../../talos/config-values.ts';
 
 /** Without `platform`, the whole chain is checked for a new cluster. */
 export async function readChainFindings(
@@ -43,7 +46,7 @@ function isDue({ name }: Recipe, { addons, foreignAddons = [], leftToGit = [] }:
 }
 
 async function startForecast(
-  { cluster, tools }: RunDeps,
+  { cluster, tools, rendered }: RunDeps,
   platform: PlatformObservation | undefined,
   signal: AbortSignal,
 ): Promise<Forecast> {
@@ -51,6 +54,9 @@ async function startForecast(
   const served = session && (await servedApis(session.objects, { signal }).catch(() => undefined));
   const configs = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes ?? []);
   const forecast = new Forecast(served ?? [], platform?.hasDns === true || configs.some(({ coreDns }) => coreDns));
+  const config = rendered.get(controlPlanes(cluster)[0]?.name ?? '')?.config ?? '';
+  const exempt = platform === undefined ? podSecurityExemptions(documentsOf(configValues(config) ?? [])) : undefined;
+  forecast.privilegedNamespaces = exempt && new Set(exempt);
   const manifests = configs.flatMap(({ cni, manifests: own }) => [...own, ...(cni.kind === 'custom' ? cni.urls : [])]);
   for (const manifest of new Set(manifests)) forecast.addTalosManifest(manifest);
   // An operator that is still starting has yet to create its CRDs.

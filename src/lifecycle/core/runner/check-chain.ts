@@ -14,6 +14,7 @@ import { installsRelease, type Recipe } from '../../../addons/recipe.ts';
 import { wantedVersion } from '../../../addons/release-changes.ts';
 import type { AddonSources } from '../../../addons/sources.ts';
 import type { Forecast } from '../../../addons/chain/forecast.ts';
+import { ENFORCE_LABEL, needsPrivileges } from '../../../addons/pod-security.ts';
 
 export interface ChainCheck {
   readonly sources: AddonSources;
@@ -89,8 +90,31 @@ function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Fo
   forecast.add(installsRelease(recipe) ? crds : [...crds, ...objects]);
   const installed = objects.filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === undefined);
   const findings = [...crdFindings(recipe, installed, forecast), ...podFindings(recipe, installed)];
-  forecast.add(objects);
-  return findings;
+  forecast.add(recipe.item?.role === 'namespaces' ? recipe.objects : objects);
+  if (recipe.name === 'cni') forecast.privilegedNamespaces?.add(recipe.source.namespace);
+  return [...findings, ...podSecurityFindings(recipe, installed, forecast)];
+}
+
+function podSecurityFindings(
+  { title, source, item }: Recipe,
+  objects: readonly Manifest[],
+  forecast: Forecast,
+): readonly Finding[] {
+  const { privilegedNamespaces, mayHaveOtherWorkloads, hasSync } = forecast;
+  if (item === undefined || privilegedNamespaces === undefined) return [];
+  const namespaceOf = ({ metadata }: Manifest): string => metadata.namespace ?? source.namespace;
+  const refused = objects.filter(needsPrivileges).find((one) => !privilegedNamespaces.has(namespaceOf(one)));
+  if (refused === undefined) return [];
+  const namespace = namespaceOf(refused);
+  return [
+    {
+      ...byRule('bootstrap-fails'),
+      message: `${refused.kind} ${refused.metadata.name} of ${title} needs privileges, which Pod Security refuses in the namespace ${namespace}`,
+      hint: `Add \`{ name: ${namespace}, labels: { ${ENFORCE_LABEL}: privileged } }\` to \`bootstrap.namespaces\`.`,
+      // An unread manifest or Git may label the namespace.
+      ...(!mayHaveOtherWorkloads && !hasSync && { certain: 'in-new-cluster' }),
+    },
+  ];
 }
 
 function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: Forecast): readonly Finding[] {
