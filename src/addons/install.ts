@@ -117,10 +117,10 @@ async function ensureNamespacesOf(objects: readonly Manifest[], run: Installatio
     await ensureNamespace(name, run);
 }
 
-/** A Secret follows its file to a new name, so that removing the old add-on does not delete it. */
+/** A Secret may come from a renamed file or from `gitops`. Its former add-on must not delete it. */
 function isMovedSecret(live: LiveObject, { item }: Recipe): boolean {
   const owner = ownerOf(live);
-  return item?.role === 'secrets' && owner.kind === 'ichor' && owner.addon.startsWith('secrets-');
+  return item?.role === 'secrets' && owner.kind === 'ichor' && live.kind !== 'Namespace';
 }
 
 /** A namespace that was made only to hold a Secret or a release still needs the labels of the add-on that declares it. */
@@ -200,6 +200,12 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
     releases: [{ name: chartRequest.release, namespace: chartRequest.storage ?? chartRequest.namespace }],
     async installRelease() {
       if (recipe.name === 'cni' && addon.release === undefined) await admitCniAgents(chartRequest.namespace, run);
+      // A chart may put an object, such as a dashboard, into a namespace that Git would create later.
+      if (recipe.follows !== undefined)
+        await ensureNamespacesOf(
+          objects.flatMap(({ applied }) => applied ?? []),
+          run,
+        );
       await upgradeRelease(upgrade, run);
     },
   };

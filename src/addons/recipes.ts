@@ -83,8 +83,16 @@ function cniRecipe(cluster: Cluster, wants: CniWants): Recipe {
 }
 
 /** The add-on as declared in the GitOps repository, without Ichor's additions. */
-export function recipeFromGit({ name, product, title }: Recipe, { version, source }: GitChart): Recipe {
-  return { name, product, title, ...(version === undefined ? {} : { version }), source, objects: [] };
+export function recipeFromGit({ name, product, title, follows }: Recipe, { version, source }: GitChart): Recipe {
+  return {
+    name,
+    product,
+    title,
+    ...(version === undefined ? {} : { version }),
+    source,
+    objects: [],
+    ...(follows && { follows }),
+  };
 }
 
 /** Serialises the add-on's inputs; any change to them is an upgrade. An unpinned version is left out. */

@@ -1,5 +1,5 @@
 /** The bootstrap chain on simulated machines: its order, its hand-over to Git, and its check before a wipe. */
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, onTestFinished } from 'vitest';
 import { IchorError } from '../../src/base/errors.ts';
 import { deleteInventory, installedAddons } from '../../src/kubernetes/addons/inventory.ts';
 import { readHelmHistory } from '../../src/kubernetes/helm-releases.ts';
@@ -9,6 +9,9 @@ import { CHAIN, chainWorld, helmRelease, type ChainOptions } from '../support/ch
 import type { OperatorWorld } from '../support/example-world.ts';
 import { systemDisksToken } from '../../src/lifecycle/core/consent/consent.ts';
 import { ENFORCE_LABEL } from '../../src/addons/pod-security.ts';
+import { simulatedAddons, addonSources as realSources } from '../../src/app/runs/addon-sources.ts';
+import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
+import { writeFileSync } from 'node:fs';
 
 const { signal } = new AbortController();
 const WIPE = systemDisksToken('home');
@@ -83,6 +86,19 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     ]);
   });
 
+  test.each([
+    ['a dropped item', CHAIN.replace('prometheus, ', ''), []],
+    [
+      'an unreadable helmfile',
+      CHAIN.replace(/releases: .*/, 'releases: [{ helmfile: helmfile.yaml }]'),
+      ['bootstrap-unreadable'],
+    ],
+  ])('neither installs nor offers to remove anything for %s', async (_, keys, rules) => {
+    const { plan } = await (await chainWorld(keys, { inside })).plan();
+
+    expect([plan.steps, plan.consents ?? [], plan.findings.map(({ rule }) => rule)]).toEqual([[], [], rules]);
+  });
+
   test('installs a new item once', async () => {
     const world = await converged(CHAIN.replace('flux-instance]', `flux-instance, ${literal('cache')}]`), { inside });
     const cache = { ...CERT_MANAGER, namespace: 'default', name: 'cache' };
@@ -114,6 +130,17 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     ["needs the cluster's DNS", CHAIN.replace('coredns, ', ''), {}],
     ['no HelmRelease or Application coredsn', CHAIN.replace('coredns', 'coredsn'), {}],
     ['comes before the CNI', CHAIN.replace('cilium, coredns', 'coredns, cilium'), {}],
+    ["belongs to Talos' own CoreDNS", CHAIN, { hasTalosDns: true }],
+    [
+      'needs the Secret flux-system/key',
+      CHAIN,
+      {
+        git: helmRelease('flux-system', 'flux-instance', {
+          instance: { sync: { url: 'https://a', pullSecret: 'key' } },
+        }),
+      },
+    ],
+    ['no file moved.yaml', CHAIN.replace('settings', 'moved'), {}],
     ['the variable ZONE', CHAIN.replace('settings.yaml', ''), {}],
     ['no key opens it', CHAIN, { addonSources: { readFile: failing('secret-unavailable', 'no key opens it') } }],
   ];
@@ -215,4 +242,43 @@ test.each([
   const { plan } = await world.plan();
 
   expect(plan.findings.some(({ rule, certain }) => rule === 'bootstrap-fails' && certain !== undefined)).toBe(fails);
+});
+
+test('an item replaces its namesake in a helmfile, at that place', async () => {
+  const keys = CHAIN.replace(
+    /releases: .*/,
+    'releases: [{ helmfile: helmfile.yaml }, { name: cilium, values: { a: 1 } }]',
+  );
+  const { cluster } = await chainWorld(keys, { helmfile: 'releases: [{ name: cilium }, { name: coredns }]' });
+
+  expect(cluster.bootstrap?.releases).toMatchObject([{ name: 'cilium', values: { a: 1 } }, { name: 'coredns' }]);
+});
+
+test('a Secret that moves from `gitops` into the chain stays', async () => {
+  const options = { cni: 'flannel', hasTalosDns: true };
+  const inside = await converged('gitops: { flux: { ageKey: { env: AGE } } }', options);
+  const secret = '{ apiVersion: v1, kind: Secret, metadata: { name: sops-age }, stringData: { key: moved } }';
+  const readFile = async (place: string) =>
+    place === 'settings.yaml' ? secret : simulatedAddons.readFile(place, signal);
+
+  await converged('gitops: { flux: {} }\nbootstrap: { secrets: [settings.yaml] }', {
+    ...options,
+    inside,
+    addonSources: { readFile },
+  });
+
+  expect(await get(inside, { ...SECRET, name: 'sops-age' })).toHaveProperty('data.key', btoa('moved'));
+}, 300_000);
+
+test("the redactor learns the values of the chain's Secrets", async () => {
+  const folder = new CommandFolder();
+  onTestFinished(() => folder.remove());
+  const secret =
+    '{ apiVersion: v1, kind: Secret, metadata: { name: a }, stringData: { username: git, TOKEN: q7x2-k9v4 } }';
+  writeFileSync(folder.path('settings.yaml'), secret);
+  const { context } = silentContext(folder.path());
+
+  await realSources(context, (await chainWorld(CHAIN)).cluster).readFile('settings.yaml', signal);
+
+  expect(context.redactor.redact('git refuses q7x2-k9v4')).toBe('git refuses <redacted>');
 });

@@ -66,10 +66,15 @@ export interface ChainOptions extends WorldOptions {
   /** Files that replace those of the repository. */
   readonly git?: Readonly<Record<string, string>>;
   readonly cni?: string;
+  readonly hasTalosDns?: boolean;
+  readonly helmfile?: string;
 }
 
 /** One node, without Talos' CNI and CoreDNS. */
-export function chainWorld(keys: string, { git, cni = 'none', ...options }: ChainOptions = {}): Promise<OperatorWorld> {
+export function chainWorld(
+  keys: string,
+  { git, cni = 'none', hasTalosDns = false, helmfile = '', ...options }: ChainOptions = {},
+): Promise<OperatorWorld> {
   const text = `
 ichor: 1
 name: home
@@ -79,12 +84,12 @@ kubernetes: v1.36.3
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], cni: ${cni} }
 scheduling: true
-patches: [{ cluster: { coreDNS: { disabled: true } } }]
+patches: [{ cluster: { coreDNS: { disabled: ${!hasTalosDns} } } }]
 nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
 ${keys}`;
   return operatorWorld(
-    { text, files: { 'settings.yaml': SECRET } },
+    { text, files: { 'settings.yaml': SECRET, 'helmfile.yaml': helmfile } },
     {
       ...options,
       addonSources: {

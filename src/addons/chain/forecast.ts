@@ -1,7 +1,7 @@
 /** What a cluster will have at one point of the bootstrap chain, as far as the manifests up to there show it. */
 import { listField } from '../../base/record.ts';
 import { hasUnknownContent, mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
-import { startsSync } from '../../kubernetes/addons/first-sync.ts';
+import { startsSync, dependsOnRepository } from '../../kubernetes/addons/first-sync.ts';
 import { definedApis, readManifests, WORKLOADS } from '../../kubernetes/addons/manifests.ts';
 import { isDnsServer } from '../../kubernetes/addons/observe.ts';
 import { isBuiltIn } from '../../kubernetes/built-in.ts';
@@ -21,11 +21,18 @@ export class Forecast {
   readonly apis: Set<string>;
   hasDns: boolean;
   hasSync = false;
+  /** The number of repositories that Flux is to fetch. */
+  sourceCount = 0;
   /** Something so far may create CRDs that no manifest shows. */
   mayHaveOtherCrds = false;
   mayHaveOtherWorkloads = false;
   /** The namespaces that admit privileged pods. Undefined if all do, or if that is unknown. */
   privilegedNamespaces: Set<string> | undefined;
+  hasTalosDns = false;
+  /** Each Secret as `namespace/name`. Undefined if there may be others. */
+  secrets: Set<string> | undefined;
+  /** The Secrets with which Flux is to fetch a repository. */
+  readonly logins: Set<string> = new Set();
   readonly #expectedGroups: RegExp[] = [];
 
   constructor(apis: readonly string[], hasDns: boolean) {
@@ -33,7 +40,8 @@ export class Forecast {
     this.hasDns = hasDns;
   }
 
-  add(objects: readonly Manifest[]): void {
+  add(objects: readonly Manifest[], namespace = 'default'): void {
+    for (const object of objects) this.#noteSecrets(object, object.metadata.namespace ?? namespace);
     for (const api of objects.flatMap(definedApis)) this.apis.add(api);
     for (const { kind, metadata } of objects)
       if (kind === 'Namespace' && metadata.labels?.[ENFORCE_LABEL] === 'privileged')
@@ -42,8 +50,18 @@ export class Forecast {
     const known = OPERATOR_GROUPS.filter(([name]) => workloads.some(({ metadata }) => name.test(metadata.name)));
     this.#expectedGroups.push(...known.map(([, group]) => group));
     this.hasDns ||= workloads.some(isDnsServer) || objects.some(isDnsService);
+    this.sourceCount += objects.filter(({ kind }) => /^((Git|OCI)Repository|FluxInstance)$/.test(kind)).length;
     this.hasSync ||= objects.some(startsSync);
     this.mayHaveOtherCrds ||= this.hasSync || (known.length === 0 && objects.some(allowsCreatingCrds));
+  }
+
+  #noteSecrets(object: Manifest, namespace: string): void {
+    const spec = map(object, 'spec');
+    const login = text(map(spec, 'secretRef'), 'name') ?? text(map(spec, 'sync'), 'pullSecret');
+    if (login && dependsOnRepository(object)) this.logins.add(`${namespace}/${login}`);
+    if (object.kind === 'Secret') this.secrets?.add(`${namespace}/${object.metadata.name}`);
+    // An operator makes a Secret of an ExternalSecret or its like.
+    else if (/Secret|Password/.test(object.kind)) this.secrets = undefined;
   }
 
   /** Adds the text or the URL of one of Talos' manifests. */

@@ -30,7 +30,7 @@ export class GitItems {
       return { ...recipe, source: { kind: 'chart', chart: `stand-in/${inGit.name}`, ...place, values: {}, role } };
     }
     const { path, checkout } = repositoryToRead(cluster) ?? {};
-    const chart = findNamedChart(inGit, charts, path);
+    const chart = findNamedChart(inGit, charts, path, role === 'crds');
     return { ...recipe, ...optional('version', chart.version), source: { ...sourceOf(chart, checkout), role } };
   }
 

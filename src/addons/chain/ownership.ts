@@ -3,6 +3,7 @@ import { readFirstSync, type FirstSync } from '../../kubernetes/addons/first-syn
 import { readInventory } from '../../kubernetes/addons/inventory.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import type { Recipe } from '../recipe.ts';
+import { isChainAddon } from './recipes.ts';
 
 export interface ChainOwnership {
   /** Absent without a chain, or without a GitOps tool. */
@@ -18,14 +19,15 @@ export async function readChainOwnership(
   signal: AbortSignal,
 ): Promise<ChainOwnership> {
   const gitops = recipes.find(({ name }) => name === 'gitops');
-  if (gitops?.follows === undefined) return { leftToGit: [] };
+  const dropped = installed.filter((name) => isChainAddon(name) && !recipes.some((recipe) => recipe.name === name));
+  if (gitops === undefined || (gitops.follows === undefined && dropped.length === 0)) return { leftToGit: [] };
   const sync = await readFirstSync(server, signal);
   if (!sync.hasSynced) return { sync, leftToGit: [] };
   const items = recipes.filter(({ item }) => item !== undefined);
   // In a cluster that somebody else has bootstrapped, a missing item cannot be told from one that Git has removed.
   if (![...items, gitops].some(({ name }) => installed.includes(name)))
     return { sync, leftToGit: [...items, ...(gitops.onlySyncs ? [gitops] : [])].map(({ name }) => name) };
-  const leftToGit: string[] = [];
+  const leftToGit = [...dropped];
   for (const { name, item } of items) {
     // The tool installs what is in Git, and its sync shows that the CNI and the tool itself run.
     const isSupplied = item?.inGit !== undefined || ['cni', 'flux', 'argocd'].includes(item?.role ?? '');

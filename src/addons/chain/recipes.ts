@@ -47,6 +47,11 @@ export function chainRecipes(cluster: Cluster, bootstrap: Bootstrap, platform: P
   }));
 }
 
+/** True for the name of an add-on that only `bootstrap` can define. */
+export function isChainAddon(name: string): boolean {
+  return /^(namespaces$|secrets-|crds-|release-)/.test(name);
+}
+
 function files(places: readonly string[], namespace: string): FileSource {
   return { kind: 'files', places, namespace };
 }

@@ -6,7 +6,12 @@ import type { GitChart } from './held-chart.ts';
 import { chartsOfCluster, lastPathSegment, type RepositoryCharts } from './repository-charts.ts';
 
 /** `path` is the cluster's folder in the repository. Throws `invalid-input` unless there is exactly one complete definition. */
-export function findNamedChart(wanted: GitReference, repository: RepositoryCharts, path?: string): GitChart {
+export function findNamedChart(
+  wanted: GitReference,
+  repository: RepositoryCharts,
+  path?: string,
+  onlyCrds = false,
+): GitChart {
   const { name, namespace } = wanted;
   const named = repository.charts
     .filter((chart) => chart.name === name || chart.source.release === name)
@@ -27,6 +32,8 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
       'Give the item a `namespace` or a `chart`, or set `path` under `gitops`.',
     );
   const chart = { ...found, source: { ...found.source, values: merge(found.source.values, wanted.values ?? {}) } };
+  // CRDs hardly depend on values, and the GitOps tool applies them again.
+  if (onlyCrds && (chart.version !== undefined || chart.isFolder) && !chart.version?.includes('${')) return chart;
   const lacking = [...(wanted.values === undefined ? chart.unknown : []), ...openVariables(chart, repository)];
   if (lacking.length > 0)
     fail(

@@ -25,6 +25,7 @@ import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 import { resolverOf, chartLoginsOf } from '../credentials/references.ts';
 import { crdManifestStandIn } from '../../sim/cluster/chain-stand-ins.ts';
+import { texts } from '../../kubernetes/objects.ts';
 
 export function apiAccess(
   { dialer }: SocketConnectorOptions,
@@ -82,7 +83,10 @@ export function addonSources(
       if (confinement !== undefined) refuseFinding(manifestLocationFinding(confinement, place));
       if (!isAddress(place)) {
         const text = await readTextFile(resolve(host.cwd, place), place);
-        return isSopsText(text) ? decryptSops(text, place, await sources.identities()) : text;
+        const opened = isSopsText(text) ? await decryptSops(text, place, await sources.identities()) : text;
+        if (cluster.bootstrap?.secrets.some(({ file }) => file === place))
+          host.redactor.add(secretValuesIn(opened, place));
+        return opened;
       }
       const response = await request(webFetch(host), place, { signal });
       if (response.ok) return response.text();
@@ -144,6 +148,15 @@ export const simulatedAddons: AddonSources = {
 
 function simulatedCall({ args, source }: HelmCommand): readonly [args: HelmCommand['args'], values: Fields] {
   return [source?.role === undefined ? args : [...args, `--${ROLE_FLAG}=${source.role}`], source?.values ?? {}];
+}
+
+/** Keys with which a Secret for Flux or Argo CD describes its repository. Their values, such as `git`, must stay readable. */
+const PUBLIC_KEYS: ReadonlySet<string> = new Set(['username', 'type', 'name', 'project', 'known_hosts']);
+
+function secretValuesIn(text: string, place: string): readonly string[] {
+  return readManifests(text, place)
+    .flatMap((object) => (object.kind === 'Secret' ? Object.entries(texts(object, 'data')) : []))
+    .flatMap(([key, value]) => (PUBLIC_KEYS.has(key) ? [] : Buffer.from(value, 'base64').toString()));
 }
 
 function isAddress(place: string): boolean {

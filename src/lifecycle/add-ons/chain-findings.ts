@@ -7,9 +7,13 @@ import { findingAt } from '../../spec/lint/rule.ts';
 import { premiseOf } from '../core/plan/premises.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 import { addonState } from './addon-state.ts';
+import { unreadableChainFindings } from '../../spec/lint/bootstrap.ts';
 
 /** Call it once the add-ons are planned. */
 export function chainFindings({ input, steps }: Draft, recipes: readonly Recipe[]): readonly Finding[] {
+  // A plan that starts a cluster gets this warning from the file's findings.
+  if (input.cluster.bootstrap?.unreadable && input.observation.kubernetes.kind === 'read')
+    return unreadableChainFindings(input.cluster);
   const predicted = (input.chainFindings ?? []).flatMap((finding) => {
     const affected = steps.filter(({ id }) => id === `install-addon/${finding.addon}`);
     if (affected.length === 0) return [];

@@ -38,7 +38,10 @@ import { gitOpsToolOf, leavesCniToUser } from '../../spec/bootstrap/roles.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  const recipes = wantedRecipes(cluster, observation);
+  // The missing part of a chain may be its CNI or its GitOps tool.
+  const recipes = wantedRecipes(cluster, observation).filter(
+    ({ follows }) => !follows || !cluster.bootstrap?.unreadable,
+  );
   const findings: Finding[] = [];
   for (const recipe of recipes) {
     findings.push(...planAddon(draft, recipe));

@@ -33,7 +33,7 @@ function chartKeys(list: string): KeyEntries {
       'addon',
     ],
     [`${item}.helmfile`]: [
-      'A helmfile, whose `releases` take the place of this item. A release that needs a template is looked up in Git by its name.',
+      'A helmfile, whose `releases` take the place of this item. A release that needs a template is looked up in Git by its name. Another item of that name replaces it.',
       'none',
       'bootstrap/helmfile.yaml',
       'addon',

@@ -4,8 +4,14 @@ import type { RuleEntries } from './rule-entry.ts';
 export const BOOTSTRAP_RULES = {
   'bootstrap-item': [
     'error',
-    'An item of `bootstrap` has no source, is defined twice, or is in a helmfile that Ichor cannot read.',
+    'An item of `bootstrap` has no source, or is defined twice.',
     "Follow the finding's hint.",
+  ],
+  'bootstrap-unreadable': [
+    'warning',
+    'A Secret file of the chain is missing, or Ichor cannot read a helmfile.',
+    'Correct the path or the file, or list the releases in `bootstrap`.',
+    { breaks: ['bootstrap'] },
   ],
   'helmfile-hooks': [
     'notice',
@@ -31,7 +37,7 @@ export const BOOTSTRAP_RUN_RULES = {
   ],
   'bootstrap-fails': [
     'warning',
-    'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods that cannot start.',
+    'An item of the chain cannot be decrypted, is not in Git, is refused by its chart, or has pods or a sync that cannot start.',
     "Follow the finding's hint.",
     { breaks: ['addon-install', 'addon-update'] },
   ],

@@ -10,30 +10,68 @@ import type { Cni } from '../model.ts';
 import type { BootstrapInput } from '../schema/bootstrap.ts';
 import { resolveRelativeToFile } from '../secret-reference.ts';
 import { readHelmfile } from './helmfile.ts';
-import type { Bootstrap, BootstrapChart, BootstrapSecrets } from './model.ts';
-import { recognisedRole } from './roles.ts';
+import type { Bootstrap, BootstrapChart, BootstrapSecrets, UnreadableItem } from './model.ts';
+import { recognisedRole, isInGit, cniWants } from './roles.ts';
 
 type ChartInput = NonNullable<BootstrapInput['crds' | 'releases']>[number];
 type SecretsInput = NonNullable<BootstrapInput['secrets']>[number];
 type Path = BootstrapChart['path'];
 
-interface Assembly extends AssembleInput {
+interface BootstrapContext extends AssembleInput {
   readonly cni: Cni;
   readonly findings: Finding[];
 }
 
-export function assembleBootstrap(written: BootstrapInput, input: Assembly): Bootstrap {
+interface Assembly extends BootstrapContext {
+  readonly unreadable: UnreadableItem[];
+}
+
+export function assembleBootstrap(written: BootstrapInput, context: BootstrapContext): Bootstrap {
+  const input: Assembly = { ...context, unreadable: [] };
   const { namespaces = [], secrets = [], crds = [], releases = [] } = written;
-  return {
+  const lists = {
     namespaces: namespaces.map((one) =>
       typeof one === 'string' ? { name: one, labels: {} } : { name: one.name, labels: one.labels ?? {} },
     ),
-    secrets: secrets.map((one, index) => secretsOf(one, fileAt(['bootstrap', 'secrets', index], input))),
-    crds: crds.flatMap((one, index) => chartsOf(one, ['bootstrap', 'crds', index], input)),
-    releases: releases.flatMap((one, index) =>
-      chartsOf(one, ['bootstrap', 'releases', index], input).map((release) => withRole(release, one, input.cni)),
+    secrets: secrets.flatMap((one, index) => existingSecrets(one, ['bootstrap', 'secrets', index], input)),
+    crds: withOverrides(
+      crds.flatMap((one, index) => chartsOf(one, ['bootstrap', 'crds', index], input)),
+      input,
+    ),
+    releases: withOverrides(
+      releases.flatMap((one, index) =>
+        chartsOf(one, ['bootstrap', 'releases', index], input).map((release) => withRole(release, one, input.cni)),
+      ),
+      input,
     ),
   };
+  return { ...lists, ...(input.unreadable.length > 0 && { unreadable: input.unreadable }) };
+}
+
+function existingSecrets(written: SecretsInput, path: Path, input: Assembly): readonly BootstrapSecrets[] {
+  const secrets = secretsOf(written, fileAt(path, input));
+  if (input.readThirdPartyFile(secrets.file) !== undefined) return [secrets];
+  input.unreadable.push({ why: `there is no file ${secrets.file}`, path });
+  return [];
+}
+
+/** An item of the cluster file takes the place of its namesake in a helmfile. A helmfile's release without any source is unreadable. */
+function withOverrides(items: readonly BootstrapChart[], input: Assembly): readonly BootstrapChart[] {
+  const { repo, checkout } = input.document.gitops?.flux ?? input.document.gitops?.argocd ?? {};
+  return items.flatMap((item) => {
+    const { name, helmfile, path } = item;
+    const namesakes = items.filter((other) => other.name === name);
+    if (helmfile === undefined) return namesakes.some((other) => other.helmfile !== undefined) ? [] : item;
+    const override = namesakes.find((other) => other.helmfile === undefined);
+    if (override !== undefined) return { ...optional('namespace', item.namespace), ...override };
+    const isCniOfFile = item.provides === 'cni' && cniWants(input.cni) !== undefined;
+    if (!isInGit(item) || isCniOfFile || (repo ?? checkout) !== undefined) return item;
+    input.unreadable.push({
+      why: `${name} needs a template in ${helmfile}, and \`gitops\` names no repository to look it up in`,
+      path,
+    });
+    return [];
+  });
 }
 
 /** Paths are relative to the file that names them, which may be a base file. */
@@ -93,12 +131,7 @@ function helmfileCharts(file: string, path: Path, input: Assembly): readonly Boo
     });
   } catch (reason) {
     if (!(reason instanceof IchorError) || reason.code !== 'invalid-input') throw reason;
-    input.findings.push({
-      ...byRule('bootstrap-item'),
-      message: `the helmfile cannot be read: ${reason.message}`,
-      hint: 'Ichor reads only the literal `releases` of a helmfile. Fix the file, or list its releases here by name.',
-      ...where,
-    });
+    input.unreadable.push({ why: reason.message, path });
     return [];
   }
 }

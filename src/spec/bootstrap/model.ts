@@ -6,6 +6,13 @@ export interface Bootstrap {
   readonly secrets: readonly BootstrapSecrets[];
   readonly crds: readonly BootstrapChart[];
   readonly releases: readonly BootstrapChart[];
+  /** Present if the lists lack items. Such a chain is neither installed nor removed, and all other commands still work. */
+  readonly unreadable?: readonly UnreadableItem[];
+}
+
+export interface UnreadableItem {
+  readonly why: string;
+  readonly path: readonly (string | number)[];
 }
 
 export interface BootstrapNamespace {

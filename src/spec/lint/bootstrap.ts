@@ -14,7 +14,7 @@ type Mistake = readonly [message: string, hint: string];
 
 function check(cluster: ConfiguredCluster): readonly Finding[] {
   const { secrets = [], crds = [], releases = [] } = cluster.bootstrap ?? {};
-  const findings: Finding[] = [];
+  const findings = [...unreadableChainFindings(cluster)];
   const report = (path: BootstrapChart['path'], mistake: Mistake | undefined): void => {
     if (mistake === undefined) return;
     const [message, hint] = mistake;
@@ -24,6 +24,21 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   for (const item of crds) report(item.path, repetition(item, crds) ?? sourceMistake(item, cluster));
   for (const item of releases) report(item.path, repetition(item, releases) ?? releaseMistake(item, cluster));
   return findings;
+}
+
+export function unreadableChainFindings(cluster: Cluster): readonly Finding[] {
+  return (cluster.bootstrap?.unreadable ?? []).map(({ why, path }) =>
+    findingAt(
+      cluster,
+      {
+        ...byRule('bootstrap-unreadable'),
+        certain: 'always',
+        message: `the bootstrap chain is neither installed nor changed, because it cannot be read: ${why}`,
+        hint: 'Correct the path or the file. Ichor reads only the literal `releases` of a helmfile, so list other releases in `bootstrap` itself.',
+      },
+      path,
+    ),
+  );
 }
 
 function repetition<T extends { readonly name: string }>(item: T, list: readonly T[]): Mistake | undefined {
@@ -44,7 +59,7 @@ function releaseMistake(item: BootstrapChart, cluster: ConfiguredCluster): Mista
 }
 
 function sourceMistake(item: BootstrapChart, cluster: Cluster): Mistake | undefined {
-  const { name, chart, repository, manifests, values, version, helmfile } = item;
+  const { name, chart, repository, manifests, values, version } = item;
   if (manifests !== undefined && (chart ?? values) !== undefined)
     return [`${name} has \`manifests\`, and also the settings of a chart`, 'Keep one of the two.'];
   if (chart !== undefined && !chart.includes('/') && repository === undefined)
@@ -55,9 +70,8 @@ function sourceMistake(item: BootstrapChart, cluster: Cluster): Mistake | undefi
   const { flux, argocd } = gitOpsOf(cluster);
   const { repo, checkout } = flux ?? argocd ?? {};
   if ((repo ?? checkout) !== undefined) return undefined;
-  const lack = helmfile === undefined ? 'no `chart`' : `no literal chart and values in ${helmfile}`;
   return [
-    `${name} has ${lack}, and \`gitops\` names no repository to look it up in`,
+    `${name} has no \`chart\`, and \`gitops\` names no repository to look it up in`,
     'Set `repo` or `checkout` under `gitops`, or write the item as `{name: …, chart: …, version: …, values: …}`.',
   ];
 }

@@ -23,7 +23,9 @@ spec:
   flux: `apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata: { name: root }
-status: { conditions: [{ type: Ready, status: "False", message: fetching }] }`,
+status: { conditions: [{ type: Ready, status: "False", message: fetching }] }
+---
+{ apiVersion: v1, kind: ConfigMap, metadata: { name: dashboard, namespace: absent } }`,
 };
 const namespace = 'flux-system';
 const ROOT = { apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations', namespace, name: 'root' };

@@ -12,6 +12,7 @@ import { requestConsent, type Draft, type PlanInput } from '../../core/step/draf
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
+import { isChainAddon } from '../../../addons/chain/recipes.ts';
 
 type RemoveStep = ClusterStep<{ addon: string; title: string }>;
 
@@ -66,6 +67,7 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
     const { name, title, size, handedOver } = addon;
     // Ignore an add-on whose objects all have another owner now.
     if (wanted.has(name) || size === handedOver.length) return [];
+    if (cluster.bootstrap?.unreadable && (isChainAddon(name) || ['cni', 'gitops'].includes(name))) return [];
     if (name === 'cni') return [keptCniFinding(addon)];
     const loss = `${title}, which is no longer in the file, is removed from the cluster`;
     if (!requestConsent(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))

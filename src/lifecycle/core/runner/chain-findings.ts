@@ -22,7 +22,7 @@ export async function readChainFindings(
 ): Promise<readonly Finding[]> {
   const { cluster, tools } = deps;
   const { addons } = tools;
-  if (cluster.bootstrap === undefined || addons === undefined) return [];
+  if (cluster.bootstrap === undefined || cluster.bootstrap.unreadable !== undefined || addons === undefined) return [];
   // A rebuild writes the saved Secrets anew.
   const chain = recipesOf(cluster).filter(({ follows, onlyMissing }) => follows !== undefined && !onlyMissing);
   const due = chain.filter((recipe) => platform === undefined || isDue(recipe, platform));
@@ -57,6 +57,8 @@ async function startForecast(
   const config = rendered.get(controlPlanes(cluster)[0]?.name ?? '')?.config ?? '';
   const exempt = platform === undefined ? podSecurityExemptions(documentsOf(configValues(config) ?? [])) : undefined;
   forecast.privilegedNamespaces = exempt && new Set(exempt);
+  forecast.hasTalosDns = configs.some(({ coreDns }) => coreDns);
+  if (platform === undefined) forecast.secrets = cluster.keep === undefined ? new Set() : undefined;
   const manifests = configs.flatMap(({ cni, manifests: own }) => [...own, ...(cni.kind === 'custom' ? cni.urls : [])]);
   for (const manifest of new Set(manifests)) forecast.addTalosManifest(manifest);
   // An operator that is still starting has yet to create its CRDs.

@@ -15,6 +15,7 @@ import { wantedVersion } from '../../../addons/release-changes.ts';
 import type { AddonSources } from '../../../addons/sources.ts';
 import type { Forecast } from '../../../addons/chain/forecast.ts';
 import { ENFORCE_LABEL, needsPrivileges } from '../../../addons/pod-security.ts';
+import { secretManifest } from '../../../addons/secrets.ts';
 
 export interface ChainCheck {
   readonly sources: AddonSources;
@@ -46,6 +47,7 @@ export async function checkChain(recipes: readonly Recipe[], check: ChainCheck):
     } catch (reason) {
       check.signal.throwIfAborted();
       found.push(renderFailure(recipe, reason, check.forecast));
+      check.forecast.secrets = undefined;
       check.forecast.mayHaveOtherCrds ||= recipe.item?.role !== 'secrets';
       check.forecast.mayHaveOtherWorkloads ||= recipe.needsNoNetwork !== true && recipe.name !== 'gitops';
     }
@@ -87,12 +89,16 @@ function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Fo
       : [{ ...byRule('bootstrap-needs-crds'), message: `${recipe.title} is empty`, hint }];
   }
   // Helm resolves every kind before it creates anything, so only `crds/` helps the chart itself. Plain manifests wait for their operator.
-  forecast.add(installsRelease(recipe) ? crds : [...crds, ...objects]);
+  forecast.add(installsRelease(recipe) ? crds : [...crds, ...objects], recipe.source.namespace);
   const installed = objects.filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === undefined);
   const findings = [...crdFindings(recipe, installed, forecast), ...podFindings(recipe, installed)];
-  forecast.add(recipe.item?.role === 'namespaces' ? recipe.objects : objects);
+  forecast.add(recipe.item?.role === 'namespaces' ? recipe.objects : objects, recipe.source.namespace);
   if (recipe.name === 'cni') forecast.privilegedNamespaces?.add(recipe.source.namespace);
-  return [...findings, ...podSecurityFindings(recipe, installed, forecast)];
+  return [
+    ...findings,
+    ...podSecurityFindings(recipe, installed, forecast),
+    ...secondDnsFindings(recipe, installed, forecast),
+  ];
 }
 
 function podSecurityFindings(
@@ -115,6 +121,48 @@ function podSecurityFindings(
       ...(!mayHaveOtherWorkloads && !hasSync && { certain: 'in-new-cluster' }),
     },
   ];
+}
+
+const TALOS_DNS = ['Deployment coredns', 'ConfigMap coredns', 'ServiceAccount coredns', 'Service kube-dns'];
+
+function secondDnsFindings(
+  { title, source }: Recipe,
+  objects: readonly Manifest[],
+  forecast: Forecast,
+): readonly Finding[] {
+  const taken = objects
+    .filter(({ metadata }) => (metadata.namespace ?? source.namespace) === 'kube-system')
+    .map(({ kind, metadata }) => `${kind} ${metadata.name}`)
+    .find((name) => TALOS_DNS.includes(name));
+  if (!forecast.hasTalosDns || source.kind !== 'chart' || taken === undefined) return [];
+  const message = `${title} has the ${taken}, which belongs to Talos' own CoreDNS`;
+  return [
+    {
+      ...FAILS,
+      certain: 'in-new-cluster',
+      message,
+      hint: "Turn Talos' CoreDNS off with a patch, or remove the release.",
+    },
+  ];
+}
+
+/** Call it once the forecast has the whole chain. */
+function syncStartFindings({ title, onlySyncs }: Recipe, forecast: Forecast): readonly Finding[] {
+  const { secrets, logins, hasSync, mayHaveOtherWorkloads } = forecast;
+  if (secrets === undefined || mayHaveOtherWorkloads) return [];
+  if (onlySyncs && !hasSync) {
+    const message = `${title} will not start: neither a release nor \`gitops\` names a repository`;
+    return [{ ...byRule('bootstrap-fails'), message, hint: 'Set `repo` under `gitops`.' }];
+  }
+  return [...logins]
+    .filter((login) => !secrets.has(login))
+    .map((login) => ({
+      ...byRule('bootstrap-fails'),
+      message: `${title} needs the Secret ${login}, and nothing in the chain creates it`,
+      hint: 'Add its file to `bootstrap.secrets`.',
+      // With several sources, the first sync may bring the login for another.
+      ...(forecast.sourceCount === 1 && { certain: 'in-new-cluster' }),
+    }));
 }
 
 function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: Forecast): readonly Finding[] {
@@ -176,7 +224,12 @@ function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecas
       message: `Git installs Argo CD in ${toolNamespace}, but its first Application would be in ${source.namespace}`,
       hint: `Give its item in \`bootstrap.releases\` the key \`namespace: ${toolNamespace}\`.`,
     });
-  forecast.add(objects);
+  forecast.add(
+    [...objects, ...(recipe.secrets ?? []).map((secret) => secretManifest(secret))].filter(
+      (one) => !forecast.hasSync || one.kind === 'Secret',
+    ),
+  );
+  findings.push(...syncStartFindings(recipe, forecast));
   if (forecast.hasSync && !forecast.hasDns && !forecast.mayHaveOtherWorkloads)
     findings.push({
       ...byRule('bootstrap-without-dns'),
