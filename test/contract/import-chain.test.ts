@@ -70,8 +70,10 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
   );
   expect((await world.plan()).plan.steps).toEqual([]);
   const rebuilt = await world.using((opened) => opened.run(operations.rebuildAll(), {}, signal));
-  expect(rebuilt.exit, rebuilt.message).toBe(0);
   const lost = made.notes.filter(({ kind }) => kind === 'lost').map(({ what }) => what);
+  // The rebuild stops before the wipe until the user adds the Secret that the report names.
+  const lacksLogin = lost.includes('the Secret git-login');
+  expect(rebuilt).toMatchObject(lacksLogin ? { exit: 4, message: expect.stringContaining('git-login') } : { exit: 0 });
   return { ...parse(made.text), lost, values: parse(made.files?.get('imported-values/cilium.yaml') ?? '') };
 }
 

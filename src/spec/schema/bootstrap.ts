@@ -21,15 +21,19 @@ const chart = {
   values: chartValues.optional(),
 };
 
-const helmfile = z.strictObject({ helmfile: z.string() });
+const helmfile = { helmfile: z.string() };
 
 const crds = z.union(
-  [dnsLabel, z.strictObject({ ...chart, manifests: z.array(z.string()).min(1).optional() }), helmfile],
+  [dnsLabel, z.strictObject({ ...chart, manifests: z.array(z.string()).min(1).optional() }), z.strictObject(helmfile)],
   'expected a name in Git, {name: …, chart: …}, {name: …, manifests: […]} or {helmfile: PATH}',
 );
 
 const release = z.union(
-  [dnsLabel, z.strictObject({ ...chart, provides: z.enum(['cni', 'flux', 'argocd', 'nothing']).optional() }), helmfile],
+  [
+    dnsLabel,
+    z.strictObject({ ...chart, provides: z.enum(['cni', 'flux', 'argocd', 'nothing']).optional() }),
+    z.strictObject(helmfile),
+  ],
   'expected a name in Git, {name: …, chart: …} or {helmfile: PATH}',
 );
 
