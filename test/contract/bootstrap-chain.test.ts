@@ -12,6 +12,7 @@ import { ENFORCE_LABEL } from '../../src/addons/pod-security.ts';
 import { simulatedAddons, addonSources as realSources } from '../../src/app/runs/addon-sources.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { writeFileSync } from 'node:fs';
+import { generateIdentity } from '../../src/secrets/age.ts';
 
 const { signal } = new AbortController();
 const WIPE = systemDisksToken('home');
@@ -42,6 +43,12 @@ const coreDns = async (world: OperatorWorld) =>
 const planned = async (world: OperatorWorld) => (await world.plan()).plan.steps.map(({ id }) => id);
 const rebuild = (world: OperatorWorld) => world.using((opened) => opened.run(operations.rebuildAll(), {}, signal));
 const failing = (code: IchorError['code'], message: string) => () => Promise.reject(new IchorError(code, message));
+
+const AGE = await generateIdentity();
+const encryptedFor = (recipient: string): ChainOptions => ({
+  ageKey: AGE.identity,
+  git: { 'apps/db.sops.yaml': `kind: Secret\nsops:\n  age:\n    - recipient: ${recipient}\n` },
+});
 
 async function converged(keys: string, options?: ChainOptions): Promise<OperatorWorld> {
   const world = await chainWorld(keys, options);
@@ -129,6 +136,8 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     ['needs the CRD of ServiceMonitor', CHAIN.replace('prometheus, ', ''), {}],
     ["needs the cluster's DNS", CHAIN.replace('coredns, ', ''), {}],
     ['no HelmRelease or Application coredsn', CHAIN.replace('coredns', 'coredsn'), {}],
+    ['no HelmRelease or Application cilum', CHAIN.replace('cilium', 'cilum'), {}],
+    ['opens none of the Secrets in Git', CHAIN, encryptedFor('age1other')],
     ['comes before the CNI', CHAIN.replace('cilium, coredns', 'coredns, cilium'), {}],
     ["belongs to Talos' own CoreDNS", CHAIN, { hasTalosDns: true }],
     [
@@ -164,19 +173,19 @@ describe('a chain from Git', { timeout: 300_000 }, () => {
     expect(world.changes()).toEqual(before);
   });
 
-  test.each<ChainOptions>([{ confirmed: [WIPE] }, { confirmed: [WIPE, 'skip:bootstrap-check'], addonSources: noHelm }])(
-    'comes back whole in a rebuild with $confirmed',
-    async (options) => {
-      const world = await chainWorld(CHAIN, { ...options, inside });
-      const births = world.births();
-      const result = await rebuild(world);
+  test.each<ChainOptions>([
+    { confirmed: [WIPE], ...encryptedFor(AGE.recipient) },
+    { confirmed: [WIPE, 'skip:bootstrap-check'], addonSources: noHelm },
+  ])('comes back whole in a rebuild with $confirmed', async (options) => {
+    const world = await chainWorld(CHAIN, { ...options, inside });
+    const births = world.births();
+    const result = await rebuild(world);
 
-      expect(result.exit, result.message).toBe(0);
-      expect(world.births()).toBe(births + 1);
-      expect(await get(world, CERT_MANAGER)).toBeDefined();
-      expect(await get(world, SECRET)).toBeDefined();
-    },
-  );
+    expect(result.exit, result.message).toBe(0);
+    expect(world.births()).toBe(births + 1);
+    expect(await get(world, CERT_MANAGER)).toBeDefined();
+    expect(await get(world, SECRET)).toBeDefined();
+  });
 });
 
 test('until the first sync, a correction in Git reaches the cluster', async () => {

@@ -68,12 +68,14 @@ export interface ChainOptions extends WorldOptions {
   readonly cni?: string;
   readonly hasTalosDns?: boolean;
   readonly helmfile?: string;
+  /** The key that the chain gives to Flux. */
+  readonly ageKey?: string;
 }
 
 /** One node, without Talos' CNI and CoreDNS. */
 export function chainWorld(
   keys: string,
-  { git, cni = 'none', hasTalosDns = false, helmfile = '', ...options }: ChainOptions = {},
+  { git, cni = 'none', hasTalosDns = false, helmfile = '', ageKey, ...options }: ChainOptions = {},
 ): Promise<OperatorWorld> {
   const text = `
 ichor: 1
@@ -88,14 +90,15 @@ patches: [{ cluster: { coreDNS: { disabled: ${!hasTalosDns} } } }]
 nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
 ${keys}`;
+  const secret = ageKey === undefined ? SECRET : SECRET.replace('ZONE', `age.agekey: ${ageKey}, ZONE`);
   return operatorWorld(
-    { text, files: { 'settings.yaml': SECRET, 'helmfile.yaml': helmfile } },
+    { text, files: { 'settings.yaml': secret, 'helmfile.yaml': helmfile } },
     {
       ...options,
       addonSources: {
         readRepository: async () => new Map(Object.entries({ ...REPOSITORY, ...git })),
         readFile: async (place, signal) =>
-          place === 'settings.yaml' ? SECRET : simulatedAddons.readFile(place, signal),
+          place === 'settings.yaml' ? secret : simulatedAddons.readFile(place, signal),
         ...options.addonSources,
       },
     },

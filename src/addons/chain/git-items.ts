@@ -5,15 +5,23 @@ import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { GitChart } from '../git/held-chart.ts';
+import type { GitChart, GitFiles } from '../git/held-chart.ts';
 import { findNamedChart } from '../git/named-chart.ts';
-import { readRepositoryCharts, type RepositoryCharts } from '../git/repository-charts.ts';
+import { readRepositoryCharts, type RepositoryCharts, lastPathSegment } from '../git/repository-charts.ts';
 import type { ChartSource, Recipe } from '../recipe.ts';
 import type { AddonSources } from '../sources.ts';
+import { reachOf } from '../git/reach.ts';
+
+export interface GitContent extends RepositoryCharts {
+  /** The decrypted objects of `bootstrap.secrets`. */
+  readonly supplied: readonly Manifest[];
+  /** The files that the GitOps tool deploys to this cluster. */
+  readonly deployed: GitFiles;
+}
 
 export class GitItems {
   readonly #sources: AddonSources;
-  #charts: Promise<RepositoryCharts | undefined> | undefined;
+  #charts: Promise<GitContent | undefined> | undefined;
 
   constructor(sources: AddonSources) {
     this.#sources = sources;
@@ -23,7 +31,7 @@ export class GitItems {
   async complete(recipe: Recipe, cluster: Cluster, signal: AbortSignal): Promise<Recipe> {
     const { inGit, role = 'other' } = recipe.item ?? {};
     if (inGit === undefined || role === 'namespaces' || role === 'secrets') return recipe;
-    const charts = await (this.#charts ??= this.#read(cluster, signal));
+    const charts = await this.content(cluster, signal);
     if (charts === undefined) {
       // A simulation fetches no repository.
       const place = { release: inGit.name, namespace: recipe.source.namespace };
@@ -34,19 +42,29 @@ export class GitItems {
     return { ...recipe, ...optional('version', chart.version), source: { ...sourceOf(chart, checkout), role } };
   }
 
+  /** Undefined if no repository is read, as in a simulation without a checkout. */
+  content(cluster: Cluster, signal: AbortSignal): Promise<GitContent | undefined> {
+    return (this.#charts ??= this.#read(cluster, signal));
+  }
+
   /** Lets the next call fetch again if the last fetch has failed. */
   async forgetFailure(): Promise<void> {
     await this.#charts?.catch(() => (this.#charts = undefined));
   }
 
-  async #read(cluster: Cluster, signal: AbortSignal): Promise<RepositoryCharts | undefined> {
+  async #read(cluster: Cluster, signal: AbortSignal): Promise<GitContent | undefined> {
     const repository = repositoryToRead(cluster);
     const files = repository && (await this.#sources.readRepository(repository, signal));
     if (files === undefined) return undefined;
     const supplied: Manifest[] = [];
     for (const { file } of cluster.bootstrap?.secrets ?? [])
       supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
-    return readRepositoryCharts(files, supplied, repository?.path);
+    const charts = readRepositoryCharts(files, supplied, repository?.path);
+    const isDeployed = reachOf(repository?.path, charts.documents);
+    // The chain's own files are for the user's key, which need not be that of Flux.
+    const own = new Set(cluster.bootstrap?.secrets.map(({ file }) => lastPathSegment(file)));
+    const deployed = new Map([...files].filter(([file]) => isDeployed(file) && !own.has(lastPathSegment(file))));
+    return { ...charts, supplied, deployed };
   }
 }
 

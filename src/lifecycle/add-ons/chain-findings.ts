@@ -8,6 +8,7 @@ import { premiseOf } from '../core/plan/premises.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 import { addonState } from './addon-state.ts';
 import { unreadableChainFindings } from '../../spec/lint/bootstrap.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
 
 /** Call it once the add-ons are planned. */
 export function chainFindings({ input, steps }: Draft, recipes: readonly Recipe[]): readonly Finding[] {
@@ -15,7 +16,9 @@ export function chainFindings({ input, steps }: Draft, recipes: readonly Recipe[
   if (input.cluster.bootstrap?.unreadable && input.observation.kubernetes.kind === 'read')
     return unreadableChainFindings(input.cluster);
   const predicted = (input.chainFindings ?? []).flatMap((finding) => {
-    const affected = steps.filter(({ id }) => id === `install-addon/${finding.addon}`);
+    const own = steps.filter(({ id }) => id === `install-addon/${finding.addon}`);
+    // An item that waits for the user's CNI has no step yet, but a new cluster still depends on it.
+    const affected = own.length > 0 ? own : steps.filter((step) => traitsOf(step).startsEtcd === 'empty');
     if (affected.length === 0) return [];
     const path = recipes.find(({ name }) => name === finding.addon)?.item?.path ?? ['bootstrap'];
     const isCertain = premiseOf(finding, affected, input.observation) === 'seen';

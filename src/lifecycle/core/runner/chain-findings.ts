@@ -13,6 +13,9 @@ import type { RunDeps } from './operation.ts';
 import { podSecurityExemptions } from '../../../talos/effective/pod-security.ts';
 import { documentsOf } from '../../../talos/effective/documents.ts';
 import { configValues } from '../../../talos/config-values.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import { gitOpsOf } from '../../../spec/gitops.ts';
+import { findLockedSecret } from './chain-age-keys.ts';
 
 /** Without `platform`, the whole chain is checked for a new cluster. */
 export async function readChainFindings(
@@ -35,8 +38,34 @@ export async function readChainFindings(
   };
   const forecast = await startForecast(deps, platform, signal);
   const { sources } = addons;
-  const findings = await checkChain(due, { sources, kubernetes: cluster.kubernetes, forecast, complete, signal });
+  const findings = [
+    ...(await checkChain(due, { sources, kubernetes: cluster.kubernetes, forecast, complete, signal })),
+    ...(platform === undefined ? await ageKeyFindings(deps, forecast, signal) : []),
+  ];
   return findings.filter((one, index) => findings.findIndex(({ message }) => message === one.message) === index);
+}
+
+async function ageKeyFindings(
+  { cluster, tools }: RunDeps,
+  forecast: Forecast,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const { flux } = gitOpsOf(cluster);
+  if (flux === undefined || flux.ageKey !== undefined || cluster.bootstrap?.secrets.length === 0) return [];
+  // The items that need Git or a Secret report why they cannot be read.
+  const git = await tools.addons?.gitItems.content(cluster, signal).catch(() => undefined);
+  const locked = git && (await findLockedSecret(git.supplied, git.deployed));
+  if (locked === undefined) return [];
+  return [
+    {
+      ...byRule('bootstrap-fails'),
+      addon: 'gitops',
+      message: `the age key in \`bootstrap.secrets\` opens none of the Secrets in Git, such as ${locked}`,
+      hint: 'Give Flux the key for which they are encrypted. A cluster that syncs now has it in its decryption Secret.',
+      // An operator or a kept Secret may bring another key.
+      ...(forecast.secrets !== undefined && { certain: 'in-new-cluster' }),
+    },
+  ];
 }
 
 function isDue({ name }: Recipe, { addons, foreignAddons = [], leftToGit = [] }: PlatformObservation): boolean {
