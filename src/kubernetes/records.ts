@@ -118,6 +118,13 @@ export const RECORDS = {
     holds: 'the installer image, if the node has ever used a custom installer',
     removed: 'with the Node',
   },
+  upgradedFrom: {
+    name: 'ichor.dev/upgraded-from',
+    on: 'Node',
+    version: 1,
+    holds: 'the Talos version and schematic before the last upgrade, so that a rollback knows where it leads',
+    removed: 'with the Node',
+  },
   ownedTaints: {
     name: 'ichor.dev/owned-taints',
     on: 'Node',

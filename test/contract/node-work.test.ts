@@ -41,13 +41,19 @@ describe('a cluster of three control planes and a worker', () => {
 
   test('a rollback boots what ran before; where nothing did, it says so and nothing reboots', async () => {
     const before = bootsOf(home);
-    const refused = await ask(home, { verb: 'rollback', node: 'w-1' });
+    // Its config names the installer that runs, as it would after an upgrade from an older minor by tuppr.
+    expect((await ask(home, { verb: 'rollback', node: 'w-1' })).hint).toContain('downgrade:w-1/config');
+    const sure = await operatorWorld(
+      { controlPlanes: 3, workers: 1 },
+      { inside: home, confirmed: ['downgrade:w-1/config'] },
+    );
+    const refused = await ask(sure, { verb: 'rollback', node: 'w-1' });
     home.simulation.act('w-1', (turn) => {
       const { installation } = machineOf(turn);
       if (installation !== undefined)
         updateMachine(turn, { installation: { ...installation, previous: { talos: 'v1.13.8' } } });
     });
-    const result = await ask(home, { verb: 'rollback', node: 'w-1' });
+    const result = await ask(sure, { verb: 'rollback', node: 'w-1' });
 
     expect(refused).toMatchObject({
       exit: 4,

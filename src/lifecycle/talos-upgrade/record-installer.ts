@@ -4,6 +4,7 @@ import { isCustomInstaller } from '../../images/same-installer.ts';
 import { writeInstallerRecord, type InstallerRecord } from '../../kubernetes/installer-record.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { StepContext } from '../core/step/step-context.ts';
+import { writeUpgradedFrom } from '../../kubernetes/upgraded-from.ts';
 
 type Context = Pick<StepContext, 'observation' | 'kubernetes' | 'expireNodes' | 'signal'>;
 
@@ -20,6 +21,16 @@ export async function recordInstaller(
     signal: context.signal,
   });
   context.expireNodes?.();
+}
+
+/** An upgrade goes on without this record, whose lack only makes a later rollback ask for consent. */
+export async function recordUpgradedFrom({ observation, kubernetes, signal }: Context, name: string): Promise<void> {
+  const facts = nodeIn(observation, name)?.facts;
+  const objects = kubernetes?.()?.objects;
+  if (facts === undefined || objects === undefined) return;
+  const [node, talos, schematic] = [valueOf(facts.kubernetesNode), valueOf(facts.talos), valueOf(facts.schematic)];
+  if (node == null || talos === undefined) return;
+  await writeUpgradedFrom(objects, node.name, { talos, schematic }, { signal }).catch(() => signal.throwIfAborted());
 }
 
 /**

@@ -32,6 +32,8 @@ export function rollbackTarget(seen: NodeObservation): string | undefined {
 }
 
 function keepsMinor(seen: NodeObservation): boolean {
+  // A rollback drops an image that is installed but not booted, and keeps the running one.
+  if (valueOf(seen.facts.unbootedImage) != null) return true;
   const entries = bootEntriesOf(seen);
   if (entries === undefined) return false;
   const { booted, next, menu } = entries;
@@ -39,9 +41,20 @@ function keepsMinor(seen: NodeObservation): boolean {
   const isAsNew = (version: string): boolean => isAtLeastMinor(version, minorOf(versionOfEntry(booted)));
   // Any image that the menu lacks came by a later upgrade.
   if (menu.length > 0) return menu.map(versionOfEntry).every(isAsNew);
-  // The installer numbers an image whose version is on the disk already. Other tools update the config's installer, so that alone proves nothing.
-  const installedWith = valueOf(seen.facts.configKinds)?.installedWith;
-  return booted.includes('~') && installedWith !== undefined && isAsNew(installedWith);
+  // The installer numbers an image whose version is on the disk already.
+  return booted.includes('~') && hasRunMinorBefore(seen);
+}
+
+/**
+ * True if the node has had an earlier image of its present minor. The record of the last upgrade names one, or else an installer that an upgrade
+ * has left in the config. Neither proves anything while it names the running image.
+ */
+function hasRunMinorBefore({ facts }: NodeObservation): boolean {
+  const [talos, config] = [valueOf(facts.talos), valueOf(facts.configKinds)];
+  const inConfig = { talos: config?.installedWith, schematic: config?.installerSchematic };
+  const earlier = valueOf(facts.kubernetesNode)?.upgradedFrom ?? inConfig;
+  if (talos === undefined || earlier.talos === undefined || minorOf(earlier.talos) !== minorOf(talos)) return false;
+  return earlier.talos !== talos || earlier.schematic !== (valueOf(facts.schematic) ?? earlier.schematic);
 }
 
 /** etcd 3.6 cannot start once all members have moved to 3.7, which ships with Talos 1.14. */
@@ -73,10 +86,10 @@ function olderEtcdFindings(draft: Draft, name: string): readonly Finding[] {
  * (controllers/config/acquire.go).
  */
 function newerDocumentFindings(draft: Draft, name: string): readonly Finding[] {
-  const facts = nodeIn(draft.input.observation, name)?.facts;
-  const [talos, config] = [facts && valueOf(facts.talos), facts && valueOf(facts.configKinds)];
+  const seen = nodeIn(draft.input.observation, name);
+  if (seen === undefined || hasRunMinorBefore(seen)) return [];
+  const [talos, config] = [valueOf(seen.facts.talos), valueOf(seen.facts.configKinds)];
   if (talos === undefined || config === undefined) return [];
-  if (config.installedWith !== undefined && isAtLeastMinor(config.installedWith, minorOf(talos))) return [];
   const { major, minor } = parseVersion(talos);
   const before = `${major}.${minor - 1}`;
   const unknown = unknownKinds(config.kinds, `v${before}.0`);

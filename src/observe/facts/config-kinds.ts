@@ -1,6 +1,6 @@
 /** Reads the aspects of a node's config that matter when changing the Talos version. */
 import { parseInstallerImage } from '../../images/urls.ts';
-import { fieldsOf, textField } from '../../base/record.ts';
+import { fieldsOf, textField, optional } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
@@ -19,10 +19,14 @@ export const configKindsFact: FactReaders<'configKinds'> = {
     const [installer = ''] = documents.flatMap(
       (document) => textAt(document, 'machine', 'install', 'image') ?? textAt(document, 'installer', 'image') ?? [],
     );
-    const installedWith = parseInstallerImage(installer).talos;
+    const image = parseInstallerImage(installer);
+    const installed = {
+      ...optional('installedWith', image.talos),
+      ...(image.kind === 'factory' && { installerSchematic: image.schematicId }),
+    };
     const etcd = etcdOf(documentsOf(documents));
     const own = etcd.args.length === 0 && etcd.image === undefined ? {} : { etcd };
     const lacks = lackedDefaults(config.text);
-    return read({ kinds, ...(installedWith !== undefined && { installedWith }), lacks, ...own }, 'MachineConfigs');
+    return read({ kinds, ...installed, lacks, ...own }, 'MachineConfigs');
   },
 };

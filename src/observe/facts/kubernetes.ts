@@ -18,6 +18,7 @@ import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubernetesNodeObservation, type KubernetesObservation } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
 import { installerRecordOf } from '../../kubernetes/installer-record.ts';
+import { parseUpgradedFrom } from '../../kubernetes/upgraded-from.ts';
 
 const FRESH_MS = 300;
 const READY_MS = 3_000;
@@ -191,6 +192,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
     ...optional('systemUuid', node.systemUuid),
     ...optional('machineId', node.machineId),
     ...optional('installer', installerRecordOf(node.annotations)),
+    ...optional('upgradedFrom', parseUpgradedFrom(node.annotations)),
     ready,
     ...(ready ? {} : { why }),
     // `container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:…cni plugin not initialized`

@@ -28,6 +28,7 @@ import type { BundleMatch, BundleState } from './bundle-state.ts';
 import type { IneffectiveSetting } from '../read-back/compare.ts';
 import type { InstallerRecord } from '../../kubernetes/installer-record.ts';
 import type { VersionOwner } from '../../kubernetes/version-owners.ts';
+import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -179,8 +180,9 @@ export interface FactValues {
   readonly bootId: string;
   readonly configKinds: {
     readonly kinds: readonly string[];
-    /** The installer's tag in the config. Upgrades do not change it, so it shows the originally installed version. */
+    /** The installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
     readonly installedWith?: string;
+    readonly installerSchematic?: string;
     /**
      * Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations from earlier Ichor releases have
      * neither this field nor `etcd`.
@@ -525,6 +527,8 @@ export interface KubernetesNodeObservation {
   readonly areGatesDue?: true;
   /** The recorded installer. `installer.ts` decides whether the record is still valid. */
   readonly installer?: InstallerRecord;
+  /** The image that the node ran when its last upgrade began. */
+  readonly upgradedFrom?: EarlierImage;
   /** The address and boot id recorded before an address change. */
   readonly formerPlace?: PreviousAddress;
   /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */

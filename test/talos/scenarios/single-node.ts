@@ -1,7 +1,7 @@
 /** The life of a single node on disks. It has no Services, so its witness is a Secret and a file on each volume. */
 import { expect } from 'vitest';
 import { VM } from '../cluster/site.ts';
-import { at, configMap, configMapPath, specOf, jsonOf } from '../lab/facts.ts';
+import { at, configMap, configMapPath, specOf, jsonOf, configOf } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { editVm, hasFile, ON_DATA_DISK, partitionsOn, runningImage } from '../lab/vm.ts';
@@ -46,6 +46,11 @@ export const singleUpgrade: Scenario = {
     expect(await bootedEntry(lab)).not.toBe(before);
     expect(await defaultEntry(lab)).toBe(await bootedEntry(lab));
     expect(lab.vm.boots()).toBe(boots + 1);
+    const layers = await lab.witness.resources(VM.name, 'runtime', 'ExtensionStatuses.runtime.talos.dev');
+    const schematic = layers.find(({ spec }) => at(spec, 'metadata', 'name') === 'schematic');
+    expect(await configOf(lab, VM.name)).toContain(`${String(at(schematic, 'spec', 'metadata', 'version'))}:`);
+    const { plan } = jsonOf(await lab.start('rollback vm-1 --dry-run').ended);
+    expect(plan.consents).toMatchObject([{ action: 'reboot' }]);
     await expectData(lab);
   },
 };

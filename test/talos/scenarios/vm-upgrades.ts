@@ -90,7 +90,7 @@ export const vmFailingInstaller: Scenario = {
 
     expect(failed.text).toContain('vmlinuz.efi');
     await expectHealthy(lab);
-    const refused = await lab.ichor('rollback vm-1 --yes', 4);
+    const refused = await lab.ichor('rollback vm-1 --yes --confirm downgrade:vm-1/config', 4);
     expect(refused.text).toContain('installer');
     expect(refused.text).not.toMatch(/never upgraded|step-progress/);
     expect(await runningImage(lab)).toEqual(image);

@@ -40,7 +40,7 @@ import {
 } from '../../core/step/step-kind.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
-import { withInstallerRecorded } from '../record-installer.ts';
+import { withInstallerRecorded, recordUpgradedFrom } from '../record-installer.ts';
 import { isInstalledForNextBoot, pullInstaller, runInstaller } from '../run-installer.ts';
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
@@ -342,6 +342,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
       await runInstaller(node, await pullInstaller(node, installer));
       context.report(`${node.name} starts ${step.args.talos} with its next boot`);
     }
+    await recordUpgradedFrom(context, node.name);
     await stageInstaller(node, installer, context);
   });
   return clearing.kind === 'retry'
@@ -377,6 +378,7 @@ async function upgradeByLegacyCall(
   const image = step.args.installer;
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
+  await recordUpgradedFrom(context, node.name);
   await stageInstaller(node, image, context);
   context.report(`${node.name} upgrades`);
   try {
