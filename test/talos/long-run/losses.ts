@@ -95,6 +95,7 @@ export const LAST: Readonly<Record<string, Move>> = {
     await lab.ichor(`destroy --yes --confirm destroy:${lab.file['name']}/system-disks`);
     lab.edit((file) => (file.nodes = { 'cp-1': file.nodes['cp-1'] ?? {} }));
     await lab.ichor(APPLY);
+    await lab.renewCredentials();
   },
   async 'a new Secrets key, and the old one dropped'(lab) {
     const folder = dirname(await backUp(lab));
