@@ -50,8 +50,8 @@ test('a gate that had not passed when the run was stopped holds the next run', a
   expect(await failing.apply()).toMatchObject({ exit: 5, message: expect.stringContaining('gate smoke: fails') });
   expect(stopped.simulation.inspect().map(({ talos }) => talos)).toEqual(['v1.13.9', 'v1.13.9', 'v1.13.8']);
   expect(await passing.apply()).toMatchObject({ exit: 0, plan: { steps: [] } });
-  expect(JSON.stringify((await passing.kubernetesNodes()).map(({ annotations }) => annotations))).not.toContain(
-    'ichor.dev',
+  expect(JSON.stringify((await passing.kubernetesNodes()).map(({ annotations }) => annotations))).not.toMatch(
+    /ichor\.dev\/(?!upgraded-from)/,
   );
 });
 

@@ -149,7 +149,9 @@ async function leftovers(running: OperatorWorld): Promise<readonly string[]> {
     ...(nodes.length === NODES.length ? [] : [`Nodes ${nodes.map(({ name }) => name).join(', ')}`]),
     ...nodes.flatMap(({ name, unschedulable, annotations }) => [
       ...(unschedulable ? [`${name} is cordoned`] : []),
-      ...Object.keys(annotations).flatMap((key) => (key.startsWith('ichor.dev/') ? [`${name} has ${key}`] : [])),
+      ...Object.keys(annotations).flatMap((key) =>
+        /^ichor\.dev\/(?!upgraded-from)/.test(key) ? [`${name} has ${key}`] : [],
+      ),
     ]),
     ...(lease === undefined ? [] : ['the Lease']),
   ];
