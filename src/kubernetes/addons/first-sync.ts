@@ -1,4 +1,4 @@
-/** Reads whether Flux or Argo CD has begun to apply its repository, whoever has set up that sync. */
+/** Reads whether Flux or Argo CD has begun to apply its repository. A sync that Ichor did not create counts too. */
 import { map, objects, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
