@@ -25,7 +25,11 @@ kind: Kustomization
 metadata: { name: root }
 status: { conditions: [{ type: Ready, status: "False", message: fetching }] }
 ---
-{ apiVersion: v1, kind: ConfigMap, metadata: { name: dashboard, namespace: absent } }`,
+{ apiVersion: v1, kind: ConfigMap, metadata: { name: dashboard, namespace: absent } }
+---
+{ apiVersion: v1, kind: Namespace, metadata: { name: of-chart } }
+---
+{ apiVersion: v1, kind: ConfigMap, metadata: { name: inside, namespace: of-chart } }`,
 };
 const namespace = 'flux-system';
 const ROOT = { apiVersion: 'kustomize.toolkit.fluxcd.io/v1', plural: 'kustomizations', namespace, name: 'root' };
