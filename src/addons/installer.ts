@@ -14,7 +14,7 @@ import { baselineOf, hasNewConfig, rollsOutAutomatically } from '../kubernetes/a
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import { chartVersion, isLocalChart, previewChart, type ChartPreview } from './helm/commands.ts';
 import { createPodHelm, removeHelmPod, type ReadNodeFile, type FindEgress } from './helm/pod.ts';
-import type { Helm } from './helm/port.ts';
+import { type Helm, withRetriedDownloads } from './helm/port.ts';
 import { uninstallRelease, type HelmRun } from './helm/release.ts';
 import { install, type InstallOptions } from './install.ts';
 import { findReleaseObjects, isOwnObject, readLiveAddon, type LiveAddon } from './live-addon.ts';
@@ -219,12 +219,13 @@ export class AddonInstaller {
   /** Removes any Helm pod left by a killed run. Returns a Helm that runs locally and falls back to a pod. */
   async #prepareHelm(call: AddonCall): Promise<HelmRun> {
     await this.#runExclusively(() => removeHelmPod(call.session.objects, call.signal));
-    const inPod = createPodHelm({
+    const podHelm = createPodHelm({
       clock: this.#clock,
       image: this.sources.helmImage,
       ...optional('readNodeFile', call.readNodeFile),
       ...optional('egressTo', call.egressTo),
     });
+    const inPod = withRetriedDownloads(podHelm, this.#clock);
     const helm: Helm = (command, session, signal) =>
       this.sources.helm(command, session, signal).catch((reason: unknown) => {
         const isLocal = command.source !== undefined && isLocalChart(command.source);

@@ -89,7 +89,19 @@ export class ReplyError extends IchorError {
 
 /** The message of any thrown value, without a stack. */
 export function messageOf(reason: unknown): string {
+  // Node.js reports a host with several failed addresses as an error without a message.
+  if (reason instanceof AggregateError && reason.message === '') return reason.errors.map(messageOf).join('; ');
   return reason instanceof Error ? reason.message : String(reason);
+}
+
+/** The error and all errors behind it, outermost first. */
+export function causesOf(reason: unknown): readonly unknown[] {
+  const causes = new Set([reason]);
+  for (const cause of causes) {
+    if (cause instanceof Error && cause.cause !== undefined) causes.add(cause.cause);
+    if (cause instanceof AggregateError) for (const inner of cause.errors) causes.add(inner);
+  }
+  return [...causes];
 }
 
 /** Ends an exhaustive `switch`: the compiler proves that the call is unreachable. */

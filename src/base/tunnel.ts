@@ -5,6 +5,7 @@ import { unescape } from 'node:querystring';
 import { IchorError, messageOf } from './errors.ts';
 import { parseProxy, type HttpProxy } from './proxy.ts';
 import { socketKey, type SocketAddress } from './world.ts';
+import { DUAL_STACK } from './network-policy.ts';
 
 export interface TunnelProxy {
   /** Includes the credentials: never print it. */
@@ -34,7 +35,7 @@ export function tunnelProxy(name: string, value: string): TunnelProxy {
 
 /** `signal` aborts the connection attempt, but not an established connection. */
 export async function connectDirectly({ host, port }: SocketAddress, signal: AbortSignal): Promise<Socket> {
-  const socket = connect({ host, port, noDelay: true }).on('error', () => undefined);
+  const socket = connect({ host, port, noDelay: true, ...DUAL_STACK }).on('error', () => undefined);
   try {
     await once(socket, 'connect', { signal });
     return socket;
@@ -58,7 +59,7 @@ async function throughHttp(proxy: HttpProxy, { host, port }: SocketAddress, sign
   };
   // Without `servername`, Node would use the Host header as the proxy's TLS name.
   const servername = isIP(hostOf(url)) === 0 ? url.hostname : '';
-  const sent = request(url, { method: 'CONNECT', path, headers, servername, agent: false }).on(
+  const sent = request(url, { method: 'CONNECT', path, headers, servername, agent: false, ...DUAL_STACK }).on(
     'error',
     () => undefined,
   );

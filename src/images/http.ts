@@ -3,12 +3,19 @@ import { IchorError, messageOf, ReplyError } from '../base/errors.ts';
 import { DeadlineExceeded } from '../base/system.ts';
 
 /** A standard fetch function, such as `globalThis.fetch` or a Hono app's `request`. */
-export type Fetch = (url: string, init?: RequestInit) => Promise<Response>;
+export type Fetch = (url: string, init?: WebRequest) => Promise<Response>;
+
+export interface WebRequest extends RequestInit {
+  /** For a server that works for a long time before it answers. */
+  readonly headersTimeoutMs?: number;
+  /** Default: true for GET and HEAD. False for a caller that retries by itself. */
+  readonly isRetried?: boolean;
+}
 
 const MAX_REDIRECTS = 5;
 
 /** Follows redirects manually, refusing non-HTTP targets and downgrades from https to http. Connection failures become `unreachable`. */
-export async function request(fetch: Fetch, url: string, init: RequestInit = {}): Promise<Response> {
+export async function request(fetch: Fetch, url: string, init: WebRequest = {}): Promise<Response> {
   let address = url;
   for (let hop = 0; hop <= MAX_REDIRECTS; hop += 1) {
     const response = await fetchOnce(fetch, address, init);
@@ -22,7 +29,7 @@ export async function request(fetch: Fetch, url: string, init: RequestInit = {})
 
 /** Builds the error for an unexpected response. Includes the body, where factories put the reason. */
 export async function responseError(response: Response, what: string): Promise<IchorError> {
-  const text = (await response.text().catch(() => '')).trim().slice(0, 300);
+  const text = reasonIn(await response.text().catch(() => '')).slice(0, 300);
   const reason = `${what}: ${response.status}${text === '' ? '' : ` ${text}`}`;
   switch (response.status) {
     case 400:
@@ -51,13 +58,22 @@ export async function responseError(response: Response, what: string): Promise<I
   }
 }
 
+/** Of a gateway's error page, only the title says something. */
+function reasonIn(body: string): string {
+  if (!/^\s*<(?:!doctype|html)/i.test(body)) return body.trim();
+  return /<title>(?:\d{3} )?([^<]*)/i.exec(body)?.[1]?.trim() ?? '';
+}
+
 /** Builds the error for a failed or broken connection, a timeout, or an interruption. */
 export function transportError(reason: unknown, what: string, signal?: AbortSignal | null): IchorError {
   // Replace a generic `interrupted` error with one that says the partial download is kept.
   if (reason instanceof IchorError && reason.code !== 'interrupted') return reason;
   const cause = signal?.aborted === true ? signal.reason : reason;
   if (cause instanceof DeadlineExceeded)
-    return new IchorError('deadline', `${what}: ${cause.message}`, { cause: reason });
+    return new IchorError('deadline', `${what}: ${cause.message}`, {
+      cause: reason,
+      hint: 'Check the network, and run the command again.',
+    });
   if (signal?.aborted === true)
     return new IchorError('interrupted', `${what}: stopped`, {
       cause: reason,
@@ -65,11 +81,11 @@ export function transportError(reason: unknown, what: string, signal?: AbortSign
     });
   return new IchorError('unreachable', `${what}: ${rootCauseMessage(reason)}`, {
     cause: reason,
-    hint: 'Check the network, the address and whether the factory is up.',
+    hint: 'Check the network, the address and whether the server is up.',
   });
 }
 
-async function fetchOnce(fetch: Fetch, url: string, init: RequestInit): Promise<Response> {
+async function fetchOnce(fetch: Fetch, url: string, init: WebRequest): Promise<Response> {
   try {
     return await fetch(url, { ...init, redirect: 'manual' });
   } catch (reason) {

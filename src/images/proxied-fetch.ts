@@ -1,8 +1,9 @@
-/** A fetch that honours the proxy environment variables, which the built-in fetch of Node.js ignores. */
+/** A fetch that honours the proxy environment variables, which the built-in fetch of Node.js ignores, and the limits for connections. */
 import { IchorError } from '../base/errors.ts';
 import { once } from '../base/once.ts';
 import { PROXY_HINT, type HttpProxy, type ProxyFor } from '../base/proxy.ts';
 import { rootCauseMessage, type Fetch } from './http.ts';
+import { DUAL_STACK, NETWORK_LIMITS_MS } from '../base/network-policy.ts';
 
 /** `ca`: PEM certificates that are trusted in place of the public CAs. */
 export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
@@ -28,8 +29,7 @@ export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
 }
 
 /**
- * The built-in fetch appends the body's length to a Content-Length that is already there, and undici's dispatchers refuse the doubled value. This
- * concerns direct requests too: once loaded, undici is the default dispatcher.
+ * The built-in fetch appends the body's length to a Content-Length that is already there, and undici's dispatchers refuse the doubled value.
  */
 function withoutLength(init: RequestInit = {}): RequestInit {
   const headers = new Headers(init.headers);
@@ -37,16 +37,20 @@ function withoutLength(init: RequestInit = {}): RequestInit {
   return { ...init, headers };
 }
 
-/** Loads undici on first use of a proxy, because loading takes 70 ms. */
+const CONNECTION = { ...DUAL_STACK, timeout: NETWORK_LIMITS_MS.connect };
+/** The limit for headers differs by request, so `retryingFetch` keeps it. */
+const RESPONSES = { headersTimeout: 0, bodyTimeout: NETWORK_LIMITS_MS.silence };
+
+/** Loads undici on first use, because loading takes 70 ms. */
 async function routeThrough({ origin, authorization }: HttpProxy, ca: string | undefined): Promise<object> {
   const { ProxyAgent } = await import('undici');
   // Most proxies open tunnels to port 443 only, so plain HTTP is forwarded.
   const options = { uri: origin, proxyTunnel: false, ...(authorization !== undefined && { token: authorization }) };
-  return { dispatcher: new ProxyAgent({ ...options, ...(ca !== undefined && { requestTls: { ca } }) }) };
+  const requestTls = { ...CONNECTION, ca };
+  return { dispatcher: new ProxyAgent({ ...options, ...RESPONSES, proxyTls: CONNECTION, requestTls }) };
 }
 
 async function directRoute(ca: string | undefined): Promise<object> {
-  if (ca === undefined) return {};
   const { Agent } = await import('undici');
-  return { dispatcher: new Agent({ connect: { ca } }) };
+  return { dispatcher: new Agent({ ...RESPONSES, connect: { ...CONNECTION, ca } }) };
 }

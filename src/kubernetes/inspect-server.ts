@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import { withDeadline, type Clock } from '../base/system.ts';
 import type { Dialer } from '../base/world.ts';
+import { DUAL_STACK } from '../base/network-policy.ts';
 
 export interface ServerCertificateInfo {
   /** The SHA-256 of the server's certificate. */
@@ -37,6 +38,7 @@ export function createServerInspector(deps: {
       return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
         const socket = connect({
           ...(tunnel === undefined ? target : { socket: tunnel }),
+          ...DUAL_STACK,
           ca: deps.caPem,
           servername: isIP(host) === 0 ? host : '',
           // Accept any certificate: the goal is to inspect it, and no data is sent.

@@ -18,6 +18,7 @@ import { socketKey, type Dialer, type ProxyRoutes, type SocketAddress } from '..
 import type { NodeMode } from './channel.ts';
 import { codeOfNodeError, TalosApiError } from './errors.ts';
 import { ProxyError } from '../base/proxy-routes.ts';
+import { DUAL_STACK } from '../base/network-policy.ts';
 
 export interface PeerCheck {
   /** Address or name that the certificate is checked against. */
@@ -191,6 +192,7 @@ function keepAliveFor(session: ClientHttp2Session, stream: ClientHttp2Stream): v
 function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly socket: Socket }): TLSSocket {
   const socket = connectTls({
     ...place,
+    ...DUAL_STACK,
     secureContext: identity.context(),
     // `verifyPeer` checks the certificate instead, before anything is sent, and can distinguish a rejection from other errors.
     rejectUnauthorized: false,

@@ -21,8 +21,8 @@ import { real } from '../support/real.ts';
 const PASSWORD = 'canary p@ss';
 const run = promisify(execFile);
 
-/** Serves the chart `web` as a Helm repository and as an OCI registry. */
-async function serveChart(archive: Buffer): Promise<string> {
+/** Serves the chart `web` as a Helm repository and as an OCI registry. It drops the first request for `flakyFile`. */
+async function serveChart(archive: Buffer, flakyFile?: string): Promise<string> {
   const files = new Map<string, string | Buffer>([
     [
       'index.yaml',
@@ -38,7 +38,11 @@ async function serveChart(archive: Buffer): Promise<string> {
   const config = blob('config.v1+json', '{"apiVersion":"v2","name":"web","version":"0.1.0"}');
   const manifest = JSON.stringify({ schemaVersion: 2, config, layers: [blob('chart.content.v1.tar+gzip', archive)] });
   files.set('0.1.0', manifest).set(digestOf(manifest), manifest);
+  const flaky = new Set([flakyFile]);
   const server = createServer(({ url = '', headers }, response) => {
+    if (flaky.delete(url.split('/').at(-1))) return void response.destroy();
+    // Go would repeat by itself a request that fails on a reused connection.
+    response.setHeader('connection', 'close');
     const content = files.get(url.split('/').at(-1) ?? '') ?? '';
     if (headers.authorization !== `Basic ${btoa(`me:${PASSWORD}`)}`)
       return void response.writeHead(401, { 'www-authenticate': 'Basic realm="charts"' }).end();
@@ -59,7 +63,7 @@ async function serveChart(archive: Buffer): Promise<string> {
 for (const name of ['helm-3', 'helm']) {
   const path = real(name);
   describe.skipIf(path === undefined)(name, () => {
-    test.each(['repository', 'registry', 'URL', 'pod', 'wrong'])(
+    test.each(['repository', 'registry', 'URL', 'pod', 'wrong', 'lost index.yaml', 'lost web.tgz'])(
       'a login stays out of the arguments: %s',
       async (way) => {
         const folder = new CommandFolder();
@@ -70,7 +74,7 @@ for (const name of ['helm-3', 'helm']) {
           TOKEN: way === 'wrong' ? 'other' : PASSWORD,
         };
         await run('sh', ['-c', 'helm create web && helm package web && rm -r web'], { env, cwd: folder.path() });
-        const host = await serveChart(readFileSync(folder.path('web-0.1.0.tgz')));
+        const host = await serveChart(readFileSync(folder.path('web-0.1.0.tgz')), way.split(' ')[1]);
         const logins = way === 'URL' ? '' : `chartLogins: { "${host}": { username: me, password: { env: TOKEN } } }\n`;
         const sources = addonSources(silentContext(folder.path(), env).context, await loadSound(`${SOUND}${logins}`));
         const helm: Helm = async (command, ...rest) => {

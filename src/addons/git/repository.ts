@@ -7,9 +7,10 @@ import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { timeoutSignal } from '../../base/system.ts';
+import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { GitFiles } from './held-chart.ts';
+import { retryDownload } from '../../base/network-policy.ts';
 
 export interface GitFetchOptions {
   readonly repo: string;
@@ -64,7 +65,8 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     const tree = join(folder, 'tree');
     const git = (...args: readonly string[]): Promise<string> => run('git', args, { env, signal: limit });
     await git('init', '--quiet', tree);
-    await git('-C', tree, 'fetch', '--quiet', '--depth', '1', '--no-tags', '--', options.repo, options.revision);
+    const fetch = ['fetch', '--quiet', '--depth', '1', '--no-tags', '--', options.repo, options.revision];
+    await retryDownload(() => git('-C', tree, ...fetch), { clock: wallClock, signal: limit });
     await git('-C', tree, '-c', 'core.symlinks=false', 'checkout', '--quiet', '--detach', 'FETCH_HEAD');
     return await readCheckout(tree);
   } catch (reason) {

@@ -5,6 +5,8 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import type { ChartSource } from '../recipe.ts';
 import { clipText } from '../../base/clip-text.ts';
 import { mayNameSecret } from '../../base/secret-guesses.ts';
+import { retryDownload } from '../../base/network-policy.ts';
+import type { Clock } from '../../base/system.ts';
 
 export interface HelmCommand {
   /** Arguments are visible to other local users, so they contain neither values nor cluster credentials. */
@@ -71,4 +73,20 @@ export function kubeconfigText(cluster: Fields, user: Fields): string {
     contexts: [{ name, context: { cluster: name, user: name } }],
     'current-context': name,
   });
+}
+
+/** Helm's words for a chart or index that it could not download. It has then not touched the release. */
+const NOT_DOWNLOADED = /cannot be reached|failed to (?:fetch|download|do request|perform)|\.tgz[^ ]*": /;
+
+/** Repeats a command whose download failed for a transient reason. */
+export function withRetriedDownloads<Session>(
+  helm: (command: HelmCommand, session: Session, signal: AbortSignal) => Promise<string>,
+  clock: Clock,
+): typeof helm {
+  return (command, session, signal) =>
+    retryDownload(
+      () => helm(command, session, signal),
+      { clock, signal },
+      (message) => !changesCluster(command) || NOT_DOWNLOADED.test(message),
+    );
 }

@@ -14,6 +14,7 @@ import { toPathSegment } from '../../store/paths.ts';
 import type { Host } from '../environment/host.ts';
 import { webFetch, type Environment } from '../environment/environment.ts';
 import { resolverOf } from '../credentials/references.ts';
+import type { Fetch } from '../../images/http.ts';
 
 type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
   Partial<Pick<Environment, 'store'>>;
@@ -116,7 +117,7 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
     region,
     accessKeyId,
     secretAccessKey,
-    fetch: webFetch(host, readStoreCa(host, cluster)),
+    fetch: storeFetch(webFetch(host, readStoreCa(host, cluster))),
     signal: host.signal,
   });
 }
@@ -160,4 +161,12 @@ async function resolveS3Credential(
       hint: `Set ${S3_CREDENTIAL_VARIABLES[key]}, or \`backup.s3.${key}\` in the cluster file.`,
     },
   );
+}
+
+/** The S3 client retries by itself, since it knows the store's errors. The store answers an upload only when the whole part has arrived. */
+function storeFetch(fetch: Fetch): Fetch {
+  return (url, init) => {
+    const minutes = init?.body == null ? 2 : 15;
+    return fetch(url, { ...init, isRetried: false, headersTimeoutMs: minutes * 60_000 });
+  };
 }

@@ -17,6 +17,7 @@ import type { Store } from '../../store/port.ts';
 import type { TalosConnector } from '../../talos-api/port.ts';
 import type { Relay } from '../../providers/power/relayed-transport.ts';
 import { networkDialer } from '../../base/proxy-routes.ts';
+import { retryingFetch } from '../../images/retrying-fetch.ts';
 
 export interface Environment {
   readonly clock: Clock;
@@ -58,9 +59,9 @@ export function realEnvironment(places: StateEnvironment): Environment {
   };
 }
 
-/** The fetch function for all downloads. It honours `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
+/** The fetch function for all outside requests. It follows the network policy, and honours `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`. */
 export function webFetch({ env }: Pick<StateEnvironment, 'env'>, ca?: string): Fetch {
-  return proxiedFetch(createProxySelector(env), ca);
+  return retryingFetch(proxiedFetch(createProxySelector(env), ca), wallClock);
 }
 
 export function simulatedEnvironment(worldFile: string, clock: Clock): Environment {

@@ -33,7 +33,7 @@ export async function findMachines(host: Host, environment: Environment, subnet:
   const connector = ports?.talos ?? createTalosConnector({ clock, dialer });
   const { talos: credentials } = await issueCredentials(await throwawayBundle(host, NEWEST.patch), host);
   const examine = async (address: string): Promise<Survey | FoundMachines['skipped'][number]> => {
-    const meeting = await connectToMachine({ connector, credentials, name: address, address }, signal);
+    const meeting = await connectToMachine({ connector, credentials, name: address, address, isPatient: true }, signal);
     if (meeting.kind === 'closed')
       return {
         address,

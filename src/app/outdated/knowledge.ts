@@ -27,7 +27,7 @@ export interface KnownComponent extends Component {
   readonly knowledge: ReleaseProvenance;
 }
 
-const DEADLINE_MS = 20_000;
+const DEADLINE_MS = 60_000;
 
 const cacheFile = z.object({
   v: z.literal(1),

@@ -1,7 +1,7 @@
 /** Provides add-on charts and manifests from Helm, files and the web. Simulations use files and stubs. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { changesCluster, type HelmCommand } from '../../addons/helm/port.ts';
+import { changesCluster, type HelmCommand, withRetriedDownloads } from '../../addons/helm/port.ts';
 import { createHelm, type ApiAccess, type HelmOptions } from '../../addons/helm/program.ts';
 import { HELM_COMMANDS, helmOutput, ROLE_FLAG } from '../../sim/cluster/helm.ts';
 import { fetchRepository, readCheckout } from '../../addons/git/repository.ts';
@@ -26,6 +26,7 @@ import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 import { resolverOf, chartLoginsOf } from '../credentials/references.ts';
 import { crdManifestStandIn } from '../../sim/cluster/chain-stand-ins.ts';
 import { texts } from '../../kubernetes/objects.ts';
+import { wallClock } from '../../base/system.ts';
 
 export function apiAccess(
   { dialer }: SocketConnectorOptions,
@@ -49,7 +50,7 @@ export function addonSources(
   const folder = dirname(resolve(host.cwd, cluster.file));
   const sources = createSystemSources({ folder, env: host.env, signal: host.signal });
   const { confinement } = host;
-  const program = createHelm({ env: host.env, folder: host.cwd, accessTo });
+  const program = withRetriedDownloads(createHelm({ env: host.env, folder: host.cwd, accessTo }), wallClock);
   const helm: typeof program = async (command, session, signal) => {
     if (confinement !== undefined && command.source !== undefined)
       refuseFinding(chartFinding(confinement, command.source));

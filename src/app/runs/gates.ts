@@ -9,8 +9,11 @@ import type { AskGates, GateCommands } from '../../lifecycle/core/index.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Host } from '../environment/host.ts';
 import { clipText } from '../../base/clip-text.ts';
+import { webFetch } from '../environment/environment.ts';
 
 const HTTP_TIMEOUT_MS = 10_000;
+/** Gates use no proxy. They are polled, so a request needs no retry. */
+const directFetch = webFetch({ env: {} });
 const COMMAND_TIMEOUT_MS = 10 * 60_000;
 const MAX_QUOTED_OUTPUT_LENGTH = 200;
 /** Only the tail of a command's output is kept, since some commands print megabytes. */
@@ -77,8 +80,9 @@ async function checkHttpGate(address: string, signal: AbortSignal): Promise<stri
     // fetch() rejects a URL with credentials, and quotes them in its error.
     [url.username, url.password] = ['', ''];
     const headers = login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` };
-    const response = await fetch(url, {
+    const response = await directFetch(url.href, {
       headers,
+      isRetried: false,
       redirect: 'manual',
       signal: timeoutSignal(HTTP_TIMEOUT_MS, signal),
     });

@@ -16,6 +16,7 @@ import { blobPath } from './bundle.ts';
 import type { BundledImage } from './bundle.ts';
 import { parseImageReference } from './image-reference.ts';
 import type { ImageReference } from './image-reference.ts';
+import { NETWORK_LIMITS_MS } from '../../base/network-policy.ts';
 
 export interface PullOptions {
   readonly folder: string;
@@ -95,6 +96,8 @@ async function readManifest(registry: Registry, reference: string, options: Pull
   const url = `${registry.base}/v2/${registry.repository}/manifests/${reference}`;
   const response = await request(registry.fetch, url, {
     headers: { accept: ACCEPT },
+    // An Image Factory builds an installer when its manifest is first requested.
+    headersTimeoutMs: NETWORK_LIMITS_MS.build,
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
   if (response.status !== 200) throw await responseError(response, url);

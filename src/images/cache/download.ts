@@ -11,6 +11,7 @@ import { responseError, request, transportError } from '../http.ts';
 import type { Fetch } from '../http.ts';
 import { createMeter } from './meter.ts';
 import type { DownloadProgress, Meter } from './meter.ts';
+import { isTransientStatus, NETWORK_LIMITS_MS } from '../../base/network-policy.ts';
 
 export interface DownloadOptions {
   readonly fetch: Fetch;
@@ -58,7 +59,7 @@ function shouldRetry(error: IchorError): boolean {
   return (
     error.code === 'unreachable' ||
     error.code === 'deadline' ||
-    (error instanceof ReplyError && [500, 502, 503, 504].includes(error.reply.status))
+    (error instanceof ReplyError && isTransientStatus(error.reply.status))
   );
 }
 
@@ -68,8 +69,14 @@ async function attempt(url: string, partial: PartialDownload, options: DownloadO
     resumeOffset === undefined ? {} : { range: `bytes=${resumeOffset.size}-`, 'if-range': resumeOffset.validator };
   const watch = createResettableDeadline(options);
   try {
-    watch.expect(options.firstByteTimeoutMs ?? 30 * 60_000);
-    const response = await request(options.fetch, url, { headers, signal: watch.signal });
+    const headersTimeoutMs = options.firstByteTimeoutMs ?? 30 * 60_000;
+    watch.expect(headersTimeoutMs);
+    const response = await request(options.fetch, url, {
+      headers,
+      headersTimeoutMs,
+      isRetried: false,
+      signal: watch.signal,
+    });
     return await receive(response, { url, partial, resumeOffset: resumeOffset?.size ?? 0, watch }, options);
   } catch (reason) {
     throw transportError(reason, url, watch.signal);
@@ -102,7 +109,13 @@ async function receive(response: Response, receiveContext: ReceiveContext, optio
     { startBytes: start, ...(total === undefined ? {} : { totalBytes: total }) },
     options.onProgress,
   );
-  const size = await append(response, { partial, start, watch, meter, stallMs: options.stallTimeoutMs ?? 60_000 });
+  const size = await append(response, {
+    partial,
+    start,
+    watch,
+    meter,
+    stallMs: options.stallTimeoutMs ?? NETWORK_LIMITS_MS.silence,
+  });
   if (total !== undefined && size !== total)
     throw new IchorError('unreachable', `${url}: the connection ended after ${size} of ${total} bytes`);
   return size;

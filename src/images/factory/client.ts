@@ -2,19 +2,20 @@
 import * as z from 'zod';
 import { tagOf } from '../../catalog/version.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { withDeadline } from '../../base/system.ts';
+import { withDeadline, sleep } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
 import { schematicId } from '../../talos/schematic/schematic.ts';
 import type { Schematic } from '../../talos/schematic/schematic.ts';
 import { responseError, request, transportError } from '../http.ts';
 import type { Fetch } from '../http.ts';
 import type { ImageFactory, OfficialExtension, OfficialOverlay, SubmittedSchematic } from './port.ts';
+import { NETWORK_LIMITS_MS } from '../../base/network-policy.ts';
 
 export interface FactoryClientOptions {
   readonly base: string;
   readonly fetch: Fetch;
   readonly clock: Clock;
-  /** Timeout per request, except downloads. Default: 30 seconds. */
+  /** Timeout per request with all its attempts, except downloads. Default: 100 seconds. */
   readonly timeoutMs?: number;
 }
 
@@ -61,9 +62,10 @@ async function callOnce(
   signal?: AbortSignal,
 ): Promise<FactoryResponse> {
   const url = options.base + path;
-  const deadline = withDeadline(options.clock, options.timeoutMs ?? 30_000, signal);
+  const deadline = withDeadline(options.clock, options.timeoutMs ?? 100_000, signal);
   try {
-    const response = await request(options.fetch, url, { ...init, signal: deadline.signal });
+    // A schematic is stored under its hash, so even the POST can be repeated.
+    const response = await request(options.fetch, url, { ...init, isRetried: true, signal: deadline.signal });
     return { response, text: await response.text() };
   } catch (reason) {
     throw transportError(reason, url, deadline.signal);
@@ -79,21 +81,29 @@ async function find(call: Call, schematic: Schematic | string, signal?: AbortSig
   return undefined;
 }
 
-/** Time to build an installer for two architectures, with all its extensions. */
-const BUILD_TIMEOUT_MS = 15 * 60_000;
+/** A gateway in front of the factory has stopped waiting, but the factory goes on building. 524 is Cloudflare's. */
+const GATEWAY_TIMEOUTS = [504, 524];
+const BUILD_PAUSE_MS = 10_000;
 const INDEX = 'application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json';
 
 async function buildInstaller(options: FactoryClientOptions, reference: string, signal?: AbortSignal): Promise<void> {
   const [, repository = '', tag = ''] = /^[^/]+\/(.+):([^:/]+)$/.exec(reference) ?? [];
   const url = `${options.base}/v2/${repository}/manifests/${tag}`;
-  const deadline = withDeadline(options.clock, BUILD_TIMEOUT_MS, signal);
+  const deadline = withDeadline(options.clock, NETWORK_LIMITS_MS.build, signal);
   try {
     // No need to follow the redirect: the factory only redirects to its registry once the image exists.
-    const response = await options.fetch(url, {
+    const init = {
       headers: { accept: INDEX },
       redirect: 'manual',
+      headersTimeoutMs: NETWORK_LIMITS_MS.build,
       signal: deadline.signal,
-    });
+    } as const;
+    let response = await options.fetch(url, init);
+    while (GATEWAY_TIMEOUTS.includes(response.status)) {
+      await response.body?.cancel();
+      await sleep(options.clock, BUILD_PAUSE_MS, deadline.signal);
+      response = await options.fetch(url, init);
+    }
     if (response.status >= 400) throw await responseError(response, reference);
     await response.body?.cancel();
   } catch (reason) {

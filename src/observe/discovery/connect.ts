@@ -42,7 +42,7 @@ export interface ConnectRequest {
   readonly name: string;
   readonly address: string;
   readonly fingerprint?: string;
-  /** True when retrying a slow machine. */
+  /** True if the port is known to be open, so that silence means a slow machine or network. */
   readonly isPatient?: boolean;
 }
 

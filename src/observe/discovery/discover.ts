@@ -54,7 +54,10 @@ export async function discover(request: DiscoverRequest, signal: AbortSignal): P
 
 async function examine(request: DiscoverRequest, address: string, signal: AbortSignal): Promise<DiscoveredMachine> {
   const { connector, credentials, cluster } = request;
-  const connection = await connectToMachine({ connector, credentials, name: address, address }, signal);
+  const connection = await connectToMachine(
+    { connector, credentials, name: address, address, isPatient: true },
+    signal,
+  );
   if (connection.kind === 'closed')
     return { kind: connection.reached.kind === 'foreign' ? 'foreign' : 'silent', address, why: connection.reached.why };
   const { session, mode, identity } = connection;

@@ -1,7 +1,7 @@
 /** Searches the subnet for the spec's machines, one search at a time, with pauses in between. */
 import { type Cluster } from '../../spec/model.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
-import { scanForMachines } from './list-machines.ts';
+import { scanForMachines, type MachineScanRequest } from './list-machines.ts';
 import type { ConnectResult } from './connect.ts';
 import { compareIdentity } from '../facts/identity.ts';
 import type { MachineSpec } from '../facts/machine-spec.ts';
@@ -30,7 +30,7 @@ export interface SubnetSearchOptions {
   readonly probe: PortProbe;
   /** Extra addresses outside the subnet. */
   readonly hints?: readonly string[];
-  readonly connect: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
+  readonly connect: MachineScanRequest['connect'];
   /** Addresses of configured machines that are already connected, which the search skips. */
   readonly reached: () => readonly string[];
   /** Takes over the sessions of all found machines, configured ones first. */

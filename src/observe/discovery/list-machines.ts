@@ -12,7 +12,7 @@ import { scanSubnet } from './subnet-scan.ts';
 
 export interface MachineScanRequest {
   readonly probe: PortProbe;
-  readonly connect: (address: string, signal: AbortSignal) => Promise<ConnectResult>;
+  readonly connect: (address: string, signal: AbortSignal, isPortOpen?: boolean) => Promise<ConnectResult>;
   /** Networks that are small enough to scan. */
   readonly ranges: readonly string[];
   /** Addresses outside the cluster file at which this cluster's machines answered before. */
@@ -34,7 +34,9 @@ export async function scanForMachines(
   for (const range of ranges) open.push(...(await scanSubnet(probe, range, TALOS_API_PORT, signal)));
   const scanned = open.filter((address) => !reached.includes(address));
   const places = [...new Set([...scanned, ...hints])].filter((address) => address !== vip);
-  const connected = await Promise.all(places.map((address) => request.connect(address, signal)));
+  const connected = await Promise.all(
+    places.map((address) => request.connect(address, signal, open.includes(address))),
+  );
   const leads = connected.filter(isConnectedSecurely).filter(({ address }) => hints.includes(address));
   const memberAddresses = (await Promise.all(leads.map((lead) => addressesOfMembers(lead, signal)))).flat();
   const further = [...new Set(memberAddresses)].filter(

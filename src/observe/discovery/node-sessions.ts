@@ -94,7 +94,7 @@ export class NodeSessions {
     this.#options = sessionOptions;
     this.#search = new Search({
       ...sessionOptions,
-      connect: (address, signal) => this.#connectToMachine(address, address, signal),
+      connect: (address, signal, isPortOpen) => this.#connectToMachine(address, address, signal, isPortOpen),
       reached: () => [...this.#keptSessions.values()].flatMap((kept) => (kept.mode === 'secure' ? kept.address : [])),
       adopt: (attempts) => this.#adopt(attempts),
     });

@@ -8,7 +8,8 @@ import type { PortProbe } from './tcp-probe.ts';
 
 /** The size of a /22. Larger networks are scanned in blocks, because a full scan takes minutes and overflows the kernel's neighbour table. */
 const MAX_SCANNED_ADDRESSES = 1024;
-const SCAN_PARALLEL = 128;
+/** A /24 takes one round. */
+const SCAN_PARALLEL = 256;
 
 /** Returns, in order, the subnet's host addresses that accept connections on the port. */
 export async function scanSubnet(

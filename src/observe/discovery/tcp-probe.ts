@@ -7,17 +7,16 @@ import type { PortState } from '../facts/observation.ts';
 import type { Dialer, ProxyRoutes, SocketAddress } from '../../base/world.ts';
 import { ProxyError } from '../../base/proxy-routes.ts';
 import { fieldsOf } from '../../base/record.ts';
+import { DUAL_STACK, NETWORK_LIMITS_MS } from '../../base/network-policy.ts';
 
 export interface PortProbe {
-  /** Probes the port. Never rejects: returns `filtered` on abort, or after `timeoutMs` (default one second) without an answer. */
+  /** Probes the port. Never rejects: returns `filtered` on abort, or after `timeoutMs` without an answer. The default outlasts a lost packet. */
   look(host: string, port: number, signal: AbortSignal, timeoutMs?: number): Promise<PortState>;
 }
 
-const PROBE_TIMEOUT_MS = 1_000;
-
 export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
   return {
-    look(host, port, signal, timeoutMs = PROBE_TIMEOUT_MS) {
+    look(host, port, signal, timeoutMs = NETWORK_LIMITS_MS.probe) {
       const address = dialer.dial(host, port);
       if (address === undefined || signal.aborted) return Promise.resolve('filtered');
       if (dialer.proxies !== undefined) {
@@ -30,7 +29,7 @@ export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
         return routedState(dialer.proxies, address, deadline.signal).finally(() => deadline.dispose());
       }
       return new Promise((resolve) => {
-        const socket = connect(address);
+        const socket = connect({ ...address, ...DUAL_STACK });
         const end = (state: PortState): void => {
           cancel();
           signal.removeEventListener('abort', stop);
