@@ -23,7 +23,7 @@ export interface Migration {
 
 export type CniChange =
   | Migration
-  /** Flannel is gone already, and only the configs still ask for it. */
+  /** Only the configs change: flannel is gone already, or is the cluster's first CNI. */
   | { readonly kind: 'settings' }
   /** The file asks for flannel again, before another CNI was installed. */
   | { readonly kind: 'cancellation' };
@@ -33,6 +33,7 @@ export function cniChangeOf(draft: Draft): CniChange | undefined {
   const { cluster, observation } = draft.input;
   const flannel = flannelIn(draft.input);
   const agents = (observation.platform && valueOf(observation.platform))?.networkAgents;
+  if (flannel?.begun === undefined && isFlannelFirstCni(draft.input)) return { kind: 'settings' };
   if (flannel === undefined || agents === undefined || cluster.network.cni.kind === 'custom') return undefined;
   const others = agents.filter(({ object }) => object !== FLANNEL_AGENT || !flannel.hasAgent);
   const wanted = effectiveConfig(configValues(configOf(draft, controlPlanes(cluster)[0]?.name ?? '')) ?? []).kubernetes;
@@ -48,6 +49,13 @@ export function cniChangeOf(draft: Draft): CniChange | undefined {
   const title = agent === undefined || agent.product === 'cilium' ? 'Cilium' : agent.product;
   const removesProxy = installer === 'ichor' && !wanted.kubeProxy;
   return { kind: 'migration', flannel, installer, title, agent, removesProxy, reboots };
+}
+
+/** True if the file asks for flannel, and no Node has a pod network. Talos then creates flannel as soon as its config has it. */
+function isFlannelFirstCni({ cluster, observation }: PlanInput): boolean {
+  const agents = (observation.platform && valueOf(observation.platform))?.networkAgents;
+  if (cluster.network.cni.kind !== 'flannel' || agents?.length !== 0) return false;
+  return observation.nodes.every(({ facts }) => valueOf(facts.kubernetesNode)?.waitsForCni === true);
 }
 
 /**

@@ -7,7 +7,7 @@ import { cniMigration } from './cni-migration.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
 import { doctorLayer } from './doctor-layer.ts';
-import { flannel, helmPod } from './flannel.ts';
+import { flannel, helmPod, lateFlannel } from './flannel.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedApiServerArgument } from './mistakes.ts';
 import { growToVip, movedAlready, moveHouse, moveHouseAlone, newAddress, rename } from './moves.ts';
@@ -116,6 +116,7 @@ export const SCENARIOS: readonly Scenario[] = [
   flannel,
   fluxCredentials,
   fluxRebuild,
+  lateFlannel,
   helmPod,
   cniMigration,
   bootstrapChain,

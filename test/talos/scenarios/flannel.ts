@@ -34,6 +34,19 @@ export const flannel: Scenario = {
   },
 };
 
+export const lateFlannel: Scenario = {
+  name: 'late-flannel',
+  title: 'a cluster that was created without a CNI gets flannel',
+  on: { controlPlanes: 1, workers: 1, isBlank: true },
+  async run(lab) {
+    lab.edit((file) => (file.network['cni'] = 'none'));
+    await lab.ichor('apply --yes');
+    lab.edit((file) => (file.network['cni'] = 'flannel'));
+
+    expect((await lab.ichor('apply --yes')).text).toContain('flannel is ready');
+  },
+};
+
 export const helmPod: Scenario = {
   name: 'helm-pod',
   title: 'without Helm on the PATH, a pod installs the CNI and changes it, and leaves nothing behind',
