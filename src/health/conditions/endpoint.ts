@@ -19,7 +19,8 @@ export const endpoint: HealthCheck = {
     askKubernetes(input, async (own) => {
       const { host, port, outside } = input.cluster.endpoint;
       if (input.openEndpoint === undefined) return skipped('not asked');
-      if (own.target.host === host) return succeeded(`${host} is itself a control plane, and answers`);
+      if (own.target.host === host && own.target.port === port)
+        return succeeded(`${host} is itself a control plane, and answers`);
       const isVip = host === input.cluster.network.vip;
       const holders = isVip ? await findAddressHolders(host, input) : [];
       const evidence = holders.map((name) => `${name}: has the address ${host}`);
