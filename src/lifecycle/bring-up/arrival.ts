@@ -20,6 +20,7 @@ import { mayClusterExist } from './existing-cluster.ts';
 import { applyConfig } from './steps/apply-config.ts';
 import { reachNode } from './steps/reach-node.ts';
 import { waitConfigured, type WaitStep } from './steps/wait-configured.ts';
+import { memoizeByObject } from '../../base/once.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
@@ -104,13 +105,27 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
   });
 }
 
-/** The older Talos version whose config format to use, if any. All control planes follow the first one, so that they get the same defaults. */
+/**
+ * The older Talos version whose config format to use, if any. For equal defaults, all nodes of a new cluster follow any that needs one, and a
+ * later control plane follows the first.
+ */
 function olderConfigVersion(draft: Draft, node: NodeSpec): string | undefined {
-  const { cluster, observation } = draft.input;
-  const models = node.role === 'worker' ? [node] : [node, ...controlPlanes(cluster).slice(0, 1)];
-  return models.flatMap(
-    ({ name }) => outdatedInstalledVersion(nodeIn(observation, name), configOf(draft, name)) ?? [],
-  )[0];
+  const { cluster } = draft.input;
+  const leaders = node.role === 'worker' ? [] : controlPlanes(cluster).slice(0, 1);
+  const own = [node, ...leaders].flatMap(({ name }) => neededConfigVersion(draft, name) ?? [])[0];
+  return own ?? configVersionOfNewCluster(draft);
+}
+
+const configVersionOfNewCluster = memoizeByObject((draft: Draft): string | undefined =>
+  mayClusterExist(draft)
+    ? undefined
+    : draft.input.cluster.nodes.flatMap(({ name }) =>
+        draft.barred.has(name) ? [] : (neededConfigVersion(draft, name) ?? []),
+      )[0],
+);
+
+function neededConfigVersion(draft: Draft, name: string): string | undefined {
+  return outdatedInstalledVersion(nodeIn(draft.input.observation, name), configOf(draft, name));
 }
 
 /** An unreachable machine may already be a running node, unless the cluster does not know it or does not exist yet. */
