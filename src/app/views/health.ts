@@ -6,6 +6,7 @@ import { isHealthy } from '../../health/health.ts';
 import { etcdAlarms, provesQuorum } from '../../observe/facts/node-state.ts';
 import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
+import { withEffectiveNetwork } from '../../render/configured.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
@@ -106,9 +107,15 @@ function stateOf(
   return found.waitsForCni ? { state: 'waits for a CNI', tone: 'warning' } : { state: 'NotReady', tone: 'bad' };
 }
 
+/** The VIP may come from a patch. */
+export function vipOf(cluster: Cluster): string | undefined {
+  return withEffectiveNetwork(cluster).network.vip;
+}
+
 function marksOf({ cluster }: HealthViewInput, { facts }: NodeObservation): NodeRow['marks'] {
   const isCordoned = valueOf(facts.kubernetesNode)?.schedulable === false;
-  const hasVip = valueOf(facts.addresses)?.some((address) => address.split('/')[0] === cluster.network.vip) === true;
+  const vip = vipOf(cluster);
+  const hasVip = valueOf(facts.addresses)?.some((address) => address.split('/')[0] === vip) === true;
   return [...(isCordoned ? (['cordoned'] as const) : []), ...(hasVip ? (['VIP'] as const) : [])];
 }
 

@@ -110,7 +110,8 @@ function withMergedDrift(change: Change): Change {
 
 const MAX_DIFFERENCES = 3;
 
-function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
+/** One edit of the file makes many nodes drift, but a person needs to hear of it once. */
+export function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const drift = alerts.filter(({ name }) => name === 'Drift');
   if (drift[0] === undefined || drift.length === 1) return alerts;
   const names = [
@@ -120,7 +121,7 @@ function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const differences = [...new Set(drift.map(({ summary }) => summary.replace(/^.*?: /, '')))];
   const more = differences.length > MAX_DIFFERENCES ? '; and more' : '';
   const summary = `${names.join(' and ')} differ from the file: ${differences.slice(0, MAX_DIFFERENCES).join('; ')}${more}`;
-  return [...alerts.filter(({ name }) => name !== 'Drift'), { ...drift[0], summary }];
+  return [...alerts.filter(({ name }) => name !== 'Drift'), { ...drift[0], node: undefined, summary }];
 }
 
 function titleOf({ cluster, started, resolved, applied, isRemoved }: Change): string {

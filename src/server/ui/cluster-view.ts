@@ -1,7 +1,7 @@
 /** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
 import { addonRows } from '../../app/views/addons.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
-import { healthOf, nodeRows, type HealthViewInput } from '../../app/views/health.ts';
+import { healthOf, nodeRows, type HealthViewInput, vipOf } from '../../app/views/health.ts';
 import { shortCommit, troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
 import { goodBackups } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
@@ -10,7 +10,7 @@ import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
 import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
-import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { valueOf, type NodeObservation, nodeIn } from '../../observe/facts/observation.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import type {
   Badge,
@@ -24,6 +24,7 @@ import type {
 } from './model.ts';
 import { planBadge } from './plan-view.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import { isNewer } from '../../health/newer-versions.ts';
 
 function healthViewInput({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
   return { cluster: spec, observation, conditions, causes };
@@ -80,8 +81,19 @@ export function causeNote({ severity, summary, remedy }: Cause): Note {
   return { tone: severity === 'error' ? 'bad' : 'warning', text: summary, hint: remedy };
 }
 
+/** The tiles of the overview already show that the file has a newer Talos. */
+function isPlannedUpgrade({ rule }: Cause, { spec, observation, plan }: PollResult): boolean {
+  if (rule !== 'talos-version-differs' || plan.steps.length === 0) return false;
+  return !spec.nodes.some(({ name, talos }) => {
+    const facts = nodeIn(observation, name)?.facts;
+    return isNewer((facts && valueOf(facts.talos)) ?? talos, talos);
+  });
+}
+
 const observedNotes = memoizeByObject((result: PollResult): readonly Note[] => [
-  ...listedCauses(result.causes).map(causeNote),
+  ...listedCauses(result.causes)
+    .filter((cause) => !isPlannedUpgrade(cause, result))
+    .map(causeNote),
   ...sortConditions(result.conditions, result.causes).wrong.map((one) => ({
     tone: CHECKS[one.state].tone,
     text: conditionText(one),
@@ -189,7 +201,7 @@ const NOT_CHECKED: Badge = { word: 'not checked', tone: 'idle' };
 export function clusterView(state: ClusterState, result: PollResult): ClusterView {
   const { spec, observation, conditions } = result;
   const nodes = observedNodes(result);
-  const { vip } = spec.network;
+  const vip = vipOf(spec);
   const endpoint = conditions.find(({ name }) => name === 'endpoint');
   const answers = observation.kubernetes.kind === 'read';
   return {

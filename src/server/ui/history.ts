@@ -5,6 +5,8 @@ import type { Clock } from '../../base/system.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { nextAlertState, without, type Alert, type AlertState } from '../alerts/alert.ts';
 import type { AlertsView, AlertView } from './model.ts';
+import { mergeDriftAlerts } from '../alerts/formats.ts';
+import { groupBy } from '../../base/node-names.ts';
 
 const MAX_RESOLVED_ALERTS = 50;
 
@@ -49,7 +51,9 @@ export class ViewHistory {
       mayBeOlder: since <= watchedSince,
       endedAt,
     });
-    return { watchedSince, alerts: [...[...firing.values(), ...pending.values()].toReversed(), ...ended].map(viewOf) };
+    const active = [...firing.values(), ...pending.values()].toReversed();
+    const groups = [active, ...groupBy(ended, ({ endedAt }) => endedAt).values()];
+    return { watchedSince, alerts: groups.flatMap(mergeDriftAlerts).map(viewOf) };
   }
 
   /** The MACs that the node reported when it last answered. */

@@ -122,7 +122,9 @@ function differencesOf(input: PlanViewInput): PlanView['differences'] {
     const settings = all.filter((one) => steps.get(node)?.some((step) => sends(step, one))).map(differenceOf);
     return { node, why: undefined, settings };
   });
-  const left = plan.differences.map(({ node, why, differences }) => {
+  // A difference without effect is no news beside the steps that change its node.
+  const listed = plan.differences.filter(({ node, isInert }) => isInert !== true || !steps.has(node));
+  const left = listed.map(({ node, why, differences }) => {
     // Name the differing extensions, which schematic ids alone do not show.
     const ofImage = differences.some(({ document }) => document === 'image')
       ? imageDifferences(
