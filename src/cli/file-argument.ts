@@ -2,7 +2,8 @@
 import { resolve } from 'node:path';
 import { isFolder } from '../base/text-file.ts';
 import type { IchorContext } from './context.ts';
-import type { FileFlags } from './flags.ts';
+import type { FileFlags, NodeFlags } from './flags.ts';
+import { existsSync } from 'node:fs';
 
 export const fileArgument = {
   kind: 'tuple',
@@ -22,6 +23,26 @@ export function withFileArgument<Flags extends FileFlags>(
       if (argument === undefined) return run.call(this, flags);
       const { namedFile } = await import('./cluster-file.ts');
       return run.call(this, { ...flags, file: namedFile(flags, argument) });
+    };
+  };
+}
+
+export const nodeOrFileArgument = {
+  kind: 'tuple',
+  parameters: [{ ...fileArgument.parameters[0], brief: 'The same as --file; or a node, the same as --node' }],
+} as const;
+
+/** Like `withFileArgument`, but a word that neither is a file nor looks like one names a node. */
+export function withNodeOrFileArgument<Flags extends FileFlags & NodeFlags>(
+  load: () => Promise<Run<Flags>>,
+): () => Promise<RunWithFile<Flags>> {
+  return async () => {
+    const run = await withFileArgument(load)();
+    return function (flags, argument) {
+      if (argument === undefined || /\/|\.(?:ya?ml|json)$/.test(argument)) return run.call(this, flags, argument);
+      const path = resolve(this.cwd, argument);
+      if (existsSync(path) && !isFolder(path)) return run.call(this, flags, argument);
+      return run.call(this, { ...flags, node: [...(flags.node ?? []), argument] });
     };
   };
 }

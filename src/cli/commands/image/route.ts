@@ -1,7 +1,7 @@
 /** `ichor image …`: the parts of each node's image, where to get it, and whether the node runs it. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
 import { BRIEFS } from '../../commands.ts';
-import { fileArgument, withFileArgument } from '../../file-argument.ts';
+import { withNodeOrFileArgument, nodeOrFileArgument } from '../../file-argument.ts';
 import type { IchorContext } from '../../context.ts';
 import { bundleRoutes } from './bundle.ts';
 import { docsOf } from '../../docs.ts';
@@ -26,30 +26,30 @@ const shared = {
 } as const;
 
 const list = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: withFileArgument(async () => (await import('./list.run.ts')).runList),
-  parameters: { ...shared, positional: fileArgument },
+  loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runList),
+  parameters: { ...shared, positional: nodeOrFileArgument },
   docs: { brief: 'List each node’s schematic, extensions, kernel arguments and installer' },
 });
 
 const explain = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: withFileArgument(async () => (await import('./list.run.ts')).runExplainImage),
-  parameters: { ...shared, positional: fileArgument },
+  loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runExplainImage),
+  parameters: { ...shared, positional: nodeOrFileArgument },
   docs: {
     brief: 'Show why each extension and kernel argument is in a node’s image',
   },
 });
 
 const urls = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: withFileArgument(async () => (await import('./list.run.ts')).runUrls),
-  parameters: { ...shared, positional: fileArgument },
+  loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runUrls),
+  parameters: { ...shared, positional: nodeOrFileArgument },
   docs: {
     brief: 'Print the URLs of each node’s installer, ISO, PXE files and disk image',
   },
 });
 
 const schematic = buildCommand<ImageFlags, [string?], IchorContext>({
-  loader: withFileArgument(async () => (await import('./list.run.ts')).runSchematic),
-  parameters: { ...shared, positional: fileArgument },
+  loader: withNodeOrFileArgument(async () => (await import('./list.run.ts')).runSchematic),
+  parameters: { ...shared, positional: nodeOrFileArgument },
   docs: { brief: 'Print each node’s schematic as YAML' },
 });
 
@@ -88,11 +88,11 @@ const id = buildCommand<OutputFlags, [string], IchorContext>({
 export interface DiffFlags extends ImageFlags, WorldFlags {}
 
 const diff = buildCommand<DiffFlags, [string?], IchorContext>({
-  loader: withFileArgument(async () => (await import('./diff.run.ts')).runDiff),
+  loader: withNodeOrFileArgument(async () => (await import('./diff.run.ts')).runDiff),
   parameters: {
     flags: { ...fileFlag, ...nodeFlag, ...worldFlag, ...outputFlag },
     aliases: { f: 'file', n: 'node', o: 'output' },
-    positional: fileArgument,
+    positional: nodeOrFileArgument,
   },
   docs: docsOf(
     'Compare each node’s running image with the cluster file',
