@@ -99,15 +99,15 @@ function notComparedText(places: readonly string[]): string {
   return `Not compared, because they may be secret: ${places.map((place) => `\`${place}\``).join(', ')}.`;
 }
 
-/** Chooses the exit code. An empty plan is not a success if no node answered, or if nodes were left out because of errors. */
+/** Chooses the exit code. A plan with an error is no ordinary change, because `apply` would not finish it. */
 function planExitCode(plan: Plan, { nodes }: Observation, runsOtherImages: boolean): number {
   const isStarted = ({ node }: NodeObservation): boolean =>
     powerOnStep.among(plan.steps).some((step) => step.node === node);
   const isSilent = (node: NodeObservation): boolean =>
     node.reached.kind === 'unreachable' && !isOff(node) && !isStarted(node);
   if (nodes.every(isSilent)) return ERROR_CODES.unreachable.exit;
-  if (!isEmpty(plan) || runsOtherImages) return ERROR_CODES['changes-pending'].exit;
-  return barringFindings(plan).length > 0 ? ERROR_CODES.refused.exit : 0;
+  if (barringFindings(plan).length > 0) return ERROR_CODES.refused.exit;
+  return !isEmpty(plan) || runsOtherImages ? ERROR_CODES['changes-pending'].exit : 0;
 }
 
 function planWithoutSecrets(cluster: Cluster): IchorError {
