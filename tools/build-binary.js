@@ -58,6 +58,7 @@ async function inject(blob, executable) {
   copyFileSync(process.execPath, executable);
   chmodSync(executable, 0o755);
   if (isMac) run('codesign', ['--remove-signature', executable]);
+  if (!isMac) process.stderr.write('Adding Ichor to Node.js. Warnings about ".note" sections are harmless.\n');
   await postject.inject(executable, 'NODE_SEA_BLOB', blob, { sentinelFuse: FUSE, machoSegmentName: 'NODE_SEA' });
   // Apple silicon runs no unsigned program. An ad hoc signature needs no account.
   if (isMac) run('codesign', ['--sign', '-', executable]);
