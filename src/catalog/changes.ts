@@ -47,6 +47,8 @@ export interface UpgradingNode {
   readonly extensions: readonly string[];
   readonly hardware: readonly string[];
   readonly has: (subject: NodeTrait) => boolean;
+  /** True in a rebuild of the whole cluster, which erases etcd. */
+  readonly isNewCluster?: boolean;
 }
 
 interface Change extends UpgradeNote {
@@ -66,6 +68,7 @@ const runs =
   ({ extensions }) =>
     extensions.some((name) => pattern.test(name));
 
+const KEEPS_ETCD: Change['about'] = (node) => node.has('etcd-of-talos') && node.isNewCluster !== true;
 const ISCSI = runs(/^iscsi-tools$/);
 
 const CHANGES: readonly Change[] = [
@@ -203,7 +206,7 @@ const CHANGES: readonly Change[] = [
   {
     version: '1.14',
     on: (from, to) => isRelease(from, '1.13.0') && isAtLeastMinor(to, '1.14'),
-    about: has('etcd-of-talos'),
+    about: KEEPS_ETCD,
     severity: 'warning',
     text: 'etcd 3.7 requires all members at 3.6.11 or later, and Talos 1.13.0 has 3.6.9',
     before: 'Upgrade to the newest 1.13 first.',

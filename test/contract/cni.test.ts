@@ -84,10 +84,10 @@ test('a CNI that somebody else has installed is taken as it is, and another one 
 
 // @proves F2-16
 test('a link that the values of the CNI name must be on every node, before anything is applied', async () => {
-  const world = await withCni('{ cilium: { values: { devices: [bond7] } } }');
+  const world = await withCni('{ cilium: { values: { devices: [wg7] } } }');
   const result = await world.apply();
 
-  expect(result).toMatchObject({ exit: 4, message: expect.stringMatching(/`devices` names bond7, and cp-1 has \w+/) });
+  expect(result).toMatchObject({ exit: 4, message: expect.stringMatching(/`devices` names wg7, and cp-1 has \w+/) });
   const { platform } = (await world.plan()).observation;
   expect(platform).toMatchObject({ value: { addons: [], networkAgents: [] } });
 }, 600_000);

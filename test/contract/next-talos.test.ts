@@ -49,7 +49,7 @@ test.each([
   const imported = await applyAndImport(world);
 
   expect(JSON.stringify(plan)).not.toContain('hush');
-  expect(plan.findings.filter(({ rule }) => rule === 'talos-without-notes')).toHaveLength(1);
+  expect(plan.findings.filter(({ rule }) => rule === 'talos-without-notes')).toHaveLength(from === to ? 0 : 1);
   expect(imported.match(/hush/g)).toHaveLength(patches.length);
   const running = await activeText(world, 'w-2');
   expect(running.match(/hush/g)).toHaveLength(patches.length);

@@ -7,7 +7,7 @@ import { tryAddon } from './steps/try-addon.ts';
 
 export { addonState, wantedRecipes } from './addon-state.ts';
 export { ciliumBeforeKernel, ciliumKernelFindings } from './cilium-kernel.ts';
-export { readChainLinkFindings } from './pinned-links.ts';
+export { pinnedLinks, readChainLinkFindings } from './pinned-links.ts';
 export { planAddons } from './plan-addons.ts';
 export { removalsFirst } from './removals-first.ts';
 export { readCniImages } from './steps/install-addon.ts';

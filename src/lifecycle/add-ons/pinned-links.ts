@@ -66,7 +66,7 @@ export async function readChainLinkFindings(
   return [{ ...byRule('bootstrap-fails'), addon: 'cni', message, hint }];
 }
 
-function pinnedLinks({ product, values = {} }: CniWants): readonly PinnedLinks[] {
+export function pinnedLinks({ product, values = {} }: CniWants): readonly PinnedLinks[] {
   if (product === 'cilium') {
     const { devices } = values;
     const names = Array.isArray(devices)

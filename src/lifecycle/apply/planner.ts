@@ -75,6 +75,7 @@ import { planHouseMove } from './move-house.ts';
 import { planVersions, type PlannedVersions } from './versions.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { requestConsentOfOwners, versionOwnerFindings } from '../core/plan/version-owners.ts';
+import { cniLinkFindings } from './cni-links.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (draft: Draft, versions: PlannedVersions) => readonly Finding[] | void;
@@ -124,11 +125,12 @@ const PASSES: readonly Pass[] = [
   planCniMigration,
   planKubernetesStage,
   ciliumKernelFindings,
+  cniLinkFindings,
   requestConsentOfLaterStages,
   (draft, { path }) => path && requestConsentOfOwners(draft),
   versionOwnerFindings,
   planReadBacks,
-  ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input.cluster)),
+  ({ input, steps }) => (steps.length === 0 ? [] : newerReleaseFindings(input)),
   firecrackerFindings,
   downgradeFindings,
   endpointGapFindings,

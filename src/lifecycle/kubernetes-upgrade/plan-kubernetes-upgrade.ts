@@ -137,7 +137,7 @@ function disabledComponentFindings({ input }: Draft): readonly Finding[] {
   return SWITCHES.filter(([pattern]) => changes.some((change) => pattern.test(change))).map(([, object]) => ({
     ...byRule('manifest-stays'),
     message: `${object} is disabled in the config, but keeps running: neither Talos nor Ichor removes it`,
-    hint: `Once another component routes Service traffic, run \`ichor kubectl -- -n kube-system delete ${object}\`.`,
+    hint: `Once another component has taken over its job, run \`ichor kubectl -- -n kube-system delete ${object}\`.`,
   }));
 }
 
@@ -179,16 +179,19 @@ function updatedObjectFindings(manifests: readonly ManifestStatus[], version?: s
 }
 
 function planManifests(draft: Draft, version: string, after: readonly string[]): void {
-  const hasProxy = controlPlanes(draft.input.cluster).some(
-    ({ name }) => effectiveConfig(configValues(configOf(draft, name)) ?? []).kubernetes.kubeProxy,
+  const configs = controlPlanes(draft.input.cluster).map(
+    ({ name }) => effectiveConfig(configValues(configOf(draft, name)) ?? []).kubernetes,
   );
+  const hasProxy = configs.some(({ kubeProxy }) => kubeProxy);
+  const hasDns = configs.some(({ coreDns }) => coreDns);
+  const workloads = [hasProxy ? 'kube-proxy' : [], hasDns ? 'CoreDNS' : []].flat().join(' and ') || "Talos' manifests";
   syncManifests.add(draft, {
-    args: { version, ...(!hasProxy && { hasNoProxy: true }) },
+    args: { version, ...(!hasProxy && { hasNoProxy: true }), ...(!hasDns && { hasNoDns: true }) },
     because: 'Talos does not update the objects that its manifests created',
     impact: 'live',
     preconditions: ['objects owned by GitOps, Helm or a person are left alone'],
     waitsFor: after,
-    waitingFor: `the new pods of ${hasProxy ? 'kube-proxy and ' : ''}CoreDNS to be ready`,
+    waitingFor: `the new pods of ${workloads} to be ready`,
     estimateMs: ESTIMATES_MS.installAddon,
   });
 }

@@ -9,7 +9,7 @@ import { writeMeta } from './steps/write-meta.ts';
 
 export { renumberingFindings } from './changed-addresses.ts';
 export { rangeFindings } from './changed-ranges.ts';
-export { checkLinks } from './link-checks.ts';
+export { checkLinks, mayGetName } from './link-checks.ts';
 export { isPrepared, movesOffline, planOfflineMove, planPreparedNodes } from './offline-move.ts';
 export { outdatedSubnetFindings } from './outdated-subnets.ts';
 export { planMoveEndings } from './steps/finish-move.ts';

@@ -115,7 +115,11 @@ function namesOf({ name, mac, altNames = [] }: ObservedLink): readonly string[] 
 }
 
 /** True if a link may get this name after the install. Names can differ from the boot medium's: `net.ifnames=0` gives eth0, eth1 and so on. */
-function mayGetName({ platform, image, patches }: NodeSpec, name: string, physical: readonly ObservedLink[]): boolean {
+export function mayGetName(
+  { platform, image, patches }: NodeSpec,
+  name: string,
+  physical: readonly ObservedLink[],
+): boolean {
   const isPlain = (one: string): boolean => /^eth\d+$/.test(one);
   const isPinned = hasPlainLinkNames(platform) || image.kernelArgs.includes('net.ifnames=0');
   const isOpen =

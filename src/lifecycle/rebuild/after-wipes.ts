@@ -94,8 +94,8 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   return [
     // A failure of the build stops the wipes.
     ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),
-    ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos]))),
-    ...newerReleaseFindings(input.cluster),
+    ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos])), only === undefined),
+    ...newerReleaseFindings(input),
   ];
 }
 

@@ -3,7 +3,7 @@ import { optional } from '../../base/record.ts';
 import { upgradeNotes, type NodeTrait } from '../../catalog/changes.ts';
 import { shortName } from '../../catalog/extensions/extensions.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { isBeyondTables, isNewerThanCatalogue, releaseOf } from '../../catalog/versions.ts';
+import { isBeyondTables, isNewerThanCatalogue, releaseOf, recommendedRelease } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -12,9 +12,14 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { PlanInput } from '../core/step/draft.ts';
+import { compareVersions } from '../../catalog/version.ts';
 
-/** Returns each note once, with its affected nodes. `lastTalos` holds each node's final version. */
-export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
+/** Returns each note once, with its affected nodes. `lastTalos` holds each node's final version. A new cluster inherits no data. */
+export function upgradeNoteFindings(
+  input: PlanInput,
+  lastTalos: ReadonlyMap<string, string>,
+  isNewCluster = false,
+): readonly Finding[] {
   const { cluster, observation, rendered, images } = input;
   const byMessage = new Map<string, { readonly finding: Finding; readonly nodes: string[] }>();
   for (const node of cluster.nodes) {
@@ -30,6 +35,7 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
       extensions,
       hardware: node.hardware,
       has,
+      isNewCluster,
     })) {
       const message = `Talos ${version}: ${text}`;
       const known = byMessage.get(message) ?? {
@@ -47,16 +53,30 @@ export function upgradeNoteFindings(input: PlanInput, lastTalos: ReadonlyMap<str
   );
 }
 
-/** Reports releases for which Ichor has no notes, so that silence is not mistaken for "no relevant changes". */
-export function newerReleaseFindings({ nodes }: Cluster): readonly Finding[] {
-  return [...new Set(nodes.map(({ talos }) => talos))].filter(isBeyondTables).map((talos) => {
-    const isRead = isNewerThanCatalogue(talos) && releaseOf(talos) !== undefined;
-    return {
-      ...byRule('talos-without-notes'),
-      message: `this Ichor has no upgrade notes for Talos ${talos}${isRead ? ', only untested ones from its beta' : ''}`,
-      hint: 'Read the Talos release notes. Each node validates its config before applying it.',
-    };
-  });
+/**
+ * Reports a release that a node is about to get, and that is newer than all that Ichor knows of its minor. It may be a typing mistake, and
+ * silence about it must not be taken for "no relevant changes".
+ */
+export function newerReleaseFindings({ cluster, observation }: PlanInput): readonly Finding[] {
+  const runsAlready = (talos: string): boolean =>
+    observation.nodes.some(({ reached, facts }) => reached.kind === 'secure' && valueOf(facts.talos) === talos);
+  const versions = [...new Set(cluster.nodes.map(({ talos }) => talos))];
+  return versions
+    .filter((talos) => isBeyondTables(talos) && !runsAlready(talos))
+    .flatMap((talos) => {
+      const message = unknownReleaseText(talos);
+      const hint =
+        'Check with `ichor outdated` that it exists, and read its release notes. A rehearsal accepts any version.';
+      return message === undefined ? [] : { ...byRule('talos-without-notes'), message, hint };
+    });
+}
+
+function unknownReleaseText(talos: string): string | undefined {
+  if (isNewerThanCatalogue(talos))
+    return `this Ichor has no upgrade notes for Talos ${talos}${releaseOf(talos) ? ', only untested ones from its beta' : ''}`;
+  const newest = recommendedRelease(talos);
+  if (compareVersions(talos, newest) <= 0) return undefined;
+  return `this Ichor does not know Talos ${talos}: the newest release of that minor that it knows is ${newest}`;
 }
 
 interface Node {

@@ -266,7 +266,7 @@ export const IMAGE_RULES = {
   ],
   'talos-without-notes': [
     'notice',
-    'This version of Ichor has no upgrade notes for the Talos release, so the plan cannot warn of its changes.',
+    'No node runs the Talos release yet, and it is newer than those that Ichor knows. It may not exist, and the plan cannot warn of its changes.',
     'Read its release notes.',
   ],
   'talos-newer-than-catalogue': [

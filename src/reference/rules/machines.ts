@@ -205,6 +205,12 @@ export const MACHINE_RULES = {
     'The cluster has a Node that is not in the cluster file.',
     'Add it to the file, or run `ichor remove`.',
   ],
+  'cni-link-missing': [
+    'warning',
+    "A machine of a new cluster has none of the links that Cilium's `devices` names.",
+    'Specify a link that every node has, or a pattern.',
+    { breaks: ['install'] },
+  ],
   'other-cni': [
     'error',
     'The cluster runs a different CNI from the one in the cluster file.',

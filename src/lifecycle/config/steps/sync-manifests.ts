@@ -14,7 +14,7 @@ import { defineStep, done, due, pending, type Judgement } from '../../core/step/
 import type { ClusterStep } from '../../core/step/step.ts';
 import { requestConsent, type Draft } from '../../core/step/draft.ts';
 
-type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true }>;
+type SyncStep = ClusterStep<{ version: string; hasNoProxy?: true; hasNoDns?: true }>;
 
 export function requestManifestSyncConsent(draft: Draft): boolean {
   const loss = 'objects that Talos created are overwritten from its manifests';
@@ -36,7 +36,8 @@ export const syncManifests = defineStep<SyncStep>({
 });
 
 function updateText({ args }: SyncStep): string {
-  return `update ${args.hasNoProxy === true ? '' : 'kube-proxy, '}CoreDNS and Talos' other manifests`;
+  const named = [args.hasNoProxy ? [] : 'kube-proxy', args.hasNoDns ? [] : 'CoreDNS'].flat();
+  return named.length === 0 ? "update Talos' manifests" : `update ${named.join(', ')} and Talos' other manifests`;
 }
 
 function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
