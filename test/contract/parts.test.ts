@@ -148,12 +148,12 @@ test('firmware that the kernel asked for in vain is told with the extension that
 });
 
 // @proves S1-46 S1-48
-test('a Strix Halo has its driver, devices and memory arguments after boot; what the cluster is to bring is waited for', async () => {
+test('a Strix Halo has its driver, devices and memory arguments after boot; no device plugin is expected', async () => {
   const world = await up(file('platform: metal, hardware: [amd-strix-halo]'));
 
   const found = (await conditionsOf(world)).get('hardware-amd-strix-halo');
 
-  expect(found).toMatchObject({ state: 'waiting', message: expect.stringContaining('does not offer amd.com/gpu') });
+  expect(found?.state).toBe('succeeded');
   expect(found?.evidence).toEqual(
     expect.arrayContaining([
       'cp-1: the extension amdgpu is on the node, version 1.13.9',
@@ -175,11 +175,13 @@ test('an argument that the person took away is not asked for', async () => {
 });
 
 // @proves S3-14 S3-16
-test('an NVIDIA node has its four modules, device, runtime services; label and resource are the cluster’s', async () => {
-  const world = await up(file('platform: metal, hardware: [nvidia-production]'));
+test('an NVIDIA node has its four modules, device, runtime services; only the feature expects label and resource', async () => {
+  const world = await up(file('platform: metal, hardware: [nvidia-production], features: { nvidia: true }'));
 
-  const found = (await conditionsOf(world)).get('hardware-nvidia-production');
+  const conditions = await conditionsOf(world);
+  const found = conditions.get('feature-nvidia');
 
+  expect(conditions.get('hardware-nvidia-production')?.state).toBe('succeeded');
   expect(found?.state).toBe('waiting');
   expect(found?.evidence).toEqual(
     expect.arrayContaining([
@@ -299,10 +301,10 @@ test('local-path-provisioner is found, and its path is compared with the mount o
 });
 
 test('while Kubernetes does not answer, what only it can say is not known, and what the node says is', async () => {
-  const world = await up(file('platform: metal, hardware: [amd-strix-halo]'));
+  const world = await up(file('platform: metal, hardware: [amd-strix-halo], features: { amd-gpu: true }'));
   silenceKubernetes(world);
 
-  const found = (await conditionsOf(world)).get('hardware-amd-strix-halo');
+  const found = (await conditionsOf(world)).get('feature-amd-gpu');
 
   expect(found).toMatchObject({ state: 'running', message: '1 of 1 nodes; unknown for Kubernetes' });
   expect(found?.evidence).toContain('cp-1: /dev/kfd exists');

@@ -41,7 +41,7 @@ export const AMD_GPU: FeatureDefinition = {
         ]
       : [],
   lint: amdLint,
-  checks: () => checksOfHardware('amd-gpu'),
+  checks: () => [...checksOfHardware('amd-gpu'), { kind: 'allocatable', resource: 'amd.com/gpu' }],
   addon: amdAddon,
   inCluster: 'the AMD device plugin, or with `operator: true` ROCm’s GPU operator with driver.enable=false',
   removal: ['Remove the GPU pods first. Then remove the feature; an upgrade removes the extension.'],

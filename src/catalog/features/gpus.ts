@@ -60,7 +60,20 @@ export const NVIDIA: FeatureDefinition = {
           },
         ]
       : [],
-  checks: () => checksOfHardware('nvidia-production'),
+  checks: () => [
+    ...checksOfHardware('nvidia-production'),
+    // Node Feature Discovery labels cards of PCI class 0302 (A100, H100, L4, T4) with `pci-0302_10de`.
+    {
+      kind: 'node-label',
+      anyOf: [
+        'feature.node.kubernetes.io/pci-0300_10de.present',
+        'feature.node.kubernetes.io/pci-0302_10de.present',
+        'feature.node.kubernetes.io/pci-10de.present',
+        'nvidia.com/gpu.present',
+      ],
+    },
+    { kind: 'allocatable', resource: 'nvidia.com/gpu' },
+  ],
   manifests: (use) =>
     hasOperator(use) ? [] : [runtimeClass({ feature: 'nvidia', name: 'nvidia', handler: 'nvidia' }, use)],
   addon: nvidiaAddon,
@@ -125,7 +138,7 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
   };
 }
 
-/** A GPU feature reuses the checks of its hardware profile. */
+/** A GPU feature reuses the checks of its hardware profile. Only the feature expects a device plugin. */
 export function checksOfHardware(name: string): readonly Probe[] {
   const lookup = findHardware(name);
   return lookup.kind === 'exact' ? (lookup.profile.checks ?? []) : [];

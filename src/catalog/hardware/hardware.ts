@@ -100,6 +100,8 @@ function matchesManufacturer(reported: string | undefined, maker: string): boole
 function matchesPciDevice(pattern: PciPattern, device: PciDevice): boolean {
   if (pattern.vendor !== device.vendorId) return false;
   if (pattern.products !== undefined && !pattern.products.includes(device.productId)) return false;
+  const [first, last] = pattern.productRange ?? [device.productId, device.productId];
+  if (device.productId < first || device.productId > last) return false;
   return pattern.classes === undefined || pattern.classes.includes(device.classId);
 }
 

@@ -18,17 +18,6 @@ const NVIDIA_CHECKS: readonly Probe[] = [
   { kind: 'pci-driver', vendor: '10de', classes: ['0300', '0302'], driver: 'nvidia' },
   { kind: 'file', path: '/proc/driver/nvidia/version' },
   { kind: 'file', path: '/run/cdi/nvidia.yaml', since: '1.13' },
-  // Node Feature Discovery labels cards of PCI class 0302 (A100, H100, L4, T4) with `pci-0302_10de`.
-  {
-    kind: 'node-label',
-    anyOf: [
-      'feature.node.kubernetes.io/pci-0300_10de.present',
-      'feature.node.kubernetes.io/pci-0302_10de.present',
-      'feature.node.kubernetes.io/pci-10de.present',
-      'nvidia.com/gpu.present',
-    ],
-  },
-  { kind: 'allocatable', resource: 'nvidia.com/gpu' },
 ];
 const MICROCODE: Probe = { kind: 'kernel-log', says: 'the microcode’s revision', pattern: 'microcode: ' };
 const RENDER_NODE: Probe = { kind: 'file', path: '/dev/dri/renderD128' };
@@ -37,12 +26,13 @@ const AMD_GPU_CHECKS: readonly Probe[] = [
   { kind: 'file', path: '/dev/kfd' },
   RENDER_NODE,
   { kind: 'kernel-log', says: 'the size of GTT', pattern: 'amdgpu.*GTT' },
-  { kind: 'allocatable', resource: 'amd.com/gpu' },
 ];
 const NVIDIA_IN_CLUSTER =
   'Up to Talos 1.12 the RuntimeClass nvidia and the NVIDIA device plugin; from 1.13 on the GPU operator with driver.enabled=false and toolkit.enabled=false.';
 /** From 1.13 on, CDI makes this sysctl unnecessary. */
 const NVIDIA_OLDER = { before: '1.13', sysctls: { 'net.core.bpf_jit_harden': '1' } } as const;
+/** Battlemage, Lunar Lake and Panther Lake, which i915 does not drive. */
+const XE_PRODUCTS = 'e20b e20c e202 e211 e212 6420 64a0 64b0 b080 b081 b082 b083 b08f b090 b0a0 b0b0'.split(' ');
 const GRAPHICS = ['0300', '0302', '0380'];
 
 export const MACHINE_PROFILES: readonly HardwareProfile[] = [
@@ -123,7 +113,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     extensions: ['xe', 'mei'],
     since: '1.12',
     arch: 'amd64',
-    detect: { pci: [{ vendor: '8086', products: ['e20b', 'e20c', 'e202', '64a0'], classes: ['0300'] }] },
+    detect: { pci: [{ vendor: '8086', products: XE_PRODUCTS, classes: ['0300'] }] },
     checks: [{ kind: 'pci-driver', vendor: '8086', classes: ['0300'], driver: 'xe' }, RENDER_NODE],
     notes: ['Older GPUs can be forced to use the xe driver with xe.force_probe=<id> and i915.force_probe=!<id>.'],
     inCluster: 'Intel device plugin or DRA driver.',
@@ -200,7 +190,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     extensions: ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'],
     modules: NVIDIA_MODULES,
     older: NVIDIA_OLDER,
-    detect: { pci: [{ vendor: '10de', classes: ['0300', '0302'] }] },
+    detect: { pci: [{ vendor: '10de', productRange: ['1e00', 'ffff'], classes: ['0300', '0302'] }] },
     checks: NVIDIA_CHECKS,
     inCluster: NVIDIA_IN_CLUSTER,
     notes: ['Cards of class 0302 (A100, H100, L4, T4) have the NFD label pci-0302_10de, not pci-0300_10de.'],
@@ -222,6 +212,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     group: 'gpu',
     title: 'NVIDIA Maxwell, Pascal and Volta',
     extensions: ['nonfree-kmod-nvidia-lts', 'nvidia-container-toolkit-lts'],
+    detect: { pci: [{ vendor: '10de', productRange: ['1340', '1dff'], classes: ['0300', '0302'] }] },
     modules: NVIDIA_MODULES,
     older: NVIDIA_OLDER,
     checks: NVIDIA_CHECKS,

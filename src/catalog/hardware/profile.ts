@@ -53,6 +53,8 @@ export interface Detection {
 export interface PciPattern {
   readonly vendor: string;
   readonly products?: readonly string[];
+  /** The first and last product id, for a vendor whose ids rise with each generation. */
+  readonly productRange?: readonly [first: string, last: string];
   /** Class and subclass: `0300`. */
   readonly classes?: readonly string[];
 }
