@@ -66,6 +66,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'The folder or bucket of the last `ichor backup --to`.',
     'Advice to restore may name an older backup.',
   ],
+  'STATE/CLUSTER/new-cluster': [
+    'Marks that a run has begun to create the cluster, so that the run which finishes it suggests `ichor kubeconfig`.',
+    'Safe.',
+  ],
   'STATE/CLUSTER/rebuild-ending': [
     'Marks that a rebuild started from this computer has reached its last steps.',
     'Safe unless a rebuild is still in progress or was interrupted.',

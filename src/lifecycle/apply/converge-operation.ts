@@ -24,6 +24,7 @@ import { awaitEffects } from './await-effects.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
 import { planCluster } from './planner.ts';
 import { confirmText, consentTokens } from '../core/consent/consent.ts';
+import { noteNewCluster, withKubeconfigHint } from './new-cluster-note.ts';
 
 /** How long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -57,7 +58,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
       if (powersClusterOff(run.plan)) return endBeforeTransport(run);
       const ending = await finishRun(run, { nodes, rebuilds });
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) await endRebuild(run, { nodes, rebuilds });
-      return ending;
+      return withKubeconfigHint(run, ending);
     },
   };
 }
@@ -107,6 +108,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   const { parts: deps, input, steps, request, progress, signal } = run;
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal);
+  await noteNewCluster(run);
   // Like `ichor shutdown`, a move to another place does not wait for a window.
   if (powersClusterOff(run.plan)) return runSteps(run.engine, steps, signal);
   // Check the window again for each step: it may close while the run prepares or waits.
