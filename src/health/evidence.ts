@@ -89,6 +89,8 @@ export interface NodeEvidence extends Partial<NodeReadings> {
     /** The ids of the volumes with `encryption`. */
     readonly encrypted?: readonly string[];
     readonly kernelArgs?: readonly string[];
+    /** The file has a use for an attached boot medium, or Ichor sets the boot order itself. */
+    readonly keepsBootMedium?: true;
   };
   readonly reached: Reached;
   readonly facts: Partial<FactValues>;

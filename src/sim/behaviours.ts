@@ -313,9 +313,9 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'time-check',
-    what: 'Time and TimeCheck answer if the node has an outbound route and, for a host name, a resolver. Otherwise they fail after 5 s.',
+    what: 'Time and TimeCheck answer if the node has an outbound route and, for a host name, a resolver. Otherwise they fail after 5 s. TimeStatus exists in maintenance mode too. From 1.14 on, the default server is asked over NTS.',
     mark: 'read in source',
-    source: 'siderolabs/talos internal/app/machined/internal/server/v1alpha1/v1alpha1_time.go; texts of recordings 07',
+    source: 'siderolabs/talos v1alpha1_time.go, time/sync.go, network/timeserver_config.go; texts of recordings 07',
   },
   {
     name: 'latencies',

@@ -29,6 +29,8 @@ export interface DiskDefinition {
 export type DiskHolding =
   /** `lvm` is a bare physical volume. `lvm-active` has a logical volume, which an installed Talos activates. */
   | { readonly kind: 'lvm' | 'lvm-active' | 'ceph' | 'zfs' | 'windows' | 'linux' | 'mbr' }
+  /** An ISO image, by default that of Talos. While this disk is missing, the machine cannot boot its `media`. */
+  | { readonly kind: 'iso'; readonly label?: string }
   /** A bootable Talos installation with `config` in STATE. Without a config, it boots into maintenance mode. */
   | { readonly kind: 'talos'; readonly talos?: string; readonly config?: string };
 

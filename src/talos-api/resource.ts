@@ -44,8 +44,8 @@ export type ResourceEvent =
   | { readonly kind: 'created' | 'updated'; readonly resource: Resource }
   /** Also the first event when watching a single resource that does not exist. */
   | { readonly kind: 'destroyed'; readonly id: string }
-  /** When watching a whole kind, marks the end of the initial list of resources. */
-  | { readonly kind: 'bootstrapped' };
+  /** When watching a whole kind, marks the end of the initial list of resources. `atMs` is by the node's clock. */
+  | { readonly kind: 'bootstrapped'; readonly atMs?: number };
 
 /**
  * Parses a spec, which is normally one YAML document. A multi-document MachineConfig of Talos 1.11 is returned as text, to match ≥1.12, where

@@ -44,7 +44,7 @@ describe('a first bring-up that is stuck', () => {
       what: 'a silent time server',
       cause: /cp-1: time is not in sync.*time\.cloudflare\.com.*i\/o timeout/,
       async make() {
-        const world = await operatorWorld(FILE);
+        const world = await operatorWorld(`${FILE}\naccept: [{ rule: no-time, reason: a test }]\n`);
         world.simulation.fault('cp-1', { kind: 'time-server-silent', server: 'time.cloudflare.com' });
         return world;
       },

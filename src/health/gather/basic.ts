@@ -18,6 +18,7 @@ import { readNodeState, type NodeReading } from './node-state.ts';
 import { readSpotChecks, SPOT_CHECKED_NODES } from './spot-checks.ts';
 import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
+import { mediaOf } from '../../catalog/boot.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -122,12 +123,17 @@ function baseNodeEvidence(
       ...optional('extensions', image?.extensions),
       ...(encrypted.length > 0 && { encrypted }),
       ...optional('kernelArgs', image?.kernelArgs),
+      ...(keepsBootMedium(spec) && { keepsBootMedium: true }),
     },
     reached,
     facts: Object.fromEntries(
       Object.entries(facts).flatMap(([name, fact]) => (fact.kind === 'read' ? [[name, fact.value]] : [])),
     ),
   };
+}
+
+function keepsBootMedium({ boot, proxmox }: NodeSpec): boolean {
+  return proxmox !== undefined || mediaOf(boot).some((medium) => ['usb', 'iso', 'redfish'].includes(medium));
 }
 
 /** Describes which facts in the `ichor status` table the node failed to report. */

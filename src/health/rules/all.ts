@@ -164,6 +164,7 @@ import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
 import { talosControllerPanics } from './machines/talos-controller-panics.ts';
 import { nextBootDiffers } from './install/next-boot-differs.ts';
 import { versionOwnerBehind } from './upkeep/version-owner-behind.ts';
+import { bootMediumAttached } from './install/boot-medium-attached.ts';
 
 export const RULES: readonly Rule[] = [
   bundleOutdated,
@@ -273,6 +274,7 @@ export const RULES: readonly Rule[] = [
   platformDiffers,
   talosVersionDiffers,
   nextBootDiffers,
+  bootMediumAttached,
   bootMediaTooOld,
   kernelArgumentMissing,
   bootPartitionFull,

@@ -261,6 +261,20 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'platform-differs': both(booted, 'talos.platform=nocloud', 'quiet'),
   'talos-version-differs': both((talos) => facts({ talos }), 'v1.12.4', undefined),
   'next-boot-differs': both((next) => facts({ bootEntries: { booted: 'a.efi', next, menu: [] } }), 'b.efi', 'a.efi'),
+  'boot-medium-attached': both(
+    (isoLabel) =>
+      all(
+        node({ isContainer: false }),
+        facts({
+          systemDisk: { devPath: '/dev/sda' },
+          disks: [
+            { name: 'sdb', devPath: '/dev/sdb', sizeBytes: 1, readonly: false, cdrom: false, contents: [], isoLabel },
+          ],
+        }),
+      ),
+    'TALOS_V1_14_1',
+    'cidata',
+  ),
   'boot-media-too-old': found('boot-media-too-old'),
   'kernel-argument-missing': both((word) => inside('wanted', { kernelArgs: [word] }), 'iommu=pt', '-console'),
   'extension-missing': both(

@@ -17,6 +17,7 @@ import {
 import { type NodeSpec, controlPlanes } from '../../spec/model.ts';
 import {
   bootMediaFindings,
+  noTimeFindings,
   observationFindings,
   newClusterFindings,
   planArrival,
@@ -124,6 +125,7 @@ const PASSES: readonly Pass[] = [
   orderingPass(unknownOnOneNodeFirst),
   planCniMigration,
   planKubernetesStage,
+  forEachNode(noTimeFindings),
   ciliumKernelFindings,
   cniLinkFindings,
   requestConsentOfLaterStages,

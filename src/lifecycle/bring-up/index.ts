@@ -20,6 +20,7 @@ export { etcdVolumes } from './etcd-checks.ts';
 export { mayClusterExist } from './existing-cluster.ts';
 export { newClusterFindings } from './kept-machines.ts';
 export { observationFindings } from './machine-checks.ts';
+export { noTimeFindings } from './no-time.ts';
 export { planBringUp } from './plan-bring-up.ts';
 export { applyConfig } from './steps/apply-config.ts';
 export { admitBootstrap, bootstrapEtcd, bootstrapOnce, type BootstrapArguments } from './steps/bootstrap-etcd.ts';

@@ -6,18 +6,19 @@ import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readBootedImage } from '../../talos-api/resources/extensions.ts';
-import { count, defineKind, readAll, readOne, text, texts } from '../../talos-api/resources/kind.ts';
+import { count, defineKind, readAll, readOne, text } from '../../talos-api/resources/kind.ts';
 import { pciDeviceKind, processorModelKind } from '../../talos-api/resources/hardware.ts';
 import { linkKind, type Link } from '../../talos-api/resources/links.ts';
 import { kernelCmdlineKind } from '../../talos-api/resources/machine.ts';
-import { addressKind, routeKind } from '../../talos-api/resources/network.ts';
+import { addressKind, resolversKind, routeKind } from '../../talos-api/resources/network.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
 import { timeServersKind } from '../../talos-api/resources/time.ts';
 import { readDisks, readSystemDisk } from '../facts/disks.ts';
 import { readFittingHardware } from '../facts/hardware.ts';
 import { readIdentity } from '../facts/identity.ts';
 import { readTalosVersion } from '../facts/machine.ts';
-import type { MachineIdentity, ObservedDisk } from '../facts/observation.ts';
+import type { MachineIdentity, MissingTime, ObservedDisk } from '../facts/observation.ts';
+import { readMissingTime } from '../facts/missing-time.ts';
 
 export interface Survey {
   readonly address: string;
@@ -39,19 +40,13 @@ export interface Survey {
   readonly gateway?: string;
   readonly nameservers: readonly string[];
   readonly timeservers: readonly string[];
+  /** Present while no time server has answered the machine. */
+  readonly missingTime?: MissingTime;
   /** The hardware profiles that fit the machine, as names for `hardware` in the cluster file. */
   readonly hardware: readonly string[];
   /** The short names of the booted image's extensions, and the text of its schematic. The text may hold a secret. */
   readonly image: { readonly extensions: readonly string[]; readonly schematic?: string };
 }
-
-const resolversKind = defineKind({
-  namespace: 'network',
-  type: 'ResolverStatuses.net.talos.dev',
-  id: 'resolvers',
-  schema: z.object({ dnsServers: texts }),
-  map: ({ dnsServers }) => dnsServers,
-});
 
 const platformKind = defineKind({
   namespace: 'runtime',
@@ -96,6 +91,7 @@ export async function surveyMachine(session: TalosNodeSession, address: string, 
       ...optional('schematic', image.schematic?.yaml || undefined),
     },
     ...(await surveyNetwork(session, address, options)),
+    ...optional('missingTime', await readMissingTime(session, options)),
     ...(await surveyHardware(session, options)),
   };
 }

@@ -74,6 +74,7 @@ function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: reado
   // Partitions show that a disk has Talos, but not to which cluster it belongs.
   const rows = [...volumes.map(rowOf), ...unknown];
   const foreign = foreignContent(devPath, rows, { isOwn: false }).filter(({ kind }) => kind !== 'talos');
+  const iso = volumes.find((volume) => volume.content === 'iso9660' && [volume.name, volume.parent].includes(name));
   return {
     name,
     devPath,
@@ -87,6 +88,7 @@ function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: reado
     ...nonEmptyField('modalias', disk.modalias),
     ...nonEmptyField('busPath', disk.busPath),
     ...nonEmptyField('transport', disk.transport),
+    ...nonEmptyField('isoLabel', iso?.label),
     rotational: disk.isRotational,
     ...(symlinks.length === 0 ? {} : { symlinks }),
     ...(foreign.length === 0 ? {} : { foreign: foreign.map(({ text }) => text) }),

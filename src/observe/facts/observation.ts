@@ -147,6 +147,8 @@ export interface FactValues {
   readonly unbootedImage: string | null;
   /** Unread unless the node boots with systemd-boot. */
   readonly bootEntries: BootEntries;
+  /** Null if the machine has time. Read only in maintenance mode. */
+  readonly missingTime: MissingTime | null;
   readonly schematic: string;
   readonly extensions: readonly string[];
   readonly kernelArgs: KernelArguments;
@@ -233,10 +235,25 @@ export interface HeldSecret {
 
 export type FactName = keyof FactValues;
 
-/** Observations from Ichor 0.3 and earlier lack `bootEntries`. */
-export type NodeFacts = { readonly [Name in Exclude<FactName, 'bootEntries'>]: Fact<FactValues[Name]> } & {
+/** Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`. */
+export type NodeFacts = {
+  readonly [Name in Exclude<FactName, 'bootEntries' | 'missingTime'>]: Fact<FactValues[Name]>;
+} & {
   readonly bootEntries?: Fact<BootEntries>;
+  readonly missingTime?: Fact<MissingTime | null>;
 };
+
+/** The settings with which a machine has got no time since its boot. */
+export interface MissingTime {
+  /** False just after the boot, when that is normal. */
+  readonly isOverdue: boolean;
+  readonly servers: readonly string[];
+  readonly usesNts: boolean;
+  readonly nameservers: readonly string[];
+  /** With prefix lengths. */
+  readonly addresses: readonly string[];
+  readonly gateways: readonly string[];
+}
 
 /** Images on the system disk, by file name: `Talos-v1.14.1.efi`. */
 export interface BootEntries {
@@ -302,6 +319,8 @@ export interface ObservedDisk {
   readonly foreign?: readonly string[];
   /** The disk's partition labels or file systems, without Talos' boot partitions. Empty means that no data could be lost. */
   readonly contents: readonly string[];
+  /** The label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
+  readonly isoLabel?: string;
   /** Talos has not probed the disk yet, or cannot read it, so an empty `contents` proves nothing. */
   readonly isUnread?: true;
   /** The largest contiguous free space. Absent if the node reports no partition offsets. */

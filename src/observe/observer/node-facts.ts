@@ -41,6 +41,7 @@ import { bundleMatchFact } from '../facts/bundle-match.ts';
 import { unbootedImageFact } from '../facts/installed-image.ts';
 import { ineffectiveFact } from '../facts/ineffective.ts';
 import { bootEntriesFact } from '../facts/boot-entries.ts';
+import { missingTimeFact } from '../facts/missing-time.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -131,6 +132,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...fallbackFact,
   ...unbootedImageFact,
   ...bootEntriesFact,
+  ...missingTimeFact,
   ...metaNetworkFact,
   ...bootIdFact,
   ...configKindsFact,

@@ -7,6 +7,8 @@ import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
 import { diagnosticKind } from '../../talos-api/resources/runtime.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 import { condenseMessage, readLog, removeEscapes, type NodeProblem, type ProblemSource } from './problem.ts';
+import { usesNtsKind } from '../../talos-api/resources/time.ts';
+import { timeHint } from '../../catalog/time.ts';
 
 const CONTROLLERS = { id: 'controller-runtime' };
 
@@ -45,7 +47,7 @@ export async function readTimeProblems(source: ProblemSource): Promise<readonly 
     {
       kind: 'time',
       message: `time is not in sync, and etcd and the kubelet wait for that${reason}`,
-      hint: 'The node must reach one of its `timeservers` on UDP port 123.',
+      hint: timeHint((await readOne(source.session, usesNtsKind, undefined, source.options)) === true),
     },
   ];
 }

@@ -211,6 +211,12 @@ export const MACHINE_RULES = {
     'Specify a link that every node has, or a pattern.',
     { breaks: ['install'] },
   ],
+  'no-time': [
+    'warning',
+    'A machine in maintenance mode gets no time, and its config does not change that. etcd and the kubelet would never start.',
+    'Open UDP port 123, and TCP port 4460 for NTS, or set `network.timeservers`.',
+    { breaks: ['install'] },
+  ],
   'other-cni': [
     'error',
     'The cluster runs a different CNI from the one in the cluster file.',

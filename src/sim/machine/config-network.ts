@@ -41,6 +41,8 @@ export interface DesiredNetwork {
   readonly nameservers: readonly string[];
   readonly searchDomains: readonly string[];
   readonly timeservers: readonly string[];
+  /** Time sync is off, or has a boot timeout. */
+  readonly bootsWithoutTime?: boolean;
   readonly vip?: { readonly ip: string; readonly link?: string };
   /** All VIP documents. */
   readonly vipDocuments: readonly { readonly ip: string; readonly link: string }[];
@@ -78,6 +80,12 @@ export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly
       ...textsAt(legacy, 'machine', 'time', 'servers'),
       ...ofKind('TimeSyncConfig').flatMap((document) => textsAt(document, 'ntp', 'servers')),
     ],
+    bootsWithoutTime: [at(legacy, 'machine', 'time'), ...ofKind('TimeSyncConfig')].some(
+      (time) =>
+        at(time, 'disabled') === true ||
+        at(time, 'enabled') === false ||
+        /[1-9]/.test(textAt(time, 'bootTimeout') ?? ''),
+    ),
     ...(vip === undefined ? {} : { vip }),
     ...(firewall === undefined ? {} : { firewall }),
     vipDocuments: ['Layer2VIPConfig', 'HCloudVIPConfig']

@@ -24,6 +24,8 @@ export interface Partition {
 export interface DiskContent {
   /** The whole disk's format according to blkid: `gpt`, `lvm2-pv`, `bluestore`. Empty for a blank disk. */
   readonly format: string;
+  /** The label of a file system on the whole disk. */
+  readonly label?: string;
   readonly partitions: readonly Partition[];
   /** Number of partitions in an MBR: the kernel knows them, but Talos does not and treats the disk as blank. */
   readonly mbrPartitions?: number;

@@ -45,6 +45,8 @@ export function foreignContent(disk: DiskDefinition, holding: DiskHolding, seed:
         { label: '', content: 'vfat', type: EFI_SYSTEM, size: 512 * MIB },
         { label: 'root', content: 'ext4', type: LINUX_FILESYSTEM, size: disk.sizeBytes - 600 * MIB },
       ]);
+    case 'iso':
+      return { format: 'iso9660', label: holding.label ?? 'TALOS_V1_14_1', partitions: [] };
     case 'mbr':
       return { format: '', partitions: [], mbrPartitions: 2 };
     case 'talos': {

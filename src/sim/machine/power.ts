@@ -265,8 +265,12 @@ export function enterMaintenance(turn: Turn): void {
 
 function bootChoice(machine: Machine, order: readonly BootSource[]): BootChoice | undefined {
   const { installation, definition } = machine;
+  const isUnplugged = definition.disks.some(
+    ({ name, holds }) => holds?.kind === 'iso' && machine.missingDisks.includes(name),
+  );
   for (const source of order) {
-    if (source === 'media' && definition.media !== undefined) return { source, image: definition.media };
+    if (source === 'media' && definition.media !== undefined && !isUnplugged)
+      return { source, image: definition.media };
     const isPresent =
       installation !== undefined && presentDisks(machine).some((disk) => disk.name === installation.disk);
     if (source === 'disk' && installation !== undefined && isPresent) return { source, image: installation.current };

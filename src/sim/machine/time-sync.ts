@@ -3,15 +3,29 @@ import { isContainer } from './container.ts';
 import { networkOf } from './network.ts';
 import { setService } from './services.ts';
 import { logLine, machineOf, runOf, updateRun, type Turn } from './turn.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import type { Machine, Run } from './state.ts';
 
 const WAITING = 'Waiting for time sync';
 
-/** A container uses its host's clock. Once synced, a node stays in sync. */
+/** From Talos 1.14 on, the default time server is asked over NTS (controllers/network/timeserver_config.go). */
+export function usesNts({ image, config }: Run): boolean {
+  return isAtLeastMinor(image.talos, '1.14') && (config?.facts.network.timeservers.length ?? 0) === 0;
+}
+
+/** True if the machine waits for time, and none of the servers answers. A container uses its host's clock. */
+export function getsNoTime(machine: Machine, run: Run, servers: readonly string[]): boolean {
+  if (isContainer(machine) || run.config?.facts.network.bootsWithoutTime === true) return false;
+  const silent = machine.silentTimeServers ?? [];
+  return servers.every((server) => silent.includes(server) || (usesNts(run) && silent.includes(`${server}:4460`)));
+}
+
+/** Once synced, a node stays in sync. */
 export function reconcileTimeSync(turn: Turn): void {
   const [machine, run] = [machineOf(turn), runOf(turn)];
   if (run.lacksTime === false) return;
   const { timeservers } = networkOf(machine, run.config?.facts.network, turn.world.seed);
-  const lacksTime = !isContainer(machine) && timeservers.every((server) => machine.silentTimeServers?.includes(server));
+  const lacksTime = getsNoTime(machine, run, timeservers);
   if (lacksTime === run.lacksTime) return;
   updateRun(turn, { lacksTime });
   if (!lacksTime) return;

@@ -74,7 +74,8 @@ export function decodeEvent(event: Event, specs: SpecReader = parseSpecYaml): Re
     case EventType.DESTROYED:
       return { kind: 'destroyed', id: event.resource?.metadata?.id ?? '' };
     case EventType.BOOTSTRAPPED:
-      return { kind: 'bootstrapped' };
+      if (event.resource?.metadata?.created === undefined) return { kind: 'bootstrapped' };
+      return { kind: 'bootstrapped', atMs: decodeResource(event.resource, specs).metadata.createdMs };
     case EventType.ERRORED:
       throw new TalosApiError('failed', `the watch ended on the node: ${event.error ?? 'no reason given'}`);
     case EventType.NOOP:

@@ -57,3 +57,11 @@ export const nodeAddressKind: ResourceKind<NodeAddresses> = defineKind({
   schema: z.object({ addresses: texts }),
   map: (spec) => spec,
 });
+
+export const resolversKind: ResourceKind<readonly string[]> = defineKind({
+  namespace: 'network',
+  type: 'ResolverStatuses.net.talos.dev',
+  id: 'resolvers',
+  schema: z.object({ dnsServers: texts }),
+  map: ({ dnsServers }) => dnsServers,
+});

@@ -1,6 +1,6 @@
 /** A node's time synchronisation. */
 import * as z from 'zod';
-import { defineKind, texts, type ResourceKind } from './kind.ts';
+import { defineKind, flag, texts, type ResourceKind } from './kind.ts';
 
 export interface TimeStatus {
   /** A time server has answered since the boot. */
@@ -24,4 +24,13 @@ export const timeServersKind: ResourceKind<readonly string[]> = defineKind({
   id: 'timeservers',
   schema: z.object({ timeServers: texts }),
   map: ({ timeServers }) => timeServers,
+});
+
+/** Whether those servers are asked over NTS, as the default one is from Talos 1.14 on. */
+export const usesNtsKind: ResourceKind<boolean> = defineKind({
+  namespace: 'network',
+  type: 'TimeServerStatuses.net.talos.dev',
+  id: 'timeservers',
+  schema: z.object({ useNTS: flag }),
+  map: ({ useNTS }) => useNTS,
 });

@@ -9,6 +9,8 @@ export interface EffectiveHost {
   readonly registersWithDomain: boolean;
   /** True unless time sync is disabled or uses a PTP device. */
   readonly asksTimeServers: boolean;
+  /** The boot goes on without time after a timeout. */
+  readonly hasTimeSyncTimeout?: boolean;
   /** The config sets search domains, which replace DHCP's even if the list is empty. */
   readonly hasSearchDomains: boolean;
   readonly hasDhcpV6: boolean;
@@ -52,6 +54,7 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
     ),
     asksTimeServers:
       valueAt(machine, 'time', 'disabled') !== true && time['enabled'] !== false && !isRecord(time['ptp']),
+    hasTimeSyncTimeout: /[1-9]/.test(textAt(machine, 'time', 'bootTimeout') ?? textAt(time, 'bootTimeout') ?? ''),
     hasSearchDomains:
       listAt(machine, 'network', 'searchDomains').length > 0 ||
       Array.isArray(valueAt(one('ResolverConfig'), 'searchDomains', 'domains')),

@@ -5,7 +5,7 @@ import { asUnreachable } from '../unreachable.ts';
 import { conditional, inspect } from '../../remedy.ts';
 
 const CHECKS = [
-  'Check power, cable and firewall rules for TCP port 50000. Then read the console: ',
+  'Check power, cable and firewall rules for TCP port 50000, and remove a USB boot drive. Then read the console: ',
   inspect('ichor runbook NODE'),
   ' has the steps.',
 ];
@@ -17,7 +17,7 @@ export const nodeDown: Rule = {
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The node does not answer',
-  why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, or has another address.',
+  why: 'Nothing answers at its address: the machine is off, has no link, hangs before Talos starts, has booted its install medium again, or has another address.',
   remedy: [
     ...CHECKS,
     " To replace a dead machine, write the new one's identity into the file and run ",

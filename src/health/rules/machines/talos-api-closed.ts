@@ -10,9 +10,9 @@ export const talosApiClosed: Rule = {
   reads: ['observation'],
   restates: ['talos-api'],
   title: 'The machine is up, but its Talos API is not listening',
-  why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and only if its clock is correct. A machine that is still booting looks the same.',
+  why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and only if its clock is correct. A machine that is still booting looks the same, and so does one that has booted the Talos ISO again and halted.',
   remedy:
-    "Wait for the machine to boot. A worker must reach port 50001 of a control plane. If that port is reachable, read the node's console.",
+    "Wait for the machine to boot. If its USB drive or ISO is still attached, remove it and reboot. A worker must reach port 50001 of a control plane. If that port is reachable, read the node's console.",
   find: onAnyNode(
     (node, evidence) =>
       node.reached.kind === 'unreachable' && {

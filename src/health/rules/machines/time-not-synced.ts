@@ -9,8 +9,12 @@ export const timeNotSynced: Rule = {
   reads: ['symptoms'],
   restates: ['no-diagnostics'],
   title: "The node's time is not in sync",
-  why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong.',
-  remedy: ['Set `network.timeservers` to servers that the node can reach, and run ', conditional('ichor apply'), '.'],
+  why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong. From Talos 1.14 on, the default server is asked over NTS, which also needs TCP port 4460 and fails if a router intercepts NTP.',
+  remedy: [
+    'Set `network.timeservers` to servers that the node can reach by plain NTP, and run ',
+    conditional('ichor apply'),
+    '.',
+  ],
   texts: { talos: ['time is not in sync yet', 'time query error with server', 'Waiting for … time sync'] },
   find: onNodes(({ problems = [] }) => ({
     evidence: problems.flatMap(({ kind, message }) => (kind === 'time' ? message : [])),

@@ -31,6 +31,7 @@ import { installLosses, installsToDisk } from '../../volumes/index.ts';
 import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
 import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
+import { assertTime } from '../no-time.ts';
 
 /**
  * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
@@ -155,8 +156,8 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
       const config = step.args.rebuilds === undefined ? own : withRebuildMark(own, step.args.rebuilds);
       const identity = await assertIdentity(context, node);
       await assertLinks(context, node);
-      const unread = await assertDisks(context, node, { config, identity });
-      if (unread !== undefined) return { kind: 'retry', why: unread };
+      const why = (await assertDisks(context, node, { config, identity })) ?? (await assertTime(context, node, config));
+      if (why !== undefined) return { kind: 'retry', why };
       await dryRunConfig(node, config);
       // `auto` is the only apply mode that every Talos version accepts in maintenance mode.
       await node.session.applyConfiguration({ config, mode: 'auto' }, node.options);

@@ -102,7 +102,7 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
 /** Decides whether the observed state allows a bootstrap. The planner and the invariants also call this. */
 export function admitBootstrap(step: BootstrapStep, observation: Observation): Admission {
   const confirmed = new Set(step.args.confirmed);
-  const unknown = new Map<ConsentToken, string>();
+  const unknown = new Map<string, string>();
   for (const name of step.args.controlPlanes) {
     const node = nodeIn(observation, name);
     const presence = etcdPresence(node);
@@ -113,13 +113,13 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
         waitingFor: `etcd on ${name} to answer (${presence.why})`,
         hint: `\`ichor status --node ${name}\` shows the state of its etcd service.`,
       };
-    if (presence.kind === 'unknown' && !confirmed.has(name)) unknown.set(`forget:${name}`, `${name} (${presence.why})`);
+    if (presence.kind === 'unknown' && !confirmed.has(name)) unknown.set(name, `${name} (${presence.why})`);
   }
   if (unknown.size > 0) {
     return {
       kind: 'wait',
       waitingFor: `proof that no etcd exists on ${[...unknown.values()].join(', ')}`,
-      hint: `A control plane that does not answer may hold this cluster's etcd data. Bring it back, or if it is gone for good, add ${confirmText([...unknown.keys()])}.`,
+      hint: unknownEtcdHint([...unknown.keys()], observation),
     };
   }
   const first = nodeIn(observation, step.node);
@@ -129,6 +129,15 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
   // Another program reboots, upgrades or resets the node: a call now would be lost.
   if (!STEADY_STAGES.has(stage)) return wait(`${step.node}, which is ${stage}, to run again`);
   return GO;
+}
+
+/** Offers `forget` only for nodes that do not run their config. The others are not gone, and can tell what holds them back. */
+function unknownEtcdHint(names: readonly string[], observation: Observation): string {
+  const absent = names.filter((name) => nodeIn(observation, name)?.reached.kind !== 'secure');
+  if (absent.length === 0)
+    return 'Talos starts etcd once the node has its volumes, its network and the time. `ichor doctor` shows what is missing.';
+  const tokens = absent.map((name): ConsentToken => `forget:${name}`);
+  return `A control plane that does not answer may hold this cluster's etcd data. Bring it back, or if it is gone for good, add ${confirmText(tokens)}.`;
 }
 
 const STEADY_STAGES = new Set(['booting', 'running']);

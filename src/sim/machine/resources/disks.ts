@@ -116,6 +116,7 @@ function discoveredVolumes(view: RunningView): readonly ResourceDraft[] {
         sector_size: 512,
         io_size: 512,
         name: content.format,
+        ...(content.label !== undefined && { label: content.label }),
       },
     };
     return [whole, ...content.partitions.map((partition) => discoveredPartition(view, disk, partition))];

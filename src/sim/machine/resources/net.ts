@@ -6,6 +6,7 @@ import type { EffectiveAddress, EffectiveLink } from '../network.ts';
 import { hasKubeSpan } from './kubespan.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { DEFAULT_METRIC, type DefaultRoute } from '../default-routes.ts';
+import { usesNts } from '../time-sync.ts';
 
 export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'LinkStatuses.net.talos.dev': ({ network, run, machine }) => [
@@ -44,8 +45,11 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
       dnsServers: network.nameservers,
       searchDomains: network.searchDomains,
     }),
-  'TimeServerStatuses.net.talos.dev': ({ network }) =>
-    singleResource('timeservers', 'network.TimeServerSpecController', { timeServers: network.timeservers }),
+  'TimeServerStatuses.net.talos.dev': ({ network, run }) =>
+    singleResource('timeservers', 'network.TimeServerSpecController', {
+      timeServers: network.timeservers,
+      ...(usesNts(run) && { useNTS: true }),
+    }),
   'NetworkStatuses.net.talos.dev': ({ network }) =>
     singleResource('status', 'network.StatusController', {
       addressReady: network.addresses.length > 0,

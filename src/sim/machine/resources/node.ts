@@ -17,6 +17,7 @@ import { machineStatusProto } from './health-protos.ts';
 import { protoField } from './proto-field.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { entryOf } from '../boot-loader.ts';
+import { getsNoTime } from '../time-sync.ts';
 
 export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'MachineStatuses.runtime.talos.dev': ({ run }) => [
@@ -121,8 +122,11 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'PCIDevices.hardware.talos.dev': pciDevices,
   'MetaKeys.runtime.talos.dev': ({ machine }) =>
     Object.entries(machine.meta).map(([id, value]) => ({ id, owner: 'runtime.MetaController', spec: { value } })),
-  'TimeStatuses.v1alpha1.talos.dev': ({ run }) =>
-    singleResource('node', 'time.SyncController', { synced: run.lacksTime !== true, epoch: 0, syncDisabled: false }),
+  'TimeStatuses.v1alpha1.talos.dev': ({ machine, run, network }) => {
+    const synced = !(run.lacksTime ?? getsNoTime(machine, run, network.timeservers));
+    const spec = { synced, epoch: 0, syncDisabled: false };
+    return [{ id: 'node', owner: 'time.SyncController', spec, updatedMs: synced ? undefined : run.startedAt }];
+  },
   'SystemInformations.hardware.talos.dev': ({ machine: { definition } }) =>
     isContainer({ definition })
       ? []
