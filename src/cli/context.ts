@@ -3,6 +3,7 @@ import type { CommandContext, StricliProcess } from '@stricli/core';
 import type { Environment } from '../app/environment/environment.ts';
 import type { Host } from '../app/environment/host.ts';
 import type { Finding } from '../spec/finding.ts';
+import type { Prompts } from './onboarding/prompts.ts';
 
 export interface OutputStream {
   write(text: string): void;
@@ -16,6 +17,8 @@ export interface IchorContext extends CommandContext, Host {
   readonly process: StricliProcess & { readonly stdout: OutputStream; readonly stderr: OutputStream };
   /** Overrides the environment (network and clock). If absent, `--world` selects the real or the simulated one. */
   readonly environment?: Environment;
+  /** Answers the questions of `init` and `add` in place of the terminal. */
+  readonly prompts?: Prompts | undefined;
   /** If set, collects a valid cluster file's warnings instead of printing them. */
   readonly deferredWarnings?: Finding[];
   /** The command line after `ichor`. */

@@ -6,9 +6,15 @@ export interface NewNode {
   readonly name: string;
   /** The node's keys and values. */
   readonly fields: Readonly<Record<string, unknown>>;
+  /** Comment lines for the end of its entry, without `#`. */
+  readonly comments?: readonly string[];
 }
 
-export function addNode(text: string, { name, fields }: NewNode): string {
+const MAX_LINE_LENGTH = 120;
+
+/** Writes the node on one line if the last node is written so and it fits, and otherwise as a block. */
+export function addNode(text: string, node: NewNode): string {
+  const { name, fields, comments = [] } = node;
   const newline = text.includes('\r\n') ? '\r\n' : '\n';
   const value = flowText(fields);
   const line = `${stringify(name).trim()}: ${value}`;
@@ -28,10 +34,29 @@ export function addNode(text: string, { name, fields }: NewNode): string {
       },
     );
   const margin = text.slice(text.lastIndexOf('\n', key - 1) + 1, key);
-  // Insert after the end of the line, so that a trailing comment stays with the previous node.
-  const lineEnd = text[end - 1] === '\n' ? end : text.indexOf('\n', end) + 1;
-  const [before, after] = lineEnd === 0 ? [`${text}${newline}`, ''] : [text.slice(0, lineEnd), text.slice(lineEnd)];
-  return `${before}${margin}${line}${newline}${after}`;
+  const isAfterBlock = isMap(last?.value) && last.value.flow !== true;
+  const isOneLine = !isAfterBlock && comments.length === 0 && margin.length + line.length <= MAX_LINE_LENGTH;
+  const entry = (isOneLine ? [line] : nodeBlock(node)).map((one) => `${margin}${one}${newline}`).join('');
+  const ended = text.endsWith('\n') ? text : `${text}${newline}`;
+  const at = endOfEntry(ended, end, margin);
+  return `${ended.slice(0, at)}${entry}${ended.slice(at)}`;
+}
+
+/** The offset after an entry's last line. A comment on that line, or indented below it, belongs to the entry. */
+function endOfEntry(text: string, valueEnd: number, margin: string): number {
+  const lineEnd = text.indexOf('\n', valueEnd - 1) + 1;
+  const [comments = ''] = new RegExp(`^(?: {${margin.length + 1},}#.*\\r?\\n)*`).exec(text.slice(lineEnd)) ?? [];
+  return lineEnd + comments.length;
+}
+
+export function nodeBlock({ name, fields, comments = [] }: NewNode): readonly string[] {
+  const body = [...fieldLines(fields), ...comments.map((comment) => `# ${comment}`)];
+  return [`${flowText(name)}:`, ...body.map((line) => `  ${line}`)];
+}
+
+/** One line for each key. */
+export function fieldLines(fields: NewNode['fields']): readonly string[] {
+  return Object.entries(fields).map(([key, value]) => `${key}: ${flowText(value).replace(/^\[ (.*) \]$/, '[$1]')}`);
 }
 
 /** A value as YAML on one line. */

@@ -4,7 +4,7 @@ import { recommendedRelease, RELEASES, supportsKubernetes } from '../catalog/ver
 import { parseVersion, tagOf } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import { IPV4_RANGES, IPV6_RANGES } from './default-ranges.ts';
-import { addressAt, parseCidr } from './ip.ts';
+import { addressAt, overlaps, parseCidr } from './ip.ts';
 import { SCHEMA_LINE } from './schema-url.ts';
 import { versionLines } from './renovate.ts';
 
@@ -15,6 +15,8 @@ export interface TemplateMachine {
   readonly mac?: string;
   readonly diskSerial?: string;
 }
+
+export type CniName = 'flannel' | 'cilium' | 'calico' | 'none';
 
 export interface TemplateOptions {
   readonly name: string;
@@ -28,6 +30,8 @@ export interface TemplateOptions {
   /** The Talos version. Defaults to the newest release that the catalogue knows. */
   readonly talos?: string;
   readonly kubernetes?: string;
+  /** Defaults to flannel. */
+  readonly cni?: CniName;
 }
 
 /** Placeholders that the owner must fill in; `lint/placeholders.ts` warns of them. */
@@ -72,11 +76,7 @@ export function renderTemplate(options: TemplateOptions): string {
     ...(vip === undefined
       ? []
       : [`  vip: ${vip} # a free address: one control plane holds it, with failover to the others`]),
-    ...(isIpv6
-      ? [`  pods: ${IPV6_RANGES.pods}`, `  services: ${IPV6_RANGES.services}`]
-      : [
-          `  # pods: ${IPV4_RANGES.pods}, services: ${IPV4_RANGES.services} and cni: flannel, unless you say otherwise`,
-        ]),
+    ...podNetworkLines(options.cni ?? 'flannel', subnet),
     '',
     ...(workers.length > 0
       ? []
@@ -95,6 +95,20 @@ export function renderTemplate(options: TemplateOptions): string {
     '#   - machine: { sysctls: { vm.max_map_count: "262144" } }',
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** Used where the machines' subnet overlaps Talos' defaults, as 10.100.0.0/24 does. */
+const SPARE_RANGES = { pods: '172.28.0.0/16', services: '172.29.0.0/16' };
+
+/** The lines of `network` about pods: the CNI, and the ranges if Talos' IPv4 defaults do not fit the subnet. */
+export function podNetworkLines(cni: CniName, subnet: string): readonly string[] {
+  const cniLine = `  cni: ${cni} # flannel, cilium, calico or none; choose before the first \`ichor apply\``;
+  const isIpv6 = subnet.includes(':');
+  const own = parseCidr(subnet);
+  const defaults = [IPV4_RANGES.pods, IPV4_RANGES.services].flatMap((range) => parseCidr(range) ?? []);
+  if (!isIpv6 && !defaults.some((range) => own !== undefined && overlaps(range, own))) return [cniLine];
+  const { pods, services } = isIpv6 ? IPV6_RANGES : SPARE_RANGES;
+  return [cniLine, `  pods: ${pods}`, `  services: ${services}`];
 }
 
 interface TemplateNode {

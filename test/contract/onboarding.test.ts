@@ -1,77 +1,16 @@
 /** From machines in maintenance mode to a cluster, by `init --discover`, `add` and `apply`. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { parse } from 'yaml';
+import { expect, test } from 'vitest';
 import { MACHINE_PROFILES } from '../../src/catalog/hardware/machines.ts';
+import { recommendedRelease, RELEASES } from '../../src/catalog/versions.ts';
 import type { DiskDefinition, MachineDefinition } from '../../src/sim/definition.ts';
-import { createSimFactories } from '../../src/sim/factory/factories.ts';
-import { createSimulation } from '../../src/sim/simulation.ts';
-import { createBusyClock, runOnSimulation } from '../talos/lab/simulated-command.ts';
+import { disk, GIB, INIT, machine, site } from '../support/onboarding-site.ts';
+import { fieldsOf } from '../../src/base/record.ts';
+import { isAtLeastMinor } from '../../src/catalog/version.ts';
+import { probesOfHardware } from '../../src/catalog/probes/capability-probes.ts';
 
-const GIB = 2 ** 30;
 const KEY = 'home/.config/sops/age/keys.txt';
-const INIT = 'init --discover --subnet 10.0.4.0/24 --yes --machines';
-
-const disk = (name: string, gib: number, more: Partial<DiskDefinition> = {}): DiskDefinition => ({
-  name,
-  sizeBytes: gib * GIB,
-  transport: 'ata',
-  serial: `S-${name}`,
-  ...more,
-});
-
-function machine(number: number, more: Partial<MachineDefinition> = {}): MachineDefinition {
-  return {
-    name: `m${number}`,
-    uuid: `4c4c4544-0000-4000-8000-0000000000${number}`,
-    serial: `M${number}`,
-    manufacturer: 'Intel',
-    links: [{ name: 'enp1s0', mac: `00:23:24:00:00:${number}` }],
-    disks: [disk('sda', 256, { serial: `S${number}` })],
-    memoryBytes: 8 * GIB,
-    cores: 4,
-    arch: 'amd64',
-    platform: 'metal',
-    media: { talos: 'v1.13.9' },
-    bootOrder: ['disk', 'media'],
-    addresses: [{ kind: 'dhcp', ip: `10.0.4.${number}`, prefix: 24, gateway: '10.0.4.254' }],
-    ...more,
-  };
-}
-
-async function site(...machines: readonly MachineDefinition[]) {
-  const [folder, clock] = [mkdtempSync(join(tmpdir(), 'ichor-onboarding-')), createBusyClock()];
-  const factories = createSimFactories(clock);
-  const simulation = createSimulation({
-    clock,
-    seed: 'site',
-    machines: [],
-    pull: factories.pull,
-    latencies: { bootTimeout: Infinity },
-  });
-  onTestFinished(() => {
-    clock.close();
-    rmSync(folder, { recursive: true });
-  });
-  const boot = async (...more: readonly MachineDefinition[]): Promise<void> => {
-    for (const one of more) {
-      simulation.add(one);
-      simulation.power(one.name, 'on');
-    }
-    await new Promise<void>((resolve) => clock.setTimer(300_000, resolve));
-  };
-  await boot(...machines);
-  const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
-  const ichor = async (words: string, code = 0): Promise<string> => {
-    const lines: string[] = [];
-    const place = { simulation, folder, fetchImages: factories.fetch, onLine: (line: string) => void lines.push(line) };
-    expect(await runOnSimulation(words.split(' '), place).ended, `ichor ${words}\n${lines.join('\n')}`).toBe(code);
-    return lines.join('\n');
-  };
-  return { folder, boot, ichor, read, file: () => parse(read('cluster.yaml')) };
-}
 
 test('two commands make a cluster, and two more add a node', async () => {
   const { ichor, file, read, boot, folder } = await site(
@@ -92,7 +31,7 @@ test('two commands make a cluster, and two more add a node', async () => {
   expect(said).toContain('Back it up');
   expect(file()).toMatchObject({
     endpoint: 'https://10.0.4.10:6443',
-    network: { gateway: '10.0.4.254' },
+    network: { gateway: '10.0.4.254', cni: 'flannel' },
     nodes: { 'worker-1': { address: '10.0.4.51', install: { disk: { serial: 'S51' } }, hardware: ['intel'] } },
   });
   expect(statSync(join(folder, KEY)).mode & 0o777).toBe(0o600);
@@ -122,32 +61,103 @@ test.each([
   await ichor(`${INIT} ${count}`);
 
   await ichor('check --live --strict');
-  expect([file().talos, file().network.vip]).toEqual([talos, undefined]);
+  expect([file().talos, file().network['vip']]).toEqual([talos, undefined]);
   expect(Object.keys(file().nodes).filter((name) => name.startsWith('cp'))).toHaveLength(planes);
 });
 
-test('no device that Ichor recognizes leads to a warning', async () => {
-  const patterns = MACHINE_PROFILES.flatMap(({ detect }) => detect?.pci?.slice(0, 1) ?? []);
-  const { ichor, read } = await site(
-    ...patterns.map(({ vendor, products, classes }, index) =>
-      machine(11 + index, {
-        devices: [
-          {
-            address: '0000:05:00.0',
-            vendorId: vendor,
-            productId: products?.[0] ?? '0001',
-            classId: classes?.[0] ?? '0300',
-            driver: 'any',
-          },
-        ],
-      }),
-    ),
+/** Each id is `VENDOR:PRODUCT:CLASS`. */
+function withDevices(number: number, talos: string, ids: readonly string[]): MachineDefinition {
+  const devices = ids.map((id, index) => {
+    const [vendorId = '', productId = '', classId = '0300'] = id.split(':');
+    return { address: `0000:${10 + index}:00.0`, vendorId, productId, classId, driver: 'any' };
+  });
+  return machine(number, { devices, media: { talos } });
+}
+
+const PATTERNS = MACHINE_PROFILES.flatMap(({ detect }) => detect?.pci ?? []);
+const VERSIONS = RELEASES.filter(({ minor }) => isAtLeastMinor(minor, '1.11')).map(({ minor }) =>
+  recommendedRelease(minor),
+);
+
+test.each(VERSIONS)(
+  'on %s, no device of the catalogue leads to a warning, or to a profile that can hurt',
+  async (talos) => {
+    const ids = PATTERNS.map(({ vendor, productRange, products = productRange ?? ['0001'], classes = ['0300'] }) =>
+      products.flatMap((product) => classes.map((one) => `${vendor}:${product}:${one}`)),
+    );
+    const { ichor } = await site(...[...ids, ids.flat()].map((own, index) => withDevices(11 + index, talos, own)));
+
+    const said = await ichor(`${INIT} ${ids.length + 1} --vip 10.0.4.10 --print`);
+
+    expect(said).not.toContain('warning');
+    const chosen = [...said.matchAll(/hardware: \[(.*)\]/g)].flatMap(([, names = '']) => names.split(', '));
+    expect(chosen).toEqual(expect.arrayContaining(['intel', 'realtek-nic']));
+    const probes = MACHINE_PROFILES.filter(({ name }) => chosen.includes(name)).flatMap((one) =>
+      probesOfHardware(one, talos),
+    );
+    expect(new Set(probes.map(({ kind }) => kind))).toEqual(new Set(['extension', 'kernel-log']));
+  },
+);
+
+test.each([
+  ['10de:1cb6', /^nvidia-legacy:[^|]*$/],
+  ['10de:2684', /^nvidia-production:[^|]*$/],
+  ['10de:128b', /^$/],
+  ['1002:1638', /^amd-gpu:/],
+  ['1002:1586:0380', /^amd-strix-halo:.*sets amd_iommu=off/],
+  ['8086:b0a0', /^intel-xe:/],
+  ['8086:7d1d:1200', /^intel-npu:.*needs Talos 1.13/],
+])('the device %s is only a comment: %s', async (id, comment) => {
+  const { ichor, read, file, boot } = await site(withDevices(51, 'v1.12.11', [id]));
+  await ichor(`${INIT} 1`);
+  const before = read('cluster.yaml');
+  await boot(withDevices(52, 'v1.12.11', [id]));
+
+  const added = await ichor('add w-1');
+
+  for (const text of [before, added]) expect(text.match(/(?<=# {3}).*/g)?.join('|') ?? '').toMatch(comment);
+  expect(read('cluster.yaml').startsWith(before)).toBe(true);
+  expect(file().nodes).toMatchObject({ 'cp-1': { hardware: ['intel'] }, 'w-1': { 'hardware+': ['intel'] } });
+  await ichor('check --live --strict');
+});
+
+test.each([
+  ['flannel', '10.100.0'],
+  ['cilium', '10.244.3'],
+  ['calico', '10.0.4'],
+  ['none', '192.168.1'],
+])('both forms of init write the CNI %s, and ranges that fit %s.0/24', async (cni, net) => {
+  const { ichor } = await site(
+    machine(51, { addresses: [{ kind: 'dhcp', ip: `${net}.51`, prefix: 24, gateway: `${net}.1` }] }),
   );
 
-  await ichor(`${INIT} ${patterns.length}`);
+  for (const form of ['init', `init --discover --yes --machines 1 --first-address ${net}.11`]) {
+    const said = await ichor(`${form} --subnet ${net}.0/24 --cni ${cni} --print`);
+    expect(said).toContain(`\n  cni: ${cni} `);
+    expect(said).toContain(`address: ${net}.11\n`);
+    expect(said).not.toContain('warning');
+  }
+});
 
-  expect(read('cluster.yaml')).toContain('nvidia-production');
-  await ichor('check --live --strict');
+test('another CNI on the next day leads to a rebuild, which installs it', async () => {
+  const { ichor, edit } = await site(machine(51));
+  await ichor(`${INIT} 1 --cni cilium`);
+  await ichor('apply --yes');
+
+  edit(({ network }) => (network['cni'] = 'calico'));
+
+  expect(await ichor('apply --yes', 4)).toContain('`ichor rebuild`');
+  expect(await ichor('rebuild --yes --confirm destroy:homelab,destroy:homelab/system-disks')).toMatch(/calico/i);
+});
+
+test('the apply that finishes an interrupted bring-up suggests the kubeconfig, once', async () => {
+  const { ichor, interrupt, wait } = await site(machine(51));
+  await ichor(`${INIT} 1`);
+  await interrupt('apply --yes --output json', /^(?=.*"step-done").*bootstrap/);
+  await wait(600_000);
+
+  expect(await ichor('apply --yes')).toContain('Next: ichor kubeconfig');
+  expect(await ichor('apply --yes')).not.toContain('Next:');
 });
 
 test.each<[string, DiskDefinition]>([
@@ -174,6 +184,7 @@ test.each(['zfs', 'mbr', 'windows'] as const)(
 
     expect(await ichor(`${INIT} 2 --print`, 4)).toContain(why);
     expect(await ichor('add used --yes', 4)).toContain(why);
+    expect(await ichor('add used --yes --used-disks --dry-run')).toMatch(/erases .* on .dev.sda of used/);
     await ichor('add used --discover --yes --disk /dev/sdb');
 
     const plan = await ichor('plan', 2);
@@ -202,6 +213,10 @@ test.each([
   ['init --discover --subnet 10.0.5.0/24 --yes --machines 2', 5, 'no machine is waiting'],
   [`${INIT} 1`, 4, 'found 2'],
   [`${INIT} 3`, 4, 'found 2'],
+  [`${INIT} 2`, 4, 'Or add --used-disks'],
+  [`${INIT} 2 --used-disks --first-address 10.0.5.11`, 1, 'outside the subnet'],
+  [`${INIT} 2 --used-disks --first-address 10.0.4.9 --vip 10.0.4.10`, 1, 'address of the VIP'],
+  ['init --used-disks', 1, 'need --discover'],
   [`${INIT} 2`, 4, '10.0.4.52 has data on /dev/sda'],
   ['init --discover --subnet 10.0.4.51/32 --yes --machines 1 --vip 10.0.4.52', 4, 'a host answers at 10.0.4.52'],
 ])('%s ends with %i and writes nothing: %s', async (words, code, why) => {
@@ -252,7 +267,7 @@ test('a single node gets an encrypted STATE by the advised way, and keeps its cl
   expect(await ichor('status', 3)).toMatch(/STATE on cp-1 is not encrypted.*ichor reset cp-1 --no-graceful/s);
   await ichor('backup');
   await ichor('reset cp-1 --no-graceful --yes --confirm erase:cp-1');
-  declare({ ...file().volumes, more: data });
+  declare({ ...fieldsOf(file()['volumes']), more: data });
   const blank = await ichor('status', 3);
   const restored = await ichor(`restore ${/ichor restore (\/[^`\s]+)/.exec(blank)?.[1]} --yes`);
 

@@ -8,10 +8,10 @@ import { PROGRAM, Sandbox, startSimulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 import { canMakeTerminal } from '../support/needs.ts';
 
-const [ENTER, DOWN, CLEAR, CTRL_C] = ['\r', '\u001B[B', '\u0015', '\u0003'];
+const [ENTER, DOWN, CTRL_C] = ['\r', '\u001B[B', '\u0003'];
 
 test.runIf(canMakeTerminal())(
-  'a person changes a node, chooses a used disk and takes the VIP; Ctrl-C writes nothing',
+  'a person changes a node, corrects an address and chooses Cilium; Ctrl-C writes nothing',
   async () => {
     const sandbox = new Sandbox();
     writeFileSync(sandbox.path('site.yaml'), homeCluster({ controlPlanes: 3, workers: 0 }));
@@ -42,23 +42,23 @@ test.runIf(canMakeTerminal())(
     expect([stopped.code, existsSync(sandbox.path('cluster.yaml'))], stopped.screen).toEqual([130, false]);
 
     const { code, screen } = await converse(
-      ['Name of the cluster', `${CLEAR}attic${ENTER}`],
-      ['cp-1', DOWN + ENTER],
-      ['Role', ENTER],
-      ['Name', `${CLEAR}anna${ENTER}`],
-      ['Static address', `${CLEAR}10.0.4.10${ENTER}`],
-      ...['Install disk', 'Hardware', 'anna', 'cp-2'].map((question) => [question, ENTER] as const),
-      ['Choose the disk to overwrite', DOWN + ENTER],
-      ...['cp-3', 'Gateway', 'Name servers', 'VIP'].map((question) => [question, ENTER] as const),
+      ['Name of the cluster', `attic${ENTER}`],
+      ['cp-1', DOWN + DOWN + ENTER],
+      ['Name', `anna${ENTER}`],
+      ...['anna', 'cp-1', 'cp-2', 'Gateway', 'Name servers'].map((question) => [question, ENTER] as const),
+      ['First static address', `10.0.5.10${ENTER}`],
+      ['10.0.5.10 is outside', `10.0.4.10${ENTER}`],
+      ['VIP', ENTER],
+      ['Pod network', DOWN + ENTER],
     );
 
     expect(code, screen).toBe(0);
     expect(parse(readFileSync(sandbox.path('cluster.yaml'), 'utf8'))).toMatchObject({
       name: 'attic',
-      network: { vip: '10.0.4.9' },
+      network: { vip: '10.0.4.9', cni: 'cilium' },
       nodes: {
         anna: { role: 'controlplane', address: '10.0.4.10' },
-        'cp-3': { install: { disk: { serial: expect.any(String) } } },
+        'cp-2': { address: '10.0.4.12', install: { disk: { serial: expect.any(String) } } },
       },
     });
   },

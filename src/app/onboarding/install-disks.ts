@@ -1,9 +1,10 @@
-/** Chooses a machine's install disk. It never offers the boot medium, and proposes no disk of a machine with data. */
+/** Chooses a machine's install disk. It never offers the boot medium. */
 import { INSTALL_DISK_MIN_BYTES } from '../../catalog/disks.ts';
 import { diskIdentity, type DiskIdentity } from '../../images/disks/identity.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
+import { CONTENT_NAMES } from '../../images/disks/foreign.ts';
 
 export interface DiskOption {
   readonly disk: ObservedDisk;
@@ -16,41 +17,67 @@ const PREFERRED_DISK_BYTES = 48 * 2 ** 30;
 /** Signatures of boot media: an ISO file system, and the partition labels of xorriso and Ventoy. */
 const BOOT_MEDIUM = /^(iso9660|Gap\d|ISOHybrid\d?|EFI boot partition|VTOYEFI|Ventoy)$/i;
 
-export function isBootMedium({ cdrom, contents }: ObservedDisk): boolean {
-  return cdrom || contents.some((content) => BOOT_MEDIUM.test(content));
+export function isBootMedium({ cdrom, contents, isoLabel }: ObservedDisk): boolean {
+  return cdrom || isoLabel !== undefined || contents.some((content) => BOOT_MEDIUM.test(content));
 }
 
 /** The candidate install disks, best first. If Talos is already installed, only its system disk is offered. */
-export function diskOptions({ disks, systemDisk }: Survey): readonly DiskOption[] {
+export function diskOptions(machine: Survey): readonly DiskOption[] {
+  const { disks, systemDisk } = machine;
   const isUsable = (disk: ObservedDisk): boolean =>
     systemDisk === undefined
       ? !disk.readonly && !isBootMedium(disk) && disk.sizeBytes >= INSTALL_DISK_MIN_BYTES
       : disk.devPath === systemDisk;
   return disks
     .filter(isUsable)
-    .toSorted(compareDisks)
+    .toSorted((left, right) => compareDisks(machine, left, right))
     .flatMap((disk) => {
       const selector = diskIdentity(disk, disks);
       return selector === undefined ? [] : { disk, selector };
     });
 }
 
-/**
- * The disk to install on without a question, if there is one. Where an internal disk holds data, the machine was in use, so its other disks
- * may hold data in a format that Talos does not know. A USB drive is never proposed: it may be a boot medium that Talos does not recognize.
- */
-export function proposedDisk(machine: Survey): DiskOption | undefined {
+/** Which machines with data get a proposal: none, those with one internal disk, or all. */
+export type UsedDisks = 'none' | 'only-disk' | 'best-disk';
+
+/** `isAllowed` is the flag `--used-disks`. `isReviewed` means that a person sees the proposal before it is written. */
+export function usedDisksFor({
+  isAllowed,
+  isReviewed,
+}: Readonly<Record<'isAllowed' | 'isReviewed', boolean>>): UsedDisks {
+  if (isAllowed) return 'best-disk';
+  return isReviewed ? 'only-disk' : 'none';
+}
+
+/** The disk to propose, if there is one. A USB drive is never proposed: it may be a boot medium that Talos does not recognize. */
+export function proposedDisk(machine: Survey, used: UsedDisks): DiskOption | undefined {
   const options = diskOptions(machine);
   if (machine.systemDisk !== undefined) return options[0];
-  if (usedDisks(machine).length > 0) return undefined;
-  return options.find(({ disk }) => hasNoKnownContent(disk) && disk.transport !== 'usb');
+  const internal = options.filter(({ disk }) => disk.transport !== 'usb');
+  const best = internal.find(({ disk }) => disk.isUnread !== true);
+  if (best === undefined || usedDisks(machine).length === 0) return best;
+  if (used === 'best-disk') return mayBeDataDisk(machine, best.disk) ? undefined : best;
+  return used === 'only-disk' && internal.length === 1 && !hasNoKnownContent(best.disk) ? best : undefined;
+}
+
+/** In a used machine, a hard disk that looks empty probably holds a format that Talos does not know. `apply` would ask for no consent. */
+function mayBeDataDisk(machine: Survey, disk: ObservedDisk): boolean {
+  return disk.rotational === true && hasNoKnownContent(disk) && usedDisks(machine).length > 0;
+}
+
+/** What Talos sees on a disk, each kind once: `Windows`, `LVM, a file system`. */
+export function contentText({ foreign = [], contents }: ObservedDisk): string {
+  const kinds = new Set(foreign.map((text) => text.replace(/ on \/dev\/.*/s, '')));
+  // Talos cannot read NTFS, so Windows always comes with such a partition.
+  if (kinds.has(CONTENT_NAMES.windows)) kinds.delete(CONTENT_NAMES.unknown);
+  return (kinds.size > 0 ? [...kinds] : contents).join(', ');
 }
 
 /** Explains why `proposedDisk` has no result. */
 export function whyNoDisk(machine: Survey): string {
   const used = usedDisks(machine).map(({ devPath }) => devPath);
   if (used.length === 0) return `${machine.address} has no internal disk that Ichor can propose`;
-  const unknown = diskOptions(machine).filter(({ disk }) => hasNoKnownContent(disk));
+  const unknown = diskOptions(machine).filter(({ disk }) => hasNoKnownContent(disk) && disk.transport !== 'usb');
   const hasData = `${machine.address} has data on ${used.join(', ')}`;
   if (unknown.length === 0) return hasData;
   return `${hasData}, and ${unknown.map(({ disk }) => disk.devPath).join(', ')} may hold data in a format that Talos does not know`;
@@ -62,10 +89,12 @@ function usedDisks({ disks }: Survey): readonly ObservedDisk[] {
   return internal.filter((disk) => disk.isUnread !== true && !hasNoKnownContent(disk));
 }
 
-/** Prefers disks of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
-function compareDisks(left: ObservedDisk, right: ObservedDisk): number {
+/** Prefers internal disks that hide no data, then those of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
+function compareDisks(machine: Survey, left: ObservedDisk, right: ObservedDisk): number {
   const rank = (disk: ObservedDisk): readonly number[] =>
     [
+      disk.transport === 'usb',
+      mayBeDataDisk(machine, disk),
       disk.sizeBytes < PREFERRED_DISK_BYTES,
       disk.rotational === true,
       Math.abs(disk.sizeBytes - PREFERRED_DISK_BYTES),

@@ -5,14 +5,15 @@ import { findExtension } from '../../catalog/extensions/extensions.ts';
 import { stallsWithIsolation } from '../../catalog/versions.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
-import { flowText } from '../../spec/edit-nodes.ts';
+import { fieldLines, nodeBlock } from '../../spec/edit-nodes.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
-import { LOAD_BALANCER_LINE } from '../../spec/template.ts';
+import { LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
 import { isEmpty } from '../../talos/config-values.ts';
 import { parseSchematic, type Schematic } from '../../talos/schematic/schematic.ts';
 import type { ClusterProposal, NodeProposal } from './proposal.ts';
 import { versionLines } from '../../spec/renovate.ts';
+import { optionalProfiles } from './profiles.ts';
 
 export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
 
@@ -34,19 +35,26 @@ export function proposalText(proposal: ClusterProposal): string {
     '',
     'network:',
     ...linesOf({ subnet, gateway, nameservers, timeservers, vip }, '  '),
+    ...podNetworkLines(proposal.cni, subnet),
     '',
     // With fewer than two workers, allow scheduling on control planes, so that drained pods can be rescheduled.
     ...(workers.length < 2 ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, ''] : []),
     'nodes:',
-    ...[...planes, ...workers].flatMap((node) => [
-      `  ${flowText(node.name)}:`,
-      ...linesOf(nodeFields(node, proposal), '    '),
-    ]),
+    ...[...planes, ...workers]
+      .flatMap((node) =>
+        nodeBlock({ name: node.name, fields: nodeFields(node, proposal), comments: nodeComments(node, talos) }),
+      )
+      .map((line) => `  ${line}`),
     ...(isDefectFixed
       ? []
       : ['', 'accept: [{ rule: talos-known-bad, reason: the containers were started with this release }]']),
     '',
   ].join('\n');
+}
+
+export function nodeComments({ machine, hardware }: NodeProposal, talos: string): readonly string[] {
+  const profiles = optionalProfiles(machine, hardware, talos).map((text) => `  ${text}`);
+  return profiles.length === 0 ? [] : ['Also found. To use one, add its name to `hardware`:', ...profiles];
 }
 
 /** Cluster-wide settings that every node inherits. */
@@ -113,7 +121,5 @@ function withValues(fields: Fields): Fields {
 }
 
 function linesOf(fields: Fields, indent = ''): readonly string[] {
-  return Object.entries(withValues(fields)).map(
-    ([key, value]) => `${indent}${key}: ${flowText(value).replace(/^\[ (.*) \]$/, '[$1]')}`,
-  );
+  return fieldLines(withValues(fields)).map((line) => `${indent}${line}`);
 }

@@ -4,8 +4,10 @@ import { hasSeriousDefect, recommendedRelease } from '../../catalog/versions.ts'
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { addressAt, parseCidr } from '../../spec/ip.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { fullVersion, kubernetesFor } from '../../spec/template.ts';
-import { proposedDisk, type DiskOption } from './install-disks.ts';
+import { fullVersion, kubernetesFor, type CniName } from '../../spec/template.ts';
+import { proposedDisk, type DiskOption, type UsedDisks } from './install-disks.ts';
+import { harmlessProfiles } from './profiles.ts';
+import { DEFAULT_TIME_SERVER } from '../../catalog/time.ts';
 
 export interface NodeProposal {
   readonly machine: Survey;
@@ -26,6 +28,7 @@ export interface ClusterProposal {
   readonly nameservers: readonly string[];
   readonly timeservers: readonly string[];
   readonly vip: string | undefined;
+  readonly cni: CniName;
   readonly nodes: readonly NodeProposal[];
 }
 
@@ -38,20 +41,19 @@ export interface ProposalOptions {
   readonly kubernetes?: string;
   readonly gateway?: string;
   readonly vip?: string;
+  readonly cni?: CniName;
+  readonly usedDisks: UsedDisks;
 }
 
-const DEFAULT_TIME_SERVER = 'time.cloudflare.com';
-
 export function proposeCluster(machines: readonly Survey[], options: ProposalOptions): ClusterProposal {
-  const count =
-    machines.length >= options.controlPlanes ? options.controlPlanes : machines.length - 1 + (machines.length % 2);
+  const talos = options.talos === undefined ? proposedTalos(machines) : fullVersion(options.talos);
+  const count = controlPlaneCount(machines.length, options.controlPlanes);
   const planes = new Set(machines.toSorted(compareForControlPlane).slice(0, count));
   const nodes: NodeProposal[] = [];
   for (const machine of machines.toSorted((left, right) => Number(planes.has(right)) - Number(planes.has(left)))) {
     const role = planes.has(machine) ? 'controlplane' : 'worker';
-    nodes.push(proposeNode(machine, { role, name: freeName(role, nodes) }));
+    nodes.push(proposeNode(machine, { role, name: freeName(role, nodes), talos, usedDisks: options.usedDisks }));
   }
-  const talos = options.talos === undefined ? proposedTalos(machines) : fullVersion(options.talos);
   const usual = <Value>(read: (machine: Survey) => Value): Value | undefined => mostCommon(machines.map(read));
   return {
     name: options.name,
@@ -64,17 +66,25 @@ export function proposeCluster(machines: readonly Survey[], options: ProposalOpt
       usual(({ nameservers }) => nameservers.filter((ip) => !ip.includes(':') && !ip.startsWith('127.'))) ?? [],
     timeservers: usual(({ timeservers }) => timeservers.filter((name) => name !== DEFAULT_TIME_SERVER)) ?? [],
     vip: options.vip,
+    cni: options.cni ?? 'flannel',
     nodes,
   };
 }
 
-/** Keeps the machine's current address, the only one known to be conflict-free. Ignores a container's hardware, which belongs to its host. */
-export function proposeNode(machine: Survey, { name, role }: Pick<NodeProposal, 'name' | 'role'>): NodeProposal {
-  const own =
-    machine.platform === 'container'
-      ? { disk: undefined, hardware: [] }
-      : { disk: proposedDisk(machine), hardware: machine.hardware };
-  return { machine, name, role, address: machine.address, ...own };
+/** The wanted count, or with fewer machines the largest odd number that fits. */
+export function controlPlaneCount(machines: number, wanted: number): number {
+  return machines >= wanted ? wanted : machines - 1 + (machines % 2);
+}
+
+interface NodeOptions extends Pick<NodeProposal, 'name' | 'role'> {
+  readonly talos: string;
+  readonly usedDisks: UsedDisks;
+}
+
+/** Keeps the machine's current address, the only one known to be conflict-free. */
+export function proposeNode(machine: Survey, { name, role, talos, usedDisks }: NodeOptions): NodeProposal {
+  const disk = machine.platform === 'container' ? undefined : proposedDisk(machine, usedDisks);
+  return { machine, name, role, address: machine.address, disk, hardware: harmlessProfiles(machine, talos) };
 }
 
 export function lacksDisk({ machine, disk }: NodeProposal): boolean {
@@ -91,10 +101,9 @@ export function freeName(role: NodeSpec['role'], nodes: readonly { readonly name
 const VIP_OFFSETS = [10, 9, 8, 7, 6, 5, 4, 3, 2, 11, 12, 13, 14, 15, 16, 17, 18, 19];
 
 /** Candidate VIPs from the start of the subnet, since most DHCP pools begin higher. */
-export function vipCandidates({ subnet, gateway, nameservers, nodes }: ClusterProposal): readonly string[] {
+export function vipCandidates(subnet: string): readonly string[] {
   const cidr = parseCidr(subnet);
-  const taken = [gateway, ...nameservers, ...nodes.flatMap(({ address, machine }) => [address, machine.address])];
-  return VIP_OFFSETS.flatMap((offset) => (cidr && addressAt(cidr, offset)) ?? []).filter((ip) => !taken.includes(ip));
+  return VIP_OFFSETS.flatMap((offset) => (cidr && addressAt(cidr, offset)) ?? []);
 }
 
 /** Talos recommends 4 GiB, of which the kernel reports a little less. */
@@ -103,7 +112,7 @@ const CONTROL_PLANE_MEMORY_BYTES = 3.5 * 2 ** 30;
 /** Prefers machines with enough memory and a fast disk for etcd. Among those it prefers the smallest, to leave large machines for workloads. */
 function compareForControlPlane(left: Survey, right: Survey): number {
   const drawbacks = (machine: Survey): number => {
-    const disk = proposedDisk(machine)?.disk;
+    const disk = proposedDisk(machine, 'best-disk')?.disk;
     const isSlow = disk?.transport === 'mmc' || (disk?.rotational === true && disk.transport !== 'virtio');
     const isSmall = (machine.memoryBytes ?? Infinity) < CONTROL_PLANE_MEMORY_BYTES;
     return (

@@ -1,8 +1,8 @@
 /** `ichor add` for a machine in maintenance mode. */
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
-import { whyNoDisk } from '../../app/onboarding/install-disks.ts';
-import { nodeFields } from '../../app/onboarding/proposal-file.ts';
-import { lacksDisk, proposeNode } from '../../app/onboarding/proposal.ts';
+import { proposedDisk, usedDisksFor, whyNoDisk } from '../../app/onboarding/install-disks.ts';
+import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
+import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
 import { isRecord, optional, type Fields } from '../../base/record.ts';
 import { knownAddresses, nearRanges } from '../../observe/discovery/subnet-scan.ts';
@@ -12,12 +12,13 @@ import type { NewNode } from '../../spec/edit-nodes.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
-import { reviewNode } from '../onboarding/interview.ts';
-import { DHCP_NOTE, overwriteNote, renderSurveys } from '../onboarding/machines.ts';
+import { reviewNode, type NodeReview } from '../onboarding/review-node.ts';
+import { DHCP_NOTE, keepsAddress, overwriteNote, renderSurveys } from '../onboarding/machines.ts';
 import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { AddFlags } from './add.ts';
+import { networkOwners, type IsInUse } from '../../app/onboarding/addresses.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
   const machines = await newMachines(context, cluster, flags);
@@ -43,30 +44,52 @@ export async function nodeFromMachine(
   const all = await newMachines(context, cluster, flags);
   const machines = all.filter(({ identity, link }) => mac === undefined || [link.mac, ...identity.macs].includes(mac));
   if (all.length > 0) say(context, `${renderSurveys(machines.length > 0 ? machines : all)}\n`);
-  const prompts = !flags.yes && canAsk(context) ? terminalPrompts(context.signal) : undefined;
+  const prompts = flags.yes ? undefined : promptsOf(context);
   const machine = await chooseMachine(machines, prompts);
+  // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
+  const needsReview = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
+  const { talos, network } = cluster;
+  const usedDisks = usedDisksFor({ isAllowed: flags.usedDisks, isReviewed: needsReview });
   const proposed = {
-    ...proposeNode(machine, { name, role: flags.role ?? 'worker' }),
+    ...proposeNode(machine, { name, role: flags.role ?? 'worker', talos, usedDisks }),
     ...optional('address', flags.address),
   };
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
-  // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
-  const needsReview = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
-  const node = needsReview ? await reviewNode({ prompts, isInUse }, proposed, cluster.nodes) : proposed;
+  const node = needsReview ? await reviewNode(reviewIn(cluster, prompts, isInUse), proposed) : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');
-  if (lacksDisk(node) && flags.disk === undefined)
-    throw new IchorError('refused', `you must choose the install disk: ${whyNoDisk(machine)}`, {
-      hint: 'Nothing was written. Specify the disk with --disk; `ichor discover` shows the selectors.',
-    });
-  const { role, ...found } = nodeFields(node, { subnet: cluster.network.subnet, talos: cluster.talos });
-  if (node.address === machine.address && machine.platform !== 'container') say(context, DHCP_NOTE);
-  const note = needsReview || flags.disk !== undefined ? undefined : overwriteNote(node);
-  if (note !== undefined) say(context, note);
+  if (flags.disk === undefined) announceDisk(context, node);
+  if (keepsAddress(node)) say(context, DHCP_NOTE);
+  const { role, ...found } = nodeFields(node, { subnet: network.subnet, talos });
   const fields = { ...(flags.class === undefined && { role }), ...markListsForAppend(found) };
   // The MAC only chooses among containers: it is no identity of theirs.
   const { mac: _, ...withoutMac } = given;
   const typed = machine.platform === 'container' ? withoutMac : given;
-  return { name: node.name, fields: needsReview ? fields : { ...fields, ...typed } };
+  return {
+    name: node.name,
+    fields: needsReview ? fields : { ...fields, ...typed },
+    comments: nodeComments(node, talos),
+  };
+}
+
+function promptsOf(context: IchorContext): Prompts | undefined {
+  return context.prompts ?? (canAsk(context) ? terminalPrompts(context.signal) : undefined);
+}
+
+function reviewIn({ talos, nodes, network }: Cluster, prompts: Prompts, isInUse: IsInUse): NodeReview {
+  const owners = [...networkOwners(network), ...nodes.map((node) => [wantedIp(node), node.name] as const)];
+  return { prompts, isInUse, talos, owners, others: nodes };
+}
+
+/** Says what happens to the proposed disk. Throws if there is none. */
+function announceDisk(context: IchorContext, node: NodeProposal): void {
+  const note = overwriteNote(node);
+  if (note !== undefined) say(context, note);
+  if (!lacksDisk(node)) return;
+  const best = proposedDisk(node.machine, 'best-disk');
+  const flagHint = best === undefined ? '' : ` Or add --used-disks, which takes ${best.disk.devPath}.`;
+  throw new IchorError('refused', `you must choose the install disk: ${whyNoDisk(node.machine)}`, {
+    hint: `Nothing was written. Specify the disk with --disk; \`ichor discover\` shows the selectors.${flagHint}`,
+  });
 }
 
 /** Marks lists with `+`, so that they extend the lists inherited from the file or class. */

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { createTwoFilesPatch } from 'diff';
+import { diffLines } from 'diff';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import type { Timeline } from '../../netboot/boot/timeline.ts';
@@ -17,6 +17,7 @@ import { renderTable } from '../terminal/table.ts';
 import { openEnvironment } from '../world.ts';
 import { listNewMachines, nodeFromMachine } from './add-discover.run.ts';
 import type { AddFlags } from './add.ts';
+import { shellWord } from '../../base/shell-word.ts';
 
 export async function runAdd(this: IchorContext, flags: AddFlags, name?: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
@@ -41,8 +42,18 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
   const isWritten = !flags.dryRun;
   if (isWritten) await replaceFile(resolve(this.cwd, cluster.file), after);
   if (flags.output === 'json') return printJson(this, { file: cluster.file, node: node.name, written: isWritten });
-  print(this, createTwoFilesPatch(cluster.file, cluster.file, before, after, 'now', `with ${node.name}`));
-  if (isWritten) say(this, `Wrote ${cluster.file}.`);
+  print(this, addedLines(before, after));
+  if (!isWritten) return;
+  say(this, `Wrote ${cluster.file}.`);
+  say(this, `Next: ichor apply${flags.file === undefined ? '' : ` -f ${shellWord(flags.file)}`}`);
+}
+
+function addedLines(before: string, after: string): string {
+  const changes = diffLines(before, after, { ignoreNewlineAtEof: true }).filter(({ added }) => added);
+  return changes
+    .flatMap(({ value }) => value.trimEnd().split(/\r?\n/))
+    .map((line) => `+${line}`)
+    .join('\n');
 }
 
 /** Machines that contacted the boot server and are not in the cluster file yet. */

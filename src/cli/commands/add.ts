@@ -9,6 +9,7 @@ export interface AddFlags extends FileFlags, OutputFlags, WorldFlags {
   readonly discover: boolean;
   readonly subnet?: string;
   readonly yes: boolean;
+  readonly usedDisks: boolean;
   readonly mac?: string;
   readonly role?: 'worker' | 'controlplane';
   readonly class?: string;
@@ -69,8 +70,13 @@ export const addCommand = buildCommand<AddFlags, [string?], IchorContext>({
         placeholder: 'CIDR',
       },
       yes: { kind: 'boolean', brief: 'Accept the proposal without asking', default: false },
+      usedDisks: {
+        kind: 'boolean',
+        brief: 'Allow a disk with data for the install; `ichor apply` still asks before it erases',
+        default: false,
+      },
       ...worldFlag,
-      dryRun: { kind: 'boolean', brief: 'Show the diff, and write nothing', default: false },
+      dryRun: { kind: 'boolean', brief: 'Show the new entry, and write nothing', default: false },
       ...outputFlag,
     },
     aliases: { f: 'file', o: 'output' },

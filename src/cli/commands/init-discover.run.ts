@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { defaultFile } from '../../app/project/default-file.ts';
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
-import { whyNoDisk } from '../../app/onboarding/install-disks.ts';
+import { proposedDisk, usedDisksFor, whyNoDisk } from '../../app/onboarding/install-disks.ts';
 import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
 import { ownKeyProtection } from '../../app/credentials/own-key.ts';
@@ -17,12 +17,13 @@ import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
 import { reviewCluster, type Interview } from '../onboarding/interview.ts';
-import { DHCP_NOTE, renderProposals, renderSurveys } from '../onboarding/machines.ts';
+import { DHCP_NOTE, keepsAddress, renderProposals, renderSurveys, timeWarnings } from '../onboarding/machines.ts';
 import { fileExists, refuseWrongValues, writeNewFile } from '../onboarding/new-file.ts';
 import { terminalPrompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { InitFlags } from './init.ts';
+import { numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
@@ -37,8 +38,17 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
 
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(environment, ip, context.signal);
   const check = (one: ClusterProposal): Promise<void> => refuseWrongValues(context, file, proposalText(one));
-  const proposed = proposeCluster(machines, flags);
-  const proposal = await (flags.yes ? acceptProposal : reviewUntilValid)(context, proposed, { isInUse, check });
+  const proposed = proposeCluster(machines, {
+    ...flags,
+    usedDisks: usedDisksFor({ isAllowed: flags.usedDisks, isReviewed: !flags.yes }),
+  });
+  const proposal = await (flags.yes ? acceptProposal : reviewUntilValid)(context, proposed, {
+    isInUse,
+    check,
+    firstAddress: flags.firstAddress,
+  });
+  say(context, `${renderProposals(proposal.nodes)}\n`);
+  for (const line of timeWarnings(proposal.nodes, proposal.timeservers)) say(context, line);
   const content = proposalText(proposal);
   if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
 
@@ -47,7 +57,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   if (flags.output === 'json')
     return printJson(context, { file, secrets, nodes: proposal.nodes.map(({ name }) => name) });
   say(context, `Wrote ${file} and ${secrets} (encrypted). Keep both in Git.`);
-  if (machines.some(({ platform }) => platform !== 'container')) say(context, DHCP_NOTE);
+  if (proposal.nodes.some(keepsAddress)) say(context, DHCP_NOTE);
   say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);
 }
 
@@ -63,7 +73,7 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
       '--yes needs --machines N',
       "The expected number of machines lets Ichor detect a missing machine, or one that isn't yours.",
     );
-  if (!yes && !canAsk(context))
+  if (!yes && context.prompts === undefined && !canAsk(context))
     throw new IchorError('refused', 'the proposed settings cannot be confirmed without a terminal', {
       hint: 'Add --yes --machines N to accept the proposals.',
     });
@@ -91,41 +101,51 @@ function requireCount(found: number, { machines: expected, subnet }: InitFlags):
     });
 }
 
-interface ProposalChecks extends Pick<Interview, 'isInUse'> {
+interface ProposalChecks extends Omit<Interview, 'prompts'> {
   /** Throws if the proposal would produce an invalid cluster file. */
   readonly check: (proposal: ClusterProposal) => Promise<void>;
 }
 
 async function acceptProposal(
   context: IchorContext,
-  proposal: ClusterProposal,
-  { isInUse, check }: ProposalChecks,
+  proposed: ClusterProposal,
+  { isInUse, check, firstAddress }: ProposalChecks,
 ): Promise<ClusterProposal> {
-  const { nodes, vip } = proposal;
-  const diskless = nodes.filter(lacksDisk).map(({ machine }) => whyNoDisk(machine));
-  if (diskless.length > 0)
-    throw new IchorError('refused', `you must choose the install disk: ${diskless.join('; ')}`, {
-      hint: 'Nothing was written. Run this in a terminal without --yes to choose a disk, or to skip the machine.',
+  refuseDiskless(proposed);
+  const problem = firstAddress === undefined ? undefined : await numberingProblem(firstAddress, proposed, isInUse);
+  if (problem !== undefined)
+    throw new IchorError('invalid-input', `--first-address ${firstAddress} cannot be used: ${problem}`, {
+      hint: `Nothing was written. The nodes need consecutive free addresses in ${proposed.subnet}.`,
     });
+  const proposal = firstAddress === undefined ? proposed : numberedFrom(firstAddress, proposed);
+  const { nodes, vip } = proposal;
   await check(proposal);
   if (vip !== undefined && (await isInUse(vip)))
     throw new IchorError('refused', `a host answers at ${vip}, so it cannot be the VIP`, {
       hint: 'Nothing was written. Set --vip to a free address.',
     });
-  say(context, `${renderProposals(nodes)}\n`);
   if (vip === undefined && nodes[1]?.role === 'controlplane')
     say(context, `Without --vip, the Kubernetes endpoint points only to ${nodes[0]?.name}.`);
   return proposal;
 }
 
-/** Repeats the questions after an error, with the previous answers as defaults. */
+function refuseDiskless({ nodes }: ClusterProposal): void {
+  const machines = nodes.filter(lacksDisk).map(({ machine }) => machine);
+  if (machines.length === 0) return;
+  const isFlagEnough = machines.every((machine) => proposedDisk(machine, 'best-disk') !== undefined);
+  const flagHint = isFlagEnough ? ' Or add --used-disks; `ichor apply` still asks before it erases known data.' : '';
+  throw new IchorError('refused', `you must choose the install disk: ${machines.map(whyNoDisk).join('; ')}`, {
+    hint: `Nothing was written. Run this in a terminal without --yes to choose a disk, or to skip the machine.${flagHint}`,
+  });
+}
+
+/** Repeats the questions if the answers conflict, with the previous answers as defaults. */
 async function reviewUntilValid(
   context: IchorContext,
   proposed: ClusterProposal,
   tests: ProposalChecks,
 ): Promise<ClusterProposal> {
-  const prompts = terminalPrompts(context.signal);
-  say(context, `${renderProposals(proposed.nodes)}\n`);
+  const prompts = context.prompts ?? terminalPrompts(context.signal);
   const proposal = await reviewCluster({ ...tests, prompts }, proposed);
   try {
     await tests.check(proposal);

@@ -20,6 +20,8 @@ export async function runInit(
   if (flags.discover) return (await import('./init-discover.run.ts')).initFromMachines(this, flags, file);
   if (flags.machines !== undefined || flags.age !== undefined)
     throw new IchorError('invalid-input', '--machines and --age need --discover');
+  if (flags.usedDisks || flags.firstAddress !== undefined)
+    throw new IchorError('invalid-input', '--used-disks and --first-address need --discover');
   const text = renderTemplate(flags);
   await refuseWrongValues(this, file, text);
   if (isPrinted) return output === 'json' ? printJson(this, { content: text }) : print(this, text);

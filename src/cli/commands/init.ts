@@ -4,11 +4,15 @@ import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
 import { outputFlag, recipientFlag, worldFlag, type OutputFlags, type WorldFlags } from '../flags.ts';
+import type { CniName } from '../../spec/template.ts';
 
 export interface InitFlags extends OutputFlags, WorldFlags {
   readonly discover: boolean;
   readonly yes: boolean;
   readonly machines?: number;
+  readonly usedDisks: boolean;
+  readonly firstAddress?: string;
+  readonly cni?: CniName;
   readonly age?: readonly string[];
   readonly schema: boolean;
   readonly name: string;
@@ -48,6 +52,12 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
         optional: true,
         placeholder: 'N',
       },
+      usedDisks: {
+        kind: 'boolean',
+        brief: 'With --discover: allow a disk with data for the install; `ichor apply` still asks before it erases',
+        default: false,
+      },
+      firstAddress: optionalText('With --discover: give the nodes consecutive static addresses from this one on', 'IP'),
       name: { kind: 'parsed', parse: String, brief: 'Name of the cluster', default: 'homelab', placeholder: 'NAME' },
       controlPlanes: {
         kind: 'parsed',
@@ -60,6 +70,12 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
       subnet: optionalText('The subnet of the machines', 'CIDR'),
       gateway: optionalText('The subnet’s gateway (default: the first address)', 'IP'),
       vip: optionalText('A free address in the subnet, as the VIP of the Kubernetes API', 'IP'),
+      cni: {
+        kind: 'enum',
+        values: ['flannel', 'cilium', 'calico', 'none'],
+        brief: 'The pod network (default: flannel)',
+        optional: true,
+      },
       talos: optionalText('Talos version (default: the newest that this Ichor knows)', 'vX.Y.Z'),
       kubernetes: optionalText('Kubernetes version (default: the Talos version’s default)', 'vX.Y.Z'),
       print: { kind: 'boolean', brief: 'Print the cluster file instead of writing it', default: false },
@@ -80,8 +96,8 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.init,
-    'With --discover, it proposes roles, names, addresses, install disks and hardware, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
-    '--yes needs --machines, refuses a machine with data on an internal disk, and sets a VIP only from --vip.',
+    'With --discover, it proposes roles, names, addresses, install disks, hardware and the CNI, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
+    '--yes needs --machines, and --used-disks if a machine has data on an internal disk. It sets a VIP only from --vip.',
     'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
     'It never overwrites a cluster file, secrets or a key. It also writes cluster.schema.json, which editors use for validation and completion.',
   ),

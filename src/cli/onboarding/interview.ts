@@ -1,136 +1,132 @@
-/** Lets a person confirm or change each setting that Ichor proposes for discovered machines. */
-import { isIPv4 } from 'node:net';
-import { diskOptions, whyNoDisk } from '../../app/onboarding/install-disks.ts';
+/** Lets a person confirm or change what Ichor proposes for a new cluster. Each answer is checked before the next question. */
+import { isIP } from 'node:net';
 import {
-  freeName,
-  lacksDisk,
+  addressProblem,
+  addressSpace,
+  ipProblem,
+  nodesToNumber,
+  numberedFrom,
+  numberingProblem,
+  subnetProblem,
+  type IsInUse,
+} from '../../app/onboarding/addresses.ts';
+import {
+  controlPlaneCount,
   vipCandidates,
   type ClusterProposal,
   type NodeProposal,
 } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
-import { hostname } from '../../spec/schema/scalars.ts';
-import { diskSummary, ROLE_NAMES } from './machines.ts';
-import type { Prompts } from './prompts.ts';
+import { nodeNames } from '../../base/node-names.ts';
+import { missingTimeText } from '../../observe/facts/missing-time.ts';
+import { DNS_NAME } from '../../spec/ip.ts';
+import type { CniName } from '../../spec/template.ts';
+import { ask, askList, NONE, type Prompts } from './prompts.ts';
+import { nameProblem, reviewNode, withRole } from './review-node.ts';
+import { DEFAULT_TIME_SERVER } from '../../catalog/time.ts';
 
 export interface Interview {
   readonly prompts: Prompts;
-  readonly isInUse: (ip: string) => Promise<boolean>;
+  readonly isInUse: IsInUse;
+  /** The proposed answer for the first static address. */
+  readonly firstAddress?: string | undefined;
 }
 
-export async function reviewCluster(interview: Interview, proposal: ClusterProposal): Promise<ClusterProposal> {
-  const { prompts } = interview;
-  const name = await prompts.text('Name of the cluster', proposal.name, nameProblem);
+/** The settings that a question has decided. */
+type Answer = Promise<Partial<ClusterProposal>>;
+
+export async function reviewCluster(interview: Interview, proposed: ClusterProposal): Promise<ClusterProposal> {
+  let proposal = proposed;
+  for (const question of [askName, askNodes, askGateway, askNameservers, askTimeservers, askAddresses, askVip, askCni])
+    proposal = { ...proposal, ...(await question(interview, proposal)) };
+  return proposal;
+}
+
+async function askName({ prompts }: Interview, { name }: ClusterProposal): Answer {
+  return { name: await ask(prompts, 'Name of the cluster', name, nameProblem) };
+}
+
+/** The next machine takes the place of a control plane that was skipped or made a worker. */
+async function askNodes({ prompts, isInUse }: Interview, proposal: ClusterProposal): Answer {
   const nodes: NodeProposal[] = [];
-  for (const node of proposal.nodes) {
-    const isTaken = nodes.some((other) => other.name === node.name);
-    const reviewed = await reviewNode(interview, isTaken ? { ...node, name: freeName(node.role, nodes) } : node, nodes);
+  for (const [index, node] of proposal.nodes.entries()) {
+    const left = proposal.nodes.length - index;
+    const planes = planesAmong(nodes).length;
+    const wanted = controlPlaneCount(planes + left, planesAmong(proposal.nodes).length);
+    const proposed = withRole(node, planes < wanted ? 'controlplane' : 'worker', nodes);
+    const space = addressSpace({ ...proposal, nodes }, isInUse);
+    const reviewed = await reviewNode({ ...space, prompts, talos: proposal.talos, others: nodes }, proposed);
     if (reviewed !== undefined) nodes.push(reviewed);
   }
   if (nodes.length === 0) throw new IchorError('refused', 'every machine was skipped, so nothing was written');
-  const gateway = await prompts.text('Gateway', proposal.gateway ?? '', (text) =>
-    text === '' ? undefined : ipProblem(text),
-  );
-  const nameservers = await prompts.text('Name servers', proposal.nameservers.join(', '), (text) =>
-    splitList(text).map(ipProblem).find(Boolean),
-  );
-  const reviewed = { ...proposal, name, nodes, gateway: gateway || undefined, nameservers: splitList(nameservers) };
-  const question = 'VIP for the Kubernetes API. It must lie outside your DHCP pool; leave it empty for none';
-  const vip = await askAddress(interview, question, {
-    proposed: proposal.vip ?? (await findUnusedVip(interview, reviewed)),
-    exempt: '',
+  const workers = nodes.filter(({ role }) => role === 'worker');
+  if (workers.length < nodes.length) return { nodes: [...planesAmong(nodes), ...workers] };
+  const options = workers.map((node) => [`${node.name}, ${node.address}`, node] as const);
+  const plane = await prompts.select('A cluster needs a control plane. Which machine?', options);
+  const others = workers.filter((node) => node !== plane);
+  return { nodes: [withRole(plane, 'controlplane', others), ...others] };
+}
+
+async function askGateway({ prompts }: Interview, { gateway = NONE, subnet, nodes }: ClusterProposal): Answer {
+  const answer = await ask(prompts, 'Gateway', gateway, (ip) => {
+    const owner = nodes.find(({ address, machine }) => address === ip || machine.address === ip);
+    if (owner !== undefined) return `${ip} is the address of ${owner.name}.`;
+    return ip === NONE ? undefined : subnetProblem(ip, subnet);
   });
-  return { ...reviewed, vip: vip || undefined };
+  return { gateway: answer === NONE ? undefined : answer };
 }
 
-const SKIP = 'Skip this machine';
-
-/** Lets the user accept or change a proposed node. Returns undefined if the user skips the machine. */
-export async function reviewNode(
-  interview: Interview,
-  node: NodeProposal,
-  others: readonly { readonly name: string }[],
-): Promise<NodeProposal | undefined> {
-  const { machine, name, role, address, disk, hardware } = node;
-  if (lacksDisk(node)) {
-    const chosen = await interview.prompts.select(`Choose the disk to overwrite: ${whyNoDisk(machine)}`, [
-      [SKIP, undefined],
-      ...diskOptions(machine).map((one) => [diskSummary(one.disk), one] as const),
-    ]);
-    return chosen && reviewNode(interview, { ...node, disk: chosen }, others);
-  }
-  const parts = [
-    `${name}, ${ROLE_NAMES[role]}, ${address}`,
-    ...(disk ? [`install on ${diskSummary(disk.disk)}`] : []),
-    ...(disk && machine.systemDisk === undefined ? ['it will be overwritten'] : []),
-    ...(hardware.length > 0 ? [`hardware ${hardware.join(', ')}`] : []),
-  ];
-  const choice = await interview.prompts.select(parts.join('; '), [
-    ['Take it', 'take'],
-    ['Change it', 'change'],
-    [SKIP, 'leave'],
-  ]);
-  if (choice === 'leave') return undefined;
-  return choice === 'take' ? node : reviewNode(interview, await changeNode(interview, node, others), others);
+async function askNameservers({ prompts }: Interview, { nameservers }: ClusterProposal): Answer {
+  return { nameservers: await askList(prompts, 'Name servers', nameservers, ipProblem) };
 }
 
-async function changeNode(
-  interview: Interview,
-  node: NodeProposal,
-  others: readonly { readonly name: string }[],
-): Promise<NodeProposal> {
-  const { prompts } = interview;
-  const { machine } = node;
-  const roles = [node.role, node.role === 'worker' ? 'controlplane' : 'worker'] as const;
-  const role = await prompts.select(
-    'Role',
-    roles.map((one) => [ROLE_NAMES[one], one]),
+/** Asks only if a machine has no time. Naming the default server turns NTS off, which is often enough. */
+async function askTimeservers({ prompts }: Interview, { nodes, timeservers }: ClusterProposal): Answer {
+  const node = nodes.find(({ machine }) => machine.missingTime?.isOverdue === true);
+  if (node?.machine.missingTime === undefined) return {};
+  const question = `Time servers, for plain NTP. ${node.name} ${missingTimeText(node.machine.missingTime)}`;
+  const proposed = timeservers.length > 0 ? timeservers : [DEFAULT_TIME_SERVER];
+  const problemOf = (server: string): string | undefined =>
+    isIP(server) !== 0 || DNS_NAME.test(server) ? undefined : `${server} is neither an address nor a host name.`;
+  return { timeservers: await askList(prompts, question, proposed, problemOf) };
+}
+
+const KEEP = 'keep';
+
+async function askAddresses({ prompts, isInUse, firstAddress = KEEP }: Interview, proposal: ClusterProposal): Answer {
+  const names = nodesToNumber(proposal).map(({ name }) => name);
+  if (names.length === 0) return {};
+  const question = `First static address for ${nodeNames(names)}, outside your DHCP pool; or "${KEEP}" for the current addresses`;
+  const first = await ask(prompts, question, firstAddress, (text) =>
+    text === KEEP ? undefined : numberingProblem(text, proposal, isInUse),
   );
-  const isRenamed = role !== node.role && /^(cp|worker)-\d+$/.test(node.name);
-  const name = await prompts.text('Name', isRenamed ? freeName(role, others) : node.name, (text) =>
-    others.some((other) => other.name === text) ? 'Another node has this name.' : nameProblem(text),
+  return first === KEEP ? {} : numberedFrom(first, proposal);
+}
+
+async function askVip({ prompts, isInUse }: Interview, proposal: ClusterProposal): Answer {
+  const space = addressSpace({ ...proposal, vip: undefined }, isInUse);
+  let proposed = proposal.vip;
+  for (const ip of planesAmong(proposal.nodes).length > 1 ? vipCandidates(proposal.subnet) : [])
+    if (proposed === undefined && (await addressProblem(ip, space)) === undefined) proposed = ip;
+  const question = `VIP for the Kubernetes API, outside your DHCP pool; or "${NONE}"`;
+  const vip = await ask(prompts, question, proposed ?? NONE, (ip) =>
+    ip === NONE ? undefined : addressProblem(ip, space),
   );
-  if (machine.platform === 'container') return { ...node, role, name };
-  const address = await askAddress(interview, 'Static address', { proposed: node.address, exempt: machine.address });
-  const disks = diskOptions(machine).filter(({ disk }) => disk !== node.disk?.disk);
-  const disk = await prompts.select(
-    'Install disk. The install erases it',
-    [...(node.disk ? [node.disk] : []), ...disks].map((one) => [diskSummary(one.disk), one]),
-  );
-  const hardware = splitList(await prompts.text('Hardware profiles', node.hardware.join(', '), () => undefined));
-  return { machine, role, name, address, disk, hardware };
+  return { vip: vip === NONE ? undefined : vip };
 }
 
-/** Prompts until the user enters an unused IP. The `exempt` answer is accepted without checks. */
-async function askAddress(
-  interview: Interview,
-  question: string,
-  { proposed, exempt }: Readonly<Record<'proposed' | 'exempt', string>>,
-): Promise<string> {
-  for (let preface = ''; ;) {
-    const ip = await interview.prompts.text(preface + question, preface === '' ? proposed : exempt, (text) =>
-      text === exempt ? undefined : ipProblem(text),
-    );
-    if (ip === exempt || !(await interview.isInUse(ip))) return ip;
-    preface = `A host answers at ${ip}. `;
-  }
+const CNIS: readonly (readonly [label: string, name: CniName])[] = [
+  ['flannel: simple, and built into Talos', 'flannel'],
+  ['Cilium: network policies, load balancers and Gateway API', 'cilium'],
+  ['Calico: network policies and BGP', 'calico'],
+  ['None: you install one yourself', 'none'],
+];
+
+async function askCni({ prompts }: Interview, { cni }: ClusterProposal): Answer {
+  const options = [...CNIS.filter(([, name]) => name === cni), ...CNIS.filter(([, name]) => name !== cni)];
+  return { cni: await prompts.select('Pod network (CNI). It is hard to change later', options) };
 }
 
-/** Proposes an unused address as the VIP. Empty if there is only one control plane or no free candidate. */
-async function findUnusedVip({ isInUse }: Interview, proposal: ClusterProposal): Promise<string> {
-  if (proposal.nodes.filter(({ role }) => role === 'controlplane').length < 2) return '';
-  for (const ip of vipCandidates(proposal)) if (!(await isInUse(ip))) return ip;
-  return '';
-}
-
-function nameProblem(text: string): string | undefined {
-  return hostname.safeParse(text).success ? undefined : 'Use lower-case letters, digits, hyphens and dots.';
-}
-
-function ipProblem(text: string): string | undefined {
-  return isIPv4(text) ? undefined : 'Write an IPv4 address, such as 192.168.1.10.';
-}
-
-function splitList(text: string): readonly string[] {
-  return text.split(/[\s,]+/).filter(Boolean);
+function planesAmong(nodes: readonly NodeProposal[]): readonly NodeProposal[] {
+  return nodes.filter(({ role }) => role === 'controlplane');
 }

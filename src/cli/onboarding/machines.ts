@@ -1,5 +1,5 @@
 /** Shows machines in maintenance mode, and the nodes that are proposed for them. */
-import { isBootMedium } from '../../app/onboarding/install-disks.ts';
+import { contentText, isBootMedium } from '../../app/onboarding/install-disks.ts';
 import type { NodeProposal } from '../../app/onboarding/proposal.ts';
 import { binarySize, decimalSize } from '../../base/byte-size.ts';
 import { counted } from '../../base/plural.ts';
@@ -7,11 +7,13 @@ import type { Survey } from '../../observe/discovery/survey.ts';
 import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { renderTable } from '../terminal/table.ts';
+import { missingTimeText } from '../../observe/facts/missing-time.ts';
+import { timeHint } from '../../catalog/time.ts';
 
 export function renderSurveys(machines: readonly Survey[]): string {
   return machines
     .map((machine) => {
-      const { address, talos, processor, memoryBytes, link, platform } = machine;
+      const { address, talos, processor, memoryBytes, link, platform, missingTime } = machine;
       const facts = [
         processor === undefined ? 'processor not reported' : `${processor.model}, ${counted(processor.cores, 'core')}`,
         memoryBytes === undefined ? 'memory not reported' : binarySize(memoryBytes),
@@ -24,6 +26,7 @@ export function renderSurveys(machines: readonly Survey[]): string {
         `${address}  ${facts.join(', ')}`,
         `  link  ${link.name} ${link.mac}${speed}`,
         ...disks.map((disk) => `  disk  ${diskSummary(disk)}`),
+        ...(missingTime?.isOverdue === true ? [`  time  ${missingTimeText(missingTime)}`] : []),
       ].join('\n');
     })
     .join('\n');
@@ -37,7 +40,7 @@ export function diskSummary(disk: ObservedDisk): string {
 function contentSummary(disk: ObservedDisk): string {
   if (isBootMedium(disk)) return 'boot medium';
   if (disk.isUnread === true) return 'content unknown';
-  return hasNoKnownContent(disk) ? 'no known content' : `holds ${(disk.foreign ?? disk.contents).join(', ')}`;
+  return hasNoKnownContent(disk) ? 'no known content' : `holds ${contentText(disk)}`;
 }
 
 export const ROLE_NAMES = { controlplane: 'control plane', worker: 'worker' } as const;
@@ -54,10 +57,41 @@ export function renderProposals(nodes: readonly NodeProposal[]): string {
   return [table, ...nodes.flatMap((node) => overwriteNote(node) ?? [])].join('\n');
 }
 
-/** Warns that an install disk which looks empty may not be. Undefined for any other disk. */
-export function overwriteNote({ name, disk }: NodeProposal): string | undefined {
-  if (disk === undefined || !hasNoKnownContent(disk.disk)) return undefined;
-  return `${disk.disk.devPath} of ${name} has no known content; it will be overwritten by \`ichor apply\`.`;
+/** `install on /dev/sda (256 GB), which erases Windows` */
+export function installText({ systemDisk }: Survey, disk: ObservedDisk): string {
+  const place = `${disk.devPath} (${decimalSize(disk.sizeBytes)})`;
+  if (systemDisk !== undefined) return `Talos is on ${place} already`;
+  const content = contentText(disk);
+  return content === ''
+    ? `overwrite ${place}: ${contentSummary(disk)}`
+    : `install on ${place}, which erases ${content}`;
+}
+
+/** Says what the install does to the node's disk. Undefined if nothing is installed. */
+export function overwriteNote({ name, machine, disk }: NodeProposal): string | undefined {
+  if (disk === undefined || machine.systemDisk !== undefined) return undefined;
+  const [place, content] = [`${disk.disk.devPath} of ${name}`, contentText(disk.disk)];
+  if (content === '') return `${place} has no known content; it will be overwritten by \`ichor apply\`.`;
+  return `The install erases ${content} on ${place}; \`ichor apply\` asks first.`;
+}
+
+/** Warns of machines without time, unless the file names another way to get it. */
+export function timeWarnings(nodes: readonly NodeProposal[], timeservers: readonly string[]): readonly string[] {
+  const hints = new Set<string>();
+  const warnings: string[] = [];
+  for (const { name, machine } of nodes) {
+    const missing = machine.missingTime;
+    if (missing?.isOverdue !== true) continue;
+    if (timeservers.some((server) => missing.usesNts || !missing.servers.includes(server))) continue;
+    warnings.push(`warning: ${name} ${missingTimeText(missing)}, and cannot start without it`);
+    hints.add(`  hint: ${timeHint(missing.usesNts)}`);
+  }
+  return [...warnings, ...hints];
+}
+
+/** True if the node keeps an address that may be a DHCP lease. */
+export function keepsAddress({ address, machine }: NodeProposal): boolean {
+  return address === machine.address && machine.platform !== 'container';
 }
 
 export const DHCP_NOTE =

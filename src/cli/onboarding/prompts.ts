@@ -4,24 +4,59 @@ import { IchorError } from '../../base/errors.ts';
 import { safeText } from '../terminal/safe-text.ts';
 
 export interface Prompts {
-  /** Prompts for text. `problemOf` validates the answer, and returns an error message if it is invalid. */
-  text(question: string, proposal: string, problemOf: (answer: string) => string | undefined): Promise<string>;
+  /** Enter alone gives the proposal, and typing replaces it. */
+  text(question: string, proposal: string): Promise<string>;
   /** The first option is the default. */
   select<Value>(question: string, options: readonly (readonly [label: string, value: Value])[]): Promise<Value>;
+}
+
+type AnswerCheck = (answer: string) => string | undefined | Promise<string | undefined>;
+
+/** Repeats the question, with the problem before it, until the answer has none. */
+export async function ask(
+  prompts: Prompts,
+  question: string,
+  proposal: string,
+  problemOf: AnswerCheck,
+): Promise<string> {
+  let preface = '';
+  for (;;) {
+    const answer = await prompts.text(preface + question, proposal);
+    const problem = await problemOf(answer);
+    if (problem === undefined) return answer;
+    preface = `${problem} `;
+  }
+}
+
+/** The answer for an empty value, since Enter alone takes the proposal. */
+export const NONE = 'none';
+
+/** Asks for a list, and checks each of its items. */
+export async function askList(
+  prompts: Prompts,
+  question: string,
+  proposal: readonly string[],
+  problemOf: (item: string) => string | undefined,
+): Promise<readonly string[]> {
+  const itemsOf = (text: string): readonly string[] =>
+    text === NONE ? [] : [...new Set(text.split(/[\s,]+/).filter(Boolean))];
+  return itemsOf(
+    await ask(prompts, question, proposal.join(', ') || NONE, (text) => itemsOf(text).map(problemOf).find(Boolean)),
+  );
 }
 
 export function terminalPrompts(signal: AbortSignal): Prompts {
   const common = (question: string) => ({ message: safeText(question, false), output: process.stderr, signal });
   const stopped = new IchorError('interrupted', 'stopped before anything was written');
   return {
-    async text(question, proposal, problemOf) {
+    async text(question, proposal) {
       const answer = await text({
         ...common(question),
-        initialValue: safeText(proposal, false),
-        validate: (typed = '') => problemOf(typed.trim()),
+        placeholder: safeText(proposal, false),
+        defaultValue: safeText(proposal, false),
       });
       if (typeof answer === 'symbol') throw stopped;
-      return answer.trim();
+      return answer.trim() || proposal;
     },
     async select(question, options) {
       const answer = await select({

@@ -30,12 +30,12 @@ export function foreignContent(
     const kind = kindOf(volume);
     if (kind === undefined) continue;
     if (ownership.isOwn && (kind === 'talos' || isOwnVolume(volume, ownership))) continue;
-    found.push({ kind, devPath: volume.devPath, text: `${NAMES[kind]} on ${volume.devPath}${nameOf(volume)}` });
+    found.push({ kind, devPath: volume.devPath, text: `${CONTENT_NAMES[kind]} on ${volume.devPath}${nameOf(volume)}` });
   }
   return collapseTalosPartitions(found);
 }
 
-const NAMES: Readonly<Record<ForeignKind, string>> = {
+export const CONTENT_NAMES: Readonly<Record<ForeignKind, string>> = {
   talos: 'Talos of another cluster',
   lvm: 'LVM',
   ceph: 'Ceph OSD',

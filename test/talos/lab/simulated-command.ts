@@ -17,6 +17,7 @@ import { createInProcessConnector } from '../../support/talos-in-process.ts';
 import type { Command } from './backend.ts';
 import type { Relay } from '../../../src/providers/power/relayed-transport.ts';
 import { clockOfRun } from '../../support/fault-schedules.ts';
+import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -29,6 +30,8 @@ export interface Place {
   readonly computer?: string | undefined;
   /** Ichor takes the machines for real ones, and so resolves secret references. It still reaches only the simulation. */
   readonly looksReal?: boolean;
+  /** Stands in for the person at the terminal. */
+  readonly prompts?: Prompts | undefined;
   onLine(line: string): void;
 }
 
@@ -47,6 +50,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
     ...silent,
     process: { ...silent.process, stdout: stream, stderr: stream },
     signal: stop.signal,
+    prompts: place.prompts,
     say: (text: string) => stream.write(text),
     environment: environmentOf(place, () => isKilled),
   };
