@@ -13,7 +13,7 @@ import { badApiServerArgument, badKubeletArgument, badMirror, fullEtcd, refusedA
 import { growToVip, movedAlready, moveHouse, moveHouseAlone, newAddress, rename } from './moves.ts';
 import { deadGateway, deadResolver, networkKept, platformGateway } from './network.ts';
 import { nextTalos } from './next-talos.ts';
-import { onboarding } from './onboarding.ts';
+import { onboarding, secondHand } from './onboarding.ts';
 import { lastCopy, twoRuns } from './precautions.ts';
 import { readBacks } from './read-backs.ts';
 import { rebuild, rebuildNode } from './rebuild.ts';
@@ -143,6 +143,7 @@ export const SCENARIOS: readonly Scenario[] = [
   singleUsedDisk,
   singleRestore,
   singleRebuild,
+  secondHand,
 ];
 
 /** What CI runs on the real cluster, within 20 minutes. */

@@ -60,9 +60,7 @@ export class VirtualMachine {
   }
 
   async pressPowerButton(): Promise<void> {
-    // The path of a socket may have only 107 bytes.
-    const monitor = connect(relative('.', join(VM_FOLDER, 'monitor')));
-    await once(monitor.resume().end('system_powerdown\n'), 'close');
+    await tellMonitor('system_powerdown');
   }
 
   /** Cuts the power, and leaves both disks and the firmware's boot entries blank. A control plane gets a used second disk. */
@@ -79,6 +77,19 @@ export class VirtualMachine {
   async replaceSystemDisk(): Promise<void> {
     await this.#host.kill(VM.name);
     for (const size of [0, VM.systemDisk.sizeBytes]) truncateSync(join(VM_FOLDER, 'system'), size);
+  }
+
+  /** Cuts the power, and makes it a second-hand PC: the partitions of Windows, and a drive with an image like the Talos ISO. */
+  async makeSecondHand(): Promise<void> {
+    await this.replaceSystemDisk();
+    execFileSync('sfdisk', ['--quiet', '--no-tell-kernel', 'system'], { cwd: VM_FOLDER, input: WINDOWS_PARTITIONS });
+    execFileSync('xorriso', ISO_ARGUMENTS.split(/\s+/), { cwd: VM_FOLDER, stdio: 'pipe' });
+  }
+
+  /** Unplugs that drive from the running machine. */
+  async removeStick(): Promise<void> {
+    await tellMonitor('device_del stick');
+    rmSync(join(VM_FOLDER, 'stick'));
   }
 
   /** Waits until systemd-boot shows its menu, and starts this entry. The choice holds for one boot. */
@@ -132,6 +143,22 @@ export class VirtualMachine {
     );
   }
 }
+
+async function tellMonitor(command: string): Promise<void> {
+  // The path of a socket may have only 107 bytes.
+  const monitor = connect(relative('.', join(VM_FOLDER, 'monitor')));
+  await once(monitor.resume().end(`${command}\n`), 'close');
+}
+
+const WINDOWS_PARTITIONS = `label: gpt
+size=100MiB, type=uefi, name="EFI system partition"
+size=16MiB, type=E3C9E316-0B5C-4DB8-817D-F92DF00215AE, name="Microsoft reserved partition"
+type=EBD0A0A2-B9E5-4433-87C0-68B6B72699C7, name="Basic data partition"
+`;
+
+/** The label and the partitions that Talos' imager gives a hybrid ISO (pkg/imager/iso), without GRUB. */
+const ISO_ARGUMENTS = `-as mkisofs -o stick -volid TALOS_V1_14_1 -iso-level 3 -append_partition 2 0xef medium -appended_part_as_gpt
+  -partition_cyl_align all -partition_offset 16 EFI`;
 
 /** One partition with ext4 takes all of it. */
 function fillDataDisk(): void {

@@ -46,6 +46,8 @@ export async function qemuCommand(fallback: 'medium' | 'network', role: VmRole):
     `-device virtio-net-pci,netdev=net,mac=${macOf(VM.name)},romfile=${fallback === 'network' ? ',bootindex=2' : ''}`,
     `${disk('system', 0)},bootindex=1`,
     disk('data', 1),
+    // The kernel has no USB drivers, so a SCSI disk stands in for a USB drive.
+    ...(existsSync(join(VM_FOLDER, 'stick')) ? [`${disk('stick', 9)},id=stick`] : []),
     ...(fallback === 'medium'
       ? ['-drive if=none,id=medium,format=raw,file=medium -device virtio-blk-pci,drive=medium,bootindex=2']
       : []),
