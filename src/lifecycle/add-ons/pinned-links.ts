@@ -74,6 +74,8 @@ export function pinnedLinks({ product, values = {} }: CniWants): readonly Pinned
       : typeof devices === 'string'
         ? devices.split(/[\s,]+/)
         : [];
+    // With an exclusion, such as `!eth1`, Cilium's choice depends on its version.
+    if (names.some((name) => name.startsWith('!'))) return [];
     // `eth+` matches all names that begin with `eth`.
     const matches = (link: string): boolean =>
       names.some((name) => (name.endsWith('+') ? link.startsWith(name.slice(0, -1)) : link === name));

@@ -21,6 +21,7 @@ import { applyConfig } from './steps/apply-config.ts';
 import { reachNode } from './steps/reach-node.ts';
 import { waitConfigured, type WaitStep } from './steps/wait-configured.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import { configFor } from './older-install.ts';
 
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
@@ -116,13 +117,14 @@ function olderConfigVersion(draft: Draft, node: NodeSpec): string | undefined {
   return own ?? configVersionOfNewCluster(draft);
 }
 
-const configVersionOfNewCluster = memoizeByObject((draft: Draft): string | undefined =>
-  mayClusterExist(draft)
-    ? undefined
-    : draft.input.cluster.nodes.flatMap(({ name }) =>
-        draft.barred.has(name) ? [] : (neededConfigVersion(draft, name) ?? []),
-      )[0],
-);
+const configVersionOfNewCluster = memoizeByObject((draft: Draft): string | undefined => {
+  if (mayClusterExist(draft)) return undefined;
+  const { cluster, rendered } = draft.input;
+  const names = cluster.nodes.map(({ name }) => name).filter((name) => !draft.barred.has(name));
+  const [version] = names.flatMap((name) => neededConfigVersion(draft, name) ?? []);
+  const fitsAll = version !== undefined && names.every((name) => configFor(version, rendered.get(name)) !== undefined);
+  return fitsAll ? version : undefined;
+});
 
 function neededConfigVersion(draft: Draft, name: string): string | undefined {
   return outdatedInstalledVersion(nodeIn(draft.input.observation, name), configOf(draft, name));

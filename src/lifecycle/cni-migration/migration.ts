@@ -55,7 +55,8 @@ export function cniChangeOf(draft: Draft): CniChange | undefined {
 function isFlannelFirstCni({ cluster, observation }: PlanInput): boolean {
   const agents = (observation.platform && valueOf(observation.platform))?.networkAgents;
   if (cluster.network.cni.kind !== 'flannel' || agents?.length !== 0) return false;
-  return observation.nodes.every(({ facts }) => valueOf(facts.kubernetesNode)?.waitsForCni === true);
+  const nodes = valueOf(observation.kubernetes)?.nodes ?? [];
+  return nodes.length > 0 && nodes.every(({ waitsForCni }) => waitsForCni);
 }
 
 /**
