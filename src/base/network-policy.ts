@@ -16,7 +16,7 @@ export const NETWORK_LIMITS_MS = {
   silence: 60_000,
 } as const;
 
-/** Options for every socket to a host name. Node.js would give up each of its addresses but the last after 250 ms. */
+/** Options for sockets that a library opens. Node.js would give up each of its addresses but the last after 250 ms. */
 export const DUAL_STACK = { autoSelectFamily: true, autoSelectFamilyAttemptTimeout: 2_000 } as const;
 
 /** The pause before each further attempt. */

@@ -1,11 +1,14 @@
 /** Opens TCP connections, directly or through an HTTP CONNECT (RFC 9110) or SOCKS5 proxy. TLS is end-to-end, so the proxy sees no credentials. */
-import { once } from 'node:events';
+import { once, addAbortListener } from 'node:events';
 import { connect, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { IchorError, messageOf } from './errors.ts';
 import { parseProxy, type HttpProxy } from './proxy.ts';
 import { socketKey, type SocketAddress } from './world.ts';
 import { DUAL_STACK } from './network-policy.ts';
+import { ADDRCONFIG, lookup } from 'node:dns';
+import { wallClock } from './system.ts';
+import { firstConnection } from './first-connection.ts';
 
 export interface TunnelProxy {
   /** Includes the credentials: never print it. */
@@ -35,7 +38,25 @@ export function tunnelProxy(name: string, value: string): TunnelProxy {
 
 /** `signal` aborts the connection attempt, but not an established connection. */
 export async function connectDirectly({ host, port }: SocketAddress, signal: AbortSignal): Promise<Socket> {
-  const socket = connect({ host, port, noDelay: true, ...DUAL_STACK }).on('error', () => undefined);
+  if (isIP(host) !== 0) return connectToIp(host, port, signal);
+  const addresses = await lookUp(host, signal);
+  return firstConnection(addresses, (ip, attempt) => connectToIp(ip, port, attempt), { clock: wallClock, signal });
+}
+
+/** A lookup cannot be cancelled, so an abort only ends the wait for it. */
+function lookUp(name: string, signal: AbortSignal): Promise<readonly string[]> {
+  return new Promise((resolve, reject) => {
+    const onAbort = addAbortListener(signal, () => reject(signal.reason));
+    lookup(name, { all: true, hints: ADDRCONFIG }, (error, found) => {
+      onAbort[Symbol.dispose]();
+      if (error) reject(error);
+      else resolve(found.map(({ address }) => address));
+    });
+  });
+}
+
+async function connectToIp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
+  const socket = connect({ host, port, noDelay: true }).on('error', () => undefined);
   try {
     await once(socket, 'connect', { signal });
     return socket;

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 import { withDeadline, type Clock } from '../base/system.ts';
 import type { Dialer } from '../base/world.ts';
-import { DUAL_STACK } from '../base/network-policy.ts';
+import { connectDirectly } from '../base/tunnel.ts';
 
 export interface ServerCertificateInfo {
   /** The SHA-256 of the server's certificate. */
@@ -33,12 +33,13 @@ export function createServerInspector(deps: {
     if (target === undefined) return undefined;
     const deadline = withDeadline(deps.clock, TIMEOUT_MS, signal);
     try {
-      const tunnel = await deps.dialer.proxies?.connect(target, deadline.signal).catch(() => null);
-      if (tunnel === null) return undefined;
+      const connecting =
+        deps.dialer.proxies?.connect(target, deadline.signal) ?? connectDirectly(target, deadline.signal);
+      const plain = await connecting.catch(() => undefined);
+      if (plain === undefined) return undefined;
       return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
         const socket = connect({
-          ...(tunnel === undefined ? target : { socket: tunnel }),
-          ...DUAL_STACK,
+          socket: plain,
           ca: deps.caPem,
           servername: isIP(host) === 0 ? host : '',
           // Accept any certificate: the goal is to inspect it, and no data is sent.

@@ -14,11 +14,11 @@ import { isIP, type Socket } from 'node:net';
 import { checkServerIdentity, connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
 import { fingerprintOfDer } from '../pki/inspect.ts';
 import { messageOf } from '../base/errors.ts';
-import { socketKey, type Dialer, type ProxyRoutes, type SocketAddress } from '../base/world.ts';
+import { socketKey, type Dialer, type SocketAddress } from '../base/world.ts';
 import type { NodeMode } from './channel.ts';
 import { codeOfNodeError, TalosApiError } from './errors.ts';
 import { ProxyError } from '../base/proxy-routes.ts';
-import { DUAL_STACK } from '../base/network-policy.ts';
+import { connectDirectly } from '../base/tunnel.ts';
 
 export interface PeerCheck {
   /** Address or name that the certificate is checked against. */
@@ -121,9 +121,10 @@ export class NodeConnection {
     return this.#session;
   }
 
-  #route(proxies: ProxyRoutes, address: SocketAddress): Promise<Socket> {
+  #route(address: SocketAddress): Promise<Socket> {
     const { signal } = (this.#routing = new AbortController());
-    return proxies.connect(address, signal).catch((cause: unknown) => {
+    const connecting = this.#dialer.proxies?.connect(address, signal) ?? connectDirectly(address, signal);
+    return connecting.catch((cause: unknown) => {
       if (!(cause instanceof ProxyError) && !signal.aborted) throw cause;
       throw new TalosApiError('unreachable', `${this.#peer.node}: ${messageOf(cause)}`, { cause });
     });
@@ -135,8 +136,8 @@ export class NodeConnection {
     const address = resolveDialAddress(this.#peer, this.#dialer);
     if (address === undefined)
       throw new TalosApiError('unreachable', `${node}: there is no machine at ${socketKey(host, port)}`);
-    const { proxies } = this.#dialer;
-    const socket = dial(this.#peer, proxies === undefined ? address : { socket: await this.#route(proxies, address) });
+    const hasOneRoute = this.#dialer.proxies === undefined && isIP(address.host) !== 0;
+    const socket = dial(this.#peer, hasOneRoute ? address : { socket: await this.#route(address) });
     this.#sockets.set(socket, undefined);
     socket.once('close', () => this.#sockets.delete(socket));
     try {
@@ -192,7 +193,6 @@ function keepAliveFor(session: ClientHttp2Session, stream: ClientHttp2Stream): v
 function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly socket: Socket }): TLSSocket {
   const socket = connectTls({
     ...place,
-    ...DUAL_STACK,
     secureContext: identity.context(),
     // `verifyPeer` checks the certificate instead, before anything is sent, and can distinguish a rejection from other errors.
     rejectUnauthorized: false,

@@ -10,9 +10,10 @@ import { passwordHelper, run } from '../../addons/git/repository.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
-import { timeoutSignal } from '../../base/system.ts';
+import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import type { Host } from '../environment/host.ts';
+import { retryDownload } from '../../base/network-policy.ts';
 
 export interface Remote {
   readonly url: string;
@@ -124,11 +125,9 @@ export class Clone {
       const ssh = env['GIT_SSH'] === undefined && {
         GIT_SSH_COMMAND: `${env['GIT_SSH_COMMAND'] ?? 'ssh'} -o BatchMode=yes`,
       };
-      return await this.#run(
-        args,
-        { GIT_TERMINAL_PROMPT: '0', ...ssh, ...gitCredentialEnv(env) },
-        AbortSignal.any([signal, timeout]),
-      );
+      const limit = AbortSignal.any([signal, timeout]);
+      const variables = { GIT_TERMINAL_PROMPT: '0', ...ssh, ...gitCredentialEnv(env) };
+      return await retryDownload(() => this.#run(args, variables, limit), { clock: wallClock, signal: limit });
     } catch (reason) {
       signal.throwIfAborted();
       const why = timeout.aborted ? `it did not finish within ${renderDuration(timeoutMs)}` : messageOf(reason);

@@ -33,7 +33,7 @@ export function clusterFileFolder(
 }
 
 /** A short timeout, since the import can continue without the factory. */
-const FACTORY_TIMEOUT_MS = 10_000;
+const FACTORY_TIMEOUT_MS = 25_000;
 
 export function importTools(
   context: IchorContext,

@@ -90,6 +90,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
   const [, repository = '', tag = ''] = /^[^/]+\/(.+):([^:/]+)$/.exec(reference) ?? [];
   const url = `${options.base}/v2/${repository}/manifests/${tag}`;
   const deadline = withDeadline(options.clock, NETWORK_LIMITS_MS.build, signal);
+  let subject = url;
   try {
     // No need to follow the redirect: the factory only redirects to its registry once the image exists.
     const init = {
@@ -100,6 +101,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
     } as const;
     let response = await options.fetch(url, init);
     while (GATEWAY_TIMEOUTS.includes(response.status)) {
+      subject = `${url} (its gateway answers ${response.status})`;
       await response.body?.cancel();
       await sleep(options.clock, BUILD_PAUSE_MS, deadline.signal);
       response = await options.fetch(url, init);
@@ -107,7 +109,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
     if (response.status >= 400) throw await responseError(response, reference);
     await response.body?.cancel();
   } catch (reason) {
-    throw transportError(reason, url, deadline.signal);
+    throw transportError(reason, subject, deadline.signal);
   } finally {
     deadline.dispose();
   }

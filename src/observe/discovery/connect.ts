@@ -7,6 +7,7 @@ import {
   type TalosCredentials,
   type TalosNodeSession,
   type TalosTarget,
+  type CallOptions,
 } from '../../talos-api/port.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
 import { machineStatusKind, talosVersionKind, type MachineStatus } from '../../talos-api/resources/machine-status.ts';
@@ -35,15 +36,20 @@ export type ConnectResult =
     }
   | { readonly kind: 'closed'; readonly reached: FailedContact };
 
-export interface ConnectRequest {
+export interface ConnectRequest extends Patience {
   readonly connector: TalosConnector;
   readonly credentials: TalosCredentials;
   /** The node name or address to use in messages. */
   readonly name: string;
   readonly address: string;
   readonly fingerprint?: string;
-  /** True if the port is known to be open, so that silence means a slow machine or network. */
+}
+
+export interface Patience {
+  /** True if the port is known to be open, so that silence means a slow machine or network. Every read of the session gets more time. */
   readonly isPatient?: boolean;
+  /** True if a scan has just found the port open. Only the first answer gets more time, because a search waits for its slowest host. */
+  readonly isScanned?: boolean;
 }
 
 /** Rejects only when aborted. */
@@ -51,7 +57,8 @@ export async function connectToMachine(request: ConnectRequest, signal: AbortSig
   const { connector, credentials, fingerprint, name, address } = request;
   const target: TalosTarget = { node: name, host: address, port: TALOS_API_PORT };
   const session = connector.either(target, credentials, fingerprint === undefined ? {} : { fingerprint });
-  return identifyOrClose(request.isPatient === true ? withLongerTimeouts(session) : session, signal);
+  const firstAnswerMs = FIRST_ANSWER_MS * (request.isScanned === true ? 2 : 1);
+  return identifyOrClose(request.isPatient === true ? withLongerTimeouts(session) : session, signal, firstAnswerMs);
 }
 
 /** Connects through a control plane, for a node that has its config but cannot be reached from here. */
@@ -64,9 +71,13 @@ export async function connectViaControlPlane(
   return identifyOrClose(request.connector.secure(target, request.credentials, { via }), signal);
 }
 
-async function identifyOrClose(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
+async function identifyOrClose(
+  session: TalosNodeSession,
+  signal: AbortSignal,
+  timeoutMs = FIRST_ANSWER_MS,
+): Promise<ConnectResult> {
   try {
-    return await identifyMachine(session, signal);
+    return await identifyMachine(session, { signal, timeoutMs });
   } catch (reason) {
     session.close();
     signal.throwIfAborted();
@@ -74,8 +85,7 @@ async function identifyOrClose(session: TalosNodeSession, signal: AbortSignal): 
   }
 }
 
-async function identifyMachine(session: TalosNodeSession, signal: AbortSignal): Promise<ConnectResult> {
-  const options = { signal, timeoutMs: FIRST_ANSWER_MS };
+async function identifyMachine(session: TalosNodeSession, options: CallOptions): Promise<ConnectResult> {
   // Check with one call that the machine answers, before making the other calls.
   const status = await readOne(session, machineStatusKind, undefined, options);
   const [links, system, version] = await Promise.all([

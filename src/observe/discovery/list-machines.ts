@@ -12,7 +12,7 @@ import { scanSubnet } from './subnet-scan.ts';
 
 export interface MachineScanRequest {
   readonly probe: PortProbe;
-  readonly connect: (address: string, signal: AbortSignal, isPortOpen?: boolean) => Promise<ConnectResult>;
+  readonly connect: (address: string, signal: AbortSignal, isScanned?: boolean) => Promise<ConnectResult>;
   /** Networks that are small enough to scan. */
   readonly ranges: readonly string[];
   /** Addresses outside the cluster file at which this cluster's machines answered before. */

@@ -27,6 +27,7 @@ import {
   connectViaControlPlane,
   type ConnectResult,
   type FailedContact,
+  type Patience,
 } from './connect.ts';
 import type { MachineIdentity, ObservedLink, PortState } from '../facts/observation.ts';
 import type { PortProbe } from './tcp-probe.ts';
@@ -94,7 +95,7 @@ export class NodeSessions {
     this.#options = sessionOptions;
     this.#search = new Search({
       ...sessionOptions,
-      connect: (address, signal, isPortOpen) => this.#connectToMachine(address, address, signal, isPortOpen),
+      connect: (address, signal, isScanned = false) => this.#connectToMachine(address, address, signal, { isScanned }),
       reached: () => [...this.#keptSessions.values()].flatMap((kept) => (kept.mode === 'secure' ? kept.address : [])),
       adopt: (attempts) => this.#adopt(attempts),
     });
@@ -398,7 +399,7 @@ export class NodeSessions {
       // An error from when the port was still open is stale.
       if (state !== 'open') return isSilence(before) ? before : closedConnection({ ...PORT_CLOSED, tried: [address] });
     }
-    const attempt = await this.#connectToMachine(node.name, address, signal, isPatient);
+    const attempt = await this.#connectToMachine(node.name, address, signal, { isPatient });
     if (attempt.kind === 'closed' && attempt.reached.kind === 'unreachable')
       this.#unreachableAddresses.set(address, attempt);
     else this.#unreachableAddresses.delete(address);
@@ -409,11 +410,11 @@ export class NodeSessions {
     return closedConnection({ kind: 'mistaken', address, why: verdict.why });
   }
 
-  #connectToMachine(name: string, address: string, signal: AbortSignal, isPatient = false): Promise<ConnectResult> {
+  #connectToMachine(name: string, address: string, signal: AbortSignal, patience?: Patience): Promise<ConnectResult> {
     const { connector, credentials, fingerprints } = this.#options;
     const fingerprint = fingerprints?.get(name);
     return connectToMachine(
-      { connector, credentials, name, address, isPatient, ...(fingerprint === undefined ? {} : { fingerprint }) },
+      { connector, credentials, name, address, ...patience, ...(fingerprint === undefined ? {} : { fingerprint }) },
       signal,
     );
   }

@@ -1,13 +1,13 @@
 /** Probes a TCP port. Used to scan subnets, and to tell a firewall from a powered-off machine or an unused address. */
 import { once } from 'node:events';
-import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { withDeadline, type Clock } from '../../base/system.ts';
 import type { PortState } from '../facts/observation.ts';
 import type { Dialer, ProxyRoutes, SocketAddress } from '../../base/world.ts';
 import { ProxyError } from '../../base/proxy-routes.ts';
 import { fieldsOf } from '../../base/record.ts';
-import { DUAL_STACK, NETWORK_LIMITS_MS } from '../../base/network-policy.ts';
+import { NETWORK_LIMITS_MS } from '../../base/network-policy.ts';
+import { connectDirectly } from '../../base/tunnel.ts';
 
 export interface PortProbe {
   /** Probes the port. Never rejects: returns `filtered` on abort, or after `timeoutMs` without an answer. The default outlasts a lost packet. */
@@ -15,33 +15,14 @@ export interface PortProbe {
 }
 
 export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
+  const routes = dialer.proxies ?? { connect: connectDirectly, usedFor: () => undefined };
   return {
     look(host, port, signal, timeoutMs = NETWORK_LIMITS_MS.probe) {
       const address = dialer.dial(host, port);
       if (address === undefined || signal.aborted) return Promise.resolve('filtered');
-      if (dialer.proxies !== undefined) {
-        // Triple the timeout behind a proxy, since opening a tunnel takes several round trips.
-        const deadline = withDeadline(
-          clock,
-          timeoutMs * (dialer.proxies.usedFor(address) === undefined ? 1 : 3),
-          signal,
-        );
-        return routedState(dialer.proxies, address, deadline.signal).finally(() => deadline.dispose());
-      }
-      return new Promise((resolve) => {
-        const socket = connect({ ...address, ...DUAL_STACK });
-        const end = (state: PortState): void => {
-          cancel();
-          signal.removeEventListener('abort', stop);
-          socket.destroy();
-          resolve(state);
-        };
-        const stop = (): void => end('filtered');
-        const cancel = clock.setTimer(timeoutMs, stop);
-        signal.addEventListener('abort', stop, { once: true });
-        socket.once('connect', () => end('open'));
-        socket.once('error', (reason: NodeJS.ErrnoException) => end(STATES[reason.code ?? ''] ?? 'filtered'));
-      });
+      // Triple the timeout behind a proxy, since opening a tunnel takes several round trips.
+      const deadline = withDeadline(clock, timeoutMs * (routes.usedFor(address) === undefined ? 1 : 3), signal);
+      return routedState(routes, address, deadline.signal).finally(() => deadline.dispose());
     },
   };
 }
