@@ -125,7 +125,7 @@ const EXIT_CODES = {
   1: 'The input is wrong. After `ichor import`, the file was written, and its `# Fix:` comments say what to correct.',
   2: 'Changes are pending: `plan`, `diff` or `--dry-run` found something to do.',
   3: 'Something failed on a node, or a health check fails.',
-  4: 'Refused: a [consent](consents.md) is missing, or the step would break the cluster.',
+  4: 'Refused: a [consent](consents.md) is missing, the plan has an error, or the step would break the cluster.',
   5: 'A node or service is unreachable, or a deadline has passed.',
   130: 'You stopped the run. Run the same command again to continue.',
 } satisfies Record<0 | (typeof ERROR_CODES)[keyof typeof ERROR_CODES]['exit'], string>;
