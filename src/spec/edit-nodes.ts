@@ -60,7 +60,7 @@ export function fieldLines(fields: NewNode['fields']): readonly string[] {
 }
 
 /** A value as YAML on one line. */
-export function flowText(fields: unknown): string {
+function flowText(fields: unknown): string {
   const document = new Document(fields);
   visit(document, {
     Scalar(_key, scalar) {
