@@ -19,6 +19,8 @@ export interface BudgetRequest {
   readonly diskSizeBytes: bigint;
   /** Present on the disk that Talos is installed on; `talos` is the version that installed it. */
   readonly system?: { readonly talos: string; readonly layout: BootLayout; readonly ephemeral?: VolumeSize };
+  /** True if EPHEMERAL is not on the system disk. */
+  readonly isEphemeralElsewhere?: boolean;
   readonly volumes: readonly BudgetVolume[];
 }
 
@@ -68,7 +70,7 @@ export interface BudgetFinding {
 export function planDiskBudget(request: BudgetRequest): DiskBudget {
   const overheadBytes = GPT_HEAD_BYTES + GPT_TAIL_BYTES;
   const wants = [
-    ...systemPartitionRequests(request),
+    ...systemPartitionRequests(request).filter(({ kind }) => kind !== 'ephemeral' || !request.isEphemeralElsewhere),
     ...request.volumes.toSorted(inTalosOrder).map(volumePartitionRequest),
   ];
   const needed = wants.reduce((sum, { neededBytes }) => sum + neededBytes, overheadBytes);

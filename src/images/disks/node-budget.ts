@@ -34,16 +34,16 @@ export function observedBudgets(
     if (resolved.kind !== 'one') continue;
     placed.set(resolved.disk.devPath, [...(placed.get(resolved.disk.devPath) ?? []), volume]);
   }
+  const onlySystemDisk = { disks: disks.filter(({ devPath }) => devPath === systemDisk), systemDisk };
+  const selector = ephemeralOf(node)?.disk ?? {};
+  const isEphemeralElsewhere =
+    Object.keys(selector).length > 0 && resolveDiskSelector(selector, onlySystemDisk).kind === 'none';
   return disks.flatMap(({ devPath, sizeBytes }) => {
     const own = placed.get(devPath) ?? [];
     const isSystem = devPath === systemDisk;
     if (own.length === 0 && !isSystem) return [];
-    return [
-      {
-        devPath,
-        budget: planDiskBudget(budgetRequest(node, { sizeBytes: BigInt(sizeBytes), volumes: own, isSystem })),
-      },
-    ];
+    const request = budgetRequest(node, { sizeBytes: BigInt(sizeBytes), volumes: own, isSystem });
+    return [{ devPath, budget: planDiskBudget({ ...request, isEphemeralElsewhere }) }];
   });
 }
 
@@ -115,7 +115,7 @@ interface DiskUse {
 }
 
 function budgetRequest(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): BudgetRequest {
-  const ephemeral = declaredVolumes(node).find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
+  const ephemeral = ephemeralOf(node);
   const system = { talos: node.talos, layout: bootLayout(node), ...(ephemeral && { ephemeral }) };
   return { diskSizeBytes: sizeBytes, volumes, ...(isSystem && { system }) };
 }
@@ -124,6 +124,10 @@ function budgetRequest(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse
 function bootLayout({ proxmox }: NodeSpec): BootLayout {
   if (proxmox === undefined) return 'sd-boot';
   return (proxmox.bios ?? (proxmox.api === undefined ? 'seabios' : 'ovmf')) === 'ovmf' ? 'sd-boot' : 'grub';
+}
+
+function ephemeralOf(node: NodeSpec): Volume | undefined {
+  return declaredVolumes(node).find(({ kind, name }) => kind === 'system' && name === 'EPHEMERAL');
 }
 
 function partitionsOf(node: NodeSpec): readonly Volume[] {
