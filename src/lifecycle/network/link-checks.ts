@@ -13,6 +13,7 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
+import { matchesGlob } from '../../images/disks/expression.ts';
 
 export type LinkFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -23,6 +24,8 @@ interface LinkOwner {
   /** The link carries the VIP that is the cluster's endpoint. */
   readonly hasEndpoint: boolean;
 }
+
+const LOOPBACK = 'lo';
 
 const ENDPOINT_HINT = "The node could never serve the endpoint. Correct the link's name, or set only `network.vip`.";
 
@@ -71,8 +74,11 @@ function missingPorts(
   );
 }
 
+/** A `deviceSelector` may give the MAC as a glob. */
 function findLinkByMac(mac: string, physical: readonly ObservedLink[]): ObservedLink | undefined {
-  return physical.find((link) => link.mac === mac.toLowerCase() || link.permanentMac === mac.toLowerCase());
+  return physical.find((link) =>
+    [link.mac, link.permanentMac ?? ''].some((own) => matchesGlob(mac.toLowerCase(), own)),
+  );
 }
 
 function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly ObservedLink[]): readonly LinkFinding[] {
@@ -84,6 +90,7 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
       return found === undefined ? [missingLinkFinding(node, link, physical, 'error')] : linkDownFindings(owner, found);
     }
     case 'name': {
+      if (selector.name === LOOPBACK) return [];
       if (selector.name === PRIMARY_ALIAS)
         return [{ ...missingLinkFinding(node, link, physical, 'error'), hint: PRIMARY_LINK_DELETED_HINT }];
       const found = physical.find((candidate) => namesOf(candidate).includes(selector.name));

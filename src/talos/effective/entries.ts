@@ -67,7 +67,7 @@ export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string,
     const name = textAt(device, 'interface');
     const selector: LinkSelector = isRecord(device['deviceSelector'])
       ? selectorOf(device['deviceSelector'])
-      : (aliases.get(name ?? '') ?? { kind: 'name', name: name ?? '' });
+      : selectorOfName(name ?? '', aliases);
     const isVirtual = VIRTUAL_DEVICES.some((key) => device[key] !== undefined && device[key] !== false);
     const vlans = listAt(device, 'vlans').map((vlan): LinkEntry => {
       const vlanName = `${name ?? 'vlan'}.${String(valueAt(vlan, 'vlanId'))}`;
@@ -86,7 +86,7 @@ export function documentEntry(
 ): LinkEntry | undefined {
   const link = VIP_KINDS.includes(kind) ? (textAt(value, 'link') ?? '') : name;
   const entry: LinkEntry = {
-    selector: aliases.get(link) ?? { kind: 'name', name: link },
+    selector: selectorOfName(link, aliases),
     name: link,
     dhcp: false,
     leases: [],
@@ -117,10 +117,23 @@ export function documentEntry(
   };
 }
 
+/** An alias such as `net%d` names its links `net0`, `net1` and so on. */
+function selectorOfName(name: string, aliases: ReadonlyMap<string, LinkSelector>): LinkSelector {
+  const fixed = aliases.get(name);
+  if (fixed !== undefined) return fixed;
+  return aliases.has(name.replace(/\d+$/, '%d'))
+    ? { kind: 'selector', selector: { alias: name } }
+    : { kind: 'name', name };
+}
+
 export function aliasSelector(value: ConfigRecord): LinkSelector {
   const match = textAt(value, 'selector', 'match') ?? '';
   const mac = /["']((?:[0-9a-f]{2}:){5}[0-9a-f]{2})["']/i.exec(match)?.[1];
-  return mac === undefined ? { kind: 'selector', selector: { match } } : { kind: 'mac', mac: mac.toLowerCase() };
+  // With alternatives or a negation, the selected link need not have that MAC.
+  const isOpen = /\|\||[!?]|["']\s*,\s*["']/.test(match);
+  return mac === undefined || isOpen
+    ? { kind: 'selector', selector: { match } }
+    : { kind: 'mac', mac: mac.toLowerCase() };
 }
 
 function selectorOf(selector: ConfigRecord): LinkSelector {
