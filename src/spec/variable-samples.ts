@@ -1,14 +1,16 @@
 /** Sample values for `variables`. `check` and rehearsals do not read secrets, so each sample has the format that its patch field requires. */
 import type { SourcePosition } from '../base/errors.ts';
 import type { Finding } from './finding.ts';
-import type { Cluster } from './model.ts';
+import { type Cluster, wantedIp } from './model.ts';
 import { createPatchReader } from './patch-facts.ts';
 import type { Path } from './tree.ts';
+import { addressAt, isInside, networkOf, parseCidr } from './ip.ts';
 
 export const TEXT_SAMPLE = 'sample-of-a-rehearsal';
 /** A sample key. It has 32 bytes in base64, because a variable may be a WireGuard key, whose length Talos checks. */
 export const KEY_SAMPLE = 'c2FtcGxlLW9mLWEtcmVoZWFyc2FsLS0tLS0tLS0tLS0=';
 const IP_SAMPLE = '192.0.2.213';
+const MAC_SAMPLE = '00:00:5e:00:53:d5';
 const HOST_SAMPLE = `${TEXT_SAMPLE}.invalid`;
 
 /** The first pattern that matches `KIND.KEY.KEY=VALUE` wins. In VALUE, `#` is the variable. */
@@ -16,6 +18,10 @@ const SAMPLES_BY_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/(logging\.destinations\.endpoint|^KmsgLogConfig\.url)=#$/, `tcp://${HOST_SAMPLE}:514`],
   [/(peers|^EventSinkConfig)\.endpoint=#$/, `${IP_SAMPLE}:51820`],
   [/\.endpoint=#:/, IP_SAMPLE],
+  [/(hardware|permanent)Addr=#$|^LinkAliasConfig\..*_addr\) *== *["']#["']|["']#["'], *mac\(/, MAC_SAMPLE],
+  [/(install\.disk|disks\.device)=#$|["']#["'] in disk\.symlinks/, `/dev/disk/by-id/${TEXT_SAMPLE}`],
+  [/dev_path *== *["']#["']/, `/dev/${TEXT_SAMPLE}`],
+  [/(mountPath|mountpoint|files\.path)=#/, `/var/${TEXT_SAMPLE}`],
   [/etcd\.extraArgs\.(heartbeat|election)/, TEXT_SAMPLE],
   [/(endpoints?|urls?|extraManifests)=#/i, `https://${HOST_SAMPLE}`],
   [/(port|mtu|vlanId|metric)=#$|(endpoints?|urls?)=.*:#(\/|$)/i, '1500'],
@@ -29,12 +35,32 @@ const SAMPLES_BY_PATTERN: readonly (readonly [RegExp, string])[] = [
 
 /** Returns a sample value for each variable that patches use. */
 export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
-  return new Map(
-    variableUses(cluster).flatMap(({ name, setting }) => {
-      const sample = SAMPLES_BY_PATTERN.find(([pattern]) => pattern.test(setting))?.[1];
-      return sample === undefined ? [] : [[name, sample] as const];
-    }),
-  );
+  const uses = variableUses(cluster);
+  const samples = [
+    ...uses.map(
+      ({ name, setting }) => [name, SAMPLES_BY_PATTERN.find(([pattern]) => pattern.test(setting))?.[1]] as const,
+    ),
+    ...uses.map((use) => [use.name, networkSample(cluster, use)] as const),
+  ];
+  return new Map(samples.flatMap(([name, sample]) => (sample === undefined ? [] : [[name, sample] as const])));
+}
+
+/** A sample for a value that works only if it agrees with the nodes' addresses. */
+function networkSample(cluster: Cluster, { setting, linkAddress }: VariableUse): string | undefined {
+  const lan = lanOf(cluster);
+  if (/\.(valid|advertised|listen)Subnets=#$/.test(setting)) return lan;
+  if (/\.(valid|advertised|listen)Subnets=#\//.test(setting)) return lan.split('/')[0];
+  const link = setting.endsWith('.routes.gateway=#') ? parseCidr(linkAddress ?? lan) : undefined;
+  return link && addressAt(link, 1);
+}
+
+/** A subnet with all nodes whose addresses are known. */
+function lanOf({ network, nodes }: Cluster): string {
+  const ips = nodes.flatMap((node) => wantedIp(node) ?? []);
+  const around = [64, 24, 16, 8]
+    .flatMap((prefix) => parseCidr(`${ips[0] ?? IP_SAMPLE}/${prefix}`) ?? [])
+    .map(networkOf);
+  return [network.subnet ?? [], around].flat().find((subnet) => ips.every((ip) => isInside(ip, subnet))) ?? '0.0.0.0/0';
 }
 
 /** Drops findings caused by sample values. `render`, `plan` and `apply` validate the real values. */
@@ -53,7 +79,7 @@ export function withoutSampleFindings(cluster: Cluster, findings: readonly Findi
 
 /** True if the finding quotes a sample value. */
 export function isAboutSample({ message }: { readonly message: string }): boolean {
-  return [TEXT_SAMPLE, KEY_SAMPLE, IP_SAMPLE].some((sample) => message.includes(sample));
+  return [TEXT_SAMPLE, KEY_SAMPLE, IP_SAMPLE, MAC_SAMPLE].some((sample) => message.includes(sample));
 }
 
 function isSamePlace(one: SourcePosition | undefined, other: SourcePosition | undefined): boolean {
@@ -64,6 +90,8 @@ interface VariableUse {
   readonly name: string;
   /** `KIND.KEY.KEY=VALUE`, as matched by `SAMPLES_BY_PATTERN`. */
   readonly setting: string;
+  /** For a field of a route, the first address of the route's link. */
+  readonly linkAddress: string | undefined;
   readonly where: SourcePosition | undefined;
   /** The start of the patch that uses the variable. */
   readonly patch: SourcePosition | undefined;
@@ -81,11 +109,18 @@ function variableUses({ variables = {}, nodes }: Cluster): readonly VariableUse[
         .map((name) => ({
           name,
           setting: `${key}=${text.replace(`\${${name}}`, '#')}`,
+          linkAddress: linkAddressAt(document.value, path),
           where: document.place(path),
           patch: document.patch.origin.where,
         }));
     }),
   );
+}
+
+function linkAddressAt(document: unknown, path: Path): string | undefined {
+  if (!path.includes('routes')) return undefined;
+  const addresses = [...path.slice(0, path.lastIndexOf('routes')), 'addresses'];
+  return singleLines(document, []).find(([other]) => addresses.every((step, index) => other[index] === step))?.[1];
 }
 
 function singleLines(value: unknown, path: Path): readonly (readonly [Path, string])[] {
