@@ -107,6 +107,7 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
   const real = addonSources(host, cluster);
   // Ichor writes the simulation's saved Secrets outside the checkout, so confinement does not apply to them.
   const { confinement: _, ...unconfined } = host;
+  const leftOut = new Set<string>();
   return {
     ...simulatedAddons,
     readRepository: async ({ checkout }) =>
@@ -123,7 +124,8 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
       const text = readTextFile(resolve(host.cwd, place), place);
       if (!isSopsText(text)) return listOf(withOperators(readManifests(text, place)));
       const opened = await real.readFile(place, signal).catch((reason: unknown) => {
-        host.say(`${place} is left out of the simulation: ${messageOf(reason)}`);
+        if (!leftOut.has(place)) host.say(`${place} is left out of the simulation: ${messageOf(reason)}`);
+        leftOut.add(place);
         return '';
       });
       return listOf(withOperators(readManifests(opened, place).map(withSamples)));
