@@ -26,6 +26,8 @@ export interface World {
    * since the simulator cannot present the real certificates.
    */
   readonly fingerprints?: Readonly<Record<string, string>>;
+  /** The address of each machine that has a DNS name. */
+  readonly names?: Readonly<Record<string, string>>;
   /** The simulation's clock server, which serves the time and timers. Absent in files of older versions. */
   readonly clock?: SocketAddress;
   /** The plain HTTP socket of all simulated Image Factories. Absent in files of older versions. */
@@ -39,6 +41,8 @@ export interface Dialer {
   readonly proxies?: ProxyRoutes;
   /** Resolves a DNS name; empty if the lookup fails. Absent in a simulation. */
   readonly resolve?: (name: string) => Promise<readonly string[]>;
+  /** The address that a DNS name has in a simulation. */
+  readonly simulatedAddress?: (name: string) => string | undefined;
 }
 
 export interface ProxyRoutes {
@@ -104,17 +108,19 @@ export function createFactoryFetch(file: string): ((url: string, init?: RequestI
 export function createWorldDialer(file: string): Dialer {
   let stamp = -1;
   let world: World | undefined;
+  const current = (): World | undefined => {
+    const now = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
+    // A missing world file means that the simulation has ended, so no machine is reachable.
+    if (now === undefined) return undefined;
+    if (world === undefined || now !== stamp) {
+      world = parseWorld(readFileSync(file, 'utf8'), file);
+      stamp = now;
+    }
+    return world;
+  };
   return {
-    dial(host, port) {
-      const now = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-      // A missing world file means that the simulation has ended, so no machine is reachable.
-      if (now === undefined) return undefined;
-      if (world === undefined || now !== stamp) {
-        world = parseWorld(readFileSync(file, 'utf8'), file);
-        stamp = now;
-      }
-      return world.sockets[socketKey(host, port)];
-    },
+    dial: (host, port) => current()?.sockets[socketKey(host, port)],
+    simulatedAddress: (name) => current()?.names?.[name],
   };
 }
 

@@ -2,6 +2,7 @@
  * A simulated machine before anything is installed on it: its identity, hardware, the image that it boots and its network.
  */
 import type { SchematicOverlay } from '../talos/schematic/schematic.ts';
+import type { Partition } from './machine/disk-content.ts';
 
 export interface DiskDefinition {
   /** The disk's kernel name, such as `sda`. */
@@ -21,6 +22,8 @@ export interface DiskDefinition {
   readonly links?: readonly string[];
   /** The disk's content before the first boot. Absent for a blank disk. */
   readonly holds?: DiskHolding;
+  /** The disk's partitions before the first boot, for existing volumes. `holds` replaces them. */
+  readonly partitions?: readonly Partition[];
   /** How long after a boot Talos takes to probe the disk. If absent, probing ends before the machine is reachable. */
   readonly probeMs?: number;
 }
@@ -40,6 +43,11 @@ export interface LinkDefinition {
   readonly mac: string;
   readonly driver?: string;
   readonly busPath?: string;
+  readonly altNames?: readonly string[];
+  /** The vendor's and the product's id, such as `8086:15F3`. */
+  readonly pciId?: string;
+  readonly vendor?: string;
+  readonly product?: string;
   /** False if no cable is plugged in. */
   readonly carrier?: boolean;
   readonly speedMbit?: number;
@@ -128,6 +136,8 @@ export interface MachineDefinition {
   /** Arguments that a boot server adds to the image's own: `talos.config=…`. They are not stored on the disk. */
   readonly commandLine?: readonly string[];
   readonly addresses: readonly InitialAddress[];
+  /** A DNS name that resolves to the machine's address. */
+  readonly dnsName?: string;
   readonly networks?: readonly NetworkDefinition[];
   /** False if the VM has no device for the QEMU guest agent. */
   readonly hasGuestAgent?: boolean;

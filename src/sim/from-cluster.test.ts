@@ -34,7 +34,10 @@ test.each([
   ['2TB', 2e12],
   ['< 2TB', 1.8e12],
 ])('a disk that is sized for its volumes still matches its size selector %s', (size, sizeBytes) => {
-  const volumes = [{ kind: 'user', name: 'data', disk: { type: 'nvme' }, maxSizeBytes: 1_900_000_000_000n }];
+  const volumes = [
+    { kind: 'system', name: 'EPHEMERAL', disk: { match: 'system_disk' }, maxSizeBytes: 50_000_000_000n },
+    { kind: 'user', name: 'data', disk: { type: 'nvme' }, maxSizeBytes: 1_900_000_000_000n },
+  ];
   const nodes = { 'cp-1': { install: { disk: { type: 'nvme', size }, wipe: false }, volumes } } as never;
 
   expect(machinesFor(smallCluster({ controlPlanes: 1, nodes }))[0]?.disks).toMatchObject([{ sizeBytes }]);

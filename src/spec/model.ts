@@ -388,3 +388,7 @@ export function wantedIp({
 }): string | undefined {
   return address.ip;
 }
+
+export function hasIdentity({ identity: { macs, uuid, serial, vmid } }: NodeSpec): boolean {
+  return macs.length > 0 || (uuid ?? serial ?? vmid) !== undefined;
+}

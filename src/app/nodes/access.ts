@@ -87,7 +87,10 @@ async function resolveNodeAddresses(
   );
   const places = [...named, ...given].map(async ({ node, host }) => {
     const addresses = (isIP(host) === 0 && (await dialer.resolve?.(host))) || [];
-    return [node, addresses.find((one) => isIP(one) === 4) ?? addresses[0] ?? host] as const;
+    return [
+      node,
+      addresses.find((one) => isIP(one) === 4) ?? addresses[0] ?? dialer.simulatedAddress?.(host) ?? host,
+    ] as const;
   });
   return new Map(await Promise.all(places));
 }

@@ -1,19 +1,21 @@
 import { expect, test } from 'vitest';
-import { loadSound, SOUND, spoiled } from '../../../test/support/cluster-file.ts';
+import { loadSound, SOUND } from '../../../test/support/cluster-file.ts';
 import type { Condition } from '../../health/condition.ts';
-import { lacksCni, outcomeOf } from './rehearse.run.ts';
+import { missingParts, outcomeOf } from './rehearse.run.ts';
 
 function condition(stage: Condition['stage'], state: Condition['state']): Condition {
   return { name: 'x', title: 'x', stage, state, message: '', evidence: [] };
 }
 
-test('a rehearsal waits for conditions that need a CNI, but not for a device plugin that it never installs', async () => {
-  const none = await loadSound(spoiled(['  vip: 10.0.4.100', '  vip: 10.0.4.100\n  cni: none']));
-  const flannel = await loadSound(SOUND);
+test.each([
+  [['nodes-ready', 'coredns'], false, ['CNI']],
+  [['nodes-ready', 'coredns'], true, ['CNI', 'DNS server']],
+  [['storage', 'endpoint'], true, []],
+])('if %j wait and CoreDNS is off: %s, a rehearsal installs %j', async (names, isOff, parts) => {
+  const cluster = await loadSound(`${SOUND}patches: [{ cluster: { coreDNS: { disabled: ${isOff} } } }]\n`);
+  const conditions = names.map((name) => ({ ...condition('ready', 'waiting'), name }));
 
-  expect(lacksCni(none, [condition('ready', 'waiting')])).toBe(true);
-  expect(lacksCni(none, [condition('ready', 'succeeded'), condition('parts', 'waiting')])).toBe(false);
-  expect(lacksCni(flannel, [condition('ready', 'waiting')])).toBe(false);
+  expect(missingParts(cluster, conditions)).toEqual(parts);
 });
 
 test('a rehearsal that ends with a failed condition fails and names the condition', () => {

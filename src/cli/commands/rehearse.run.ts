@@ -14,11 +14,11 @@ import type { RunRequest } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { toPublished } from '../../observe/inventory/published.ts';
 import { withEffectiveNetwork, configOf } from '../../render/configured.ts';
-import { createSimFactories } from '../../sim/factory/factories.ts';
-import { simulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
+import { createSimFactories, type SimFactories } from '../../sim/factory/factories.ts';
+import { simulatedInfrastructure, type SimulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
 import { awaitBoot } from '../../sim/settle.ts';
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { type Cluster, type NodeSpec, controlPlanes, hasIdentity } from '../../spec/model.ts';
 import { canPowerOnUnattended } from '../../spec/power.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { withDeferredWarnings, namedFile, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
@@ -33,24 +33,28 @@ import { simulatedEnvironment } from '../world.ts';
 import type { RehearseFlags } from './rehearse.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
 import { gatesOf } from '../../spec/node-features.ts';
+import { IchorError } from '../../base/errors.ts';
+import type { MissingDevice } from '../../sim/from-cluster.ts';
+import { missingDevicesText } from '../cluster/missing-devices.ts';
+import { nodesReady } from '../../health/conditions/nodes-ready.ts';
+import { coreDns } from '../../health/conditions/coredns.ts';
+import { installOwnDns } from '../../sim/cluster/own-dns.ts';
+import type { Simulation } from '../../sim/simulation.ts';
+import { seededUuid } from '../../sim/seeded.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags);
-  const cluster = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
-  const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
-  const worldFile = join(folder, 'world.json');
-  printSimulationNotice(context, cluster, flags);
+  const written = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
+  const cluster = withSimulatedIdentities(context, written);
   const contents = imageContents(cluster);
   const factories = createSimFactories(wallClock);
   registerPinnedSchematics(cluster, factories);
+  const infrastructure = requireInfrastructure(cluster, flags, factories);
+  const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
+  const worldFile = join(folder, 'world.json');
+  printSimulationNotice(context, cluster, flags);
   const simulator = await runSimulator({
-    ...simulatedInfrastructure(cluster, {
-      seed: flags.seed,
-      imageOf: (node) => imageOf(cluster, node),
-      installOf: (node) => configOf(cluster, node)?.install,
-      isoOf: (node) => bootImage(cluster, node).iso,
-      hasImage: factories.hasImage,
-    }),
+    ...infrastructure,
     factories,
     wiring: cluster.nodes,
     off: startedByIchor(cluster),
@@ -61,11 +65,10 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     onProblem: (message) => say(context, `simulator: ${message}`),
   });
   try {
-    const installCni = (): void => simulator.simulation.installCni();
     const { clock } = simulator.simulation;
     // A rehearsal never uses the real secrets.
     const bundle = await throwawayBundle(context, cluster.talos);
-    const stage = { cluster, worldFile, clock, bundle, installCni };
+    const stage = { cluster, worldFile, clock, bundle, simulation: simulator.simulation };
     const run = async (): Promise<number> => {
       // Wait for the machines to boot, or the first plan would warn about each one.
       const off = new Set(startedByIchor(cluster));
@@ -92,13 +95,50 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   }
 }
 
+/** A DNS name suffices to run a node, but not to install one. A rehearsal always installs, and knows which machine is meant. */
+function withSimulatedIdentities(context: IchorContext, cluster: Cluster): Cluster {
+  const named = cluster.nodes.filter(
+    (node) => node.address.kind === 'dhcp' && node.dnsName !== undefined && !hasIdentity(node),
+  );
+  if (named.length === 0) return cluster;
+  say(
+    context,
+    `A sample UUID identifies ${named.map(({ name }) => name).join(', ')}. Ichor reaches a running node by its DNS name alone, but installs only a machine that it can identify.`,
+  );
+  const nodes = cluster.nodes.map((node) =>
+    named.includes(node)
+      ? { ...node, identity: { ...node.identity, uuid: seededUuid(cluster.name, node.name) } }
+      : node,
+  );
+  return { ...cluster, nodes };
+}
+
+/** Stops if a machine would lack a device. The run would report that as a mistake in the file. */
+function requireInfrastructure(
+  cluster: Cluster,
+  { seed }: RehearseFlags,
+  { hasImage }: SimFactories,
+): SimulatedInfrastructure {
+  const missing: MissingDevice[] = [];
+  const infrastructure = simulatedInfrastructure(cluster, {
+    seed,
+    imageOf: (node) => imageOf(cluster, node),
+    isoOf: (node) => bootImage(cluster, node).iso,
+    hasImage,
+    onMissing: (device) => missing.push(device),
+  });
+  if (missing.length === 0) return infrastructure;
+  throw new IchorError('refused', `nothing was rehearsed: ${missingDevicesText(missing)}`, {
+    hint: 'Your machines may have such a device. `ichor plan` reads them, and changes nothing.',
+  });
+}
+
 interface RehearsalSetup {
   readonly cluster: Cluster;
   readonly worldFile: string;
   readonly clock: Clock;
   readonly bundle: SecretsBundle;
-  /** Installs a CNI, as the user or GitOps would on a real cluster with `cni: none`. */
-  installCni(): void;
+  readonly simulation: Simulation;
 }
 
 /** Timeout for pods to start after the CNI is installed. */
@@ -140,7 +180,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Rehea
       );
     }
     if (result.exit === 130) return result.exit;
-    if (result.exit === 0) await waitForCni(context, lifecycle, stage);
+    if (result.exit === 0) await installOwnersParts(context, lifecycle, stage);
     const { observation, conditions, causes } = await lifecycle.status(context.signal);
     // Print a single JSON line, like the preceding events.
     if (flags.output === 'json')
@@ -194,27 +234,38 @@ export function outcomeOf(exit: number, conditions: readonly Condition[]): Outco
   return { exit: 3, message: `these checks failed: ${failed.map(({ title }) => title).join('; ')} (the lines with ✗)` };
 }
 
-/** True if pods cannot run yet. Ignores hardware and feature checks, which wait for device plugins or operators instead of a CNI. */
-export function lacksCni(cluster: Pick<Cluster, 'network'>, conditions: readonly Condition[]): boolean {
-  return (
-    cluster.network.cni.kind !== 'flannel' &&
-    conditions.some(({ stage, state }) => stage !== 'parts' && state !== 'succeeded' && state !== 'skipped')
-  );
+/** What the file leaves to the user or GitOps, as far as the cluster waits for it. */
+export function missingParts(cluster: Cluster, conditions: readonly Condition[]): readonly ('CNI' | 'DNS server')[] {
+  const waits = (check: string): boolean => conditions.some(({ name, state }) => name === check && state === 'waiting');
+  const hasCoreDns = controlPlanes(cluster).some((node) => configOf(cluster, node)?.kubernetes.coreDns);
+  return [
+    ...(waits(nodesReady.name) ? (['CNI'] as const) : []),
+    ...(waits(coreDns.name) && !hasCoreDns ? (['DNS server'] as const) : []),
+  ];
 }
 
-/** With `cni: none`, installs a simulated CNI, says so, and waits for the nodes. */
-async function waitForCni(context: IchorContext, lifecycle: Lifecycle, stage: RehearsalSetup): Promise<void> {
-  const { clock, installCni } = stage;
-  const isWaiting = async (): Promise<boolean> =>
-    lacksCni(withEffectiveNetwork(stage.cluster), (await lifecycle.status(context.signal)).conditions);
-  if (!(await isWaiting())) return;
+/** Installs stand-ins for the missing parts, says so, and waits until they run. */
+async function installOwnersParts(
+  context: IchorContext,
+  lifecycle: Lifecycle,
+  { cluster, clock, simulation }: RehearsalSetup,
+): Promise<void> {
+  const parts = missingParts(cluster, (await lifecycle.status(context.signal)).conditions);
+  const [plane] = controlPlanes(cluster);
+  if (parts.length === 0 || plane === undefined) return;
   say(
     context,
-    'The cluster file has `cni: none`, so the rehearsal now installs a CNI on the simulated machines, as you or GitOps would.\n',
+    `The cluster file has no ${parts.join(' and no ')}, so the rehearsal now installs a ${parts.join(' and a ')} on the simulated machines, as you or GitOps would.\n`,
   );
-  installCni();
+  if (parts.includes('CNI')) simulation.installCni();
+  if (parts.includes('DNS server')) simulation.act(plane.name, installOwnDns);
   const deadline = monotonic(clock) + CNI_TIMEOUT_MS;
-  while (monotonic(clock) < deadline && (await isWaiting())) await sleep(clock, 2_000, context.signal);
+  while (monotonic(clock) < deadline) {
+    await sleep(clock, 10_000, context.signal);
+    const { conditions } = await lifecycle.status(context.signal);
+    const isStarting = conditions.some(({ stage, state }) => stage !== 'parts' && state === 'failed');
+    if (!isStarting && missingParts(cluster, conditions).length === 0) return;
+  }
 }
 
 function printSimulationNotice(context: IchorContext, cluster: Cluster, flags: RehearseFlags): void {
@@ -254,7 +305,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
   const left = [
     'firmware and boot media',
     'image downloads',
-    'real disks and drivers (a simulated disk is sized to fit its volumes, unless its selector has a size)',
+    'your disks, network cards and drivers (the simulated ones were made to fit the file, so its selectors and sizes are not verified)',
   ];
   if ([...imageContents(cluster).keys()].some(isCustomInstaller))
     left.push(

@@ -14,7 +14,7 @@ import { DEFAULT_LATENCIES, parseLatencies, type Latencies } from '../../sim/lat
 import type { ImageContent } from '../../sim/machine/turn.ts';
 import type { ProxmoxDefinition } from '../../sim/proxmox/definition.ts';
 import { createSimFactories, type SimFactories } from '../../sim/factory/factories.ts';
-import { simulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
+import { simulatedInfrastructure, type SimulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
 import { runSimulator } from '../../sim/run.ts';
 import type { MachineSummary, Simulation } from '../../sim/simulation.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -34,8 +34,9 @@ import { requireNetworkNamespace, simulatedState } from '../world.ts';
 import { renderTable } from '../terminal/table.ts';
 import type { SimFlags } from './sim.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { configOf } from '../../render/configured.ts';
 import { loadFile } from '../../app/project/cluster-file.ts';
+import type { MissingDevice } from '../../sim/from-cluster.ts';
+import { missingDevicesText } from '../cluster/missing-devices.ts';
 
 export async function runSim(this: IchorContext, flags: SimFlags, argument?: string): Promise<void> {
   if (flags.explain) return explain(this, flags);
@@ -51,14 +52,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
   const factories = createSimFactories(wallClock);
   registerPinnedSchematics(cluster, factories);
   const commandLine = flags.kernelArgs?.split(/\s+/).filter((argument) => argument !== '');
-  const { machines: made, proxmox } = simulatedInfrastructure(cluster, {
-    seed: flags.seed,
-    imageOf: (node) => imageOf(cluster, node),
-    installOf: (node) => configOf(cluster, node)?.install,
-    isoOf: (node) => bootImage(cluster, node).iso,
-    hasImage: factories.hasImage,
-    pull: factories.pull,
-  });
+  const { machines: made, proxmox } = infrastructureOf(this, cluster, flags, factories);
   const netboot = flags.netboot ? simulatedNetwork(cluster) : undefined;
   const machines = made.map((machine) => ({
     ...machine,
@@ -96,6 +90,26 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     await rm(worldFile, { force: true });
     await rm(simulatedState(worldFile), { recursive: true, force: true });
   }
+}
+
+function infrastructureOf(
+  context: IchorContext,
+  cluster: Cluster,
+  flags: SimFlags,
+  factories: SimFactories,
+): SimulatedInfrastructure {
+  const missing: MissingDevice[] = [];
+  const infrastructure = simulatedInfrastructure(cluster, {
+    seed: flags.seed,
+    imageOf: (node) => imageOf(cluster, node),
+    onMissing: (device) => missing.push(device),
+    isoOf: (node) => bootImage(cluster, node).iso,
+    hasImage: factories.hasImage,
+    pull: factories.pull,
+  });
+  if (missing.length > 0)
+    say(context, `notice: ${missingDevicesText(missing)}. Commands will miss it here, even if your machines have it.`);
+  return infrastructure;
 }
 
 function explain(context: IchorContext, { output }: SimFlags): void {

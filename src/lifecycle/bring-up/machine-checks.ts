@@ -16,7 +16,7 @@ import type { WantedConfig } from '../../observe/machine-config/wanted-config.ts
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
-import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { type Cluster, type NodeSpec, hasIdentity } from '../../spec/model.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { wrongMachineMessage } from '../core/step/wrong-machine.ts';
@@ -78,7 +78,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
   if (observed.reached.kind !== 'unreachable' || isOff(observed)) return [];
   const { ports = [], why, hint } = observed.reached;
   const [first] = ports;
-  if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && lacksIdentity(node))
+  if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && !hasIdentity(node))
     return [
       findingAboutNode(node, {
         severity: 'error',
@@ -98,11 +98,6 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
 }
 
 /** True if nothing identifies the machine, so waiting is useless. A VM id counts, since the VM gets a MAC when it is created. */
-function lacksIdentity({ identity }: NodeSpec): boolean {
-  const { macs, uuid, serial, vmid } = identity;
-  return macs.length === 0 && [uuid, serial, vmid].every((word) => word === undefined);
-}
-
 function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonly Finding[] {
   if (reached.kind !== 'foreign' && reached.kind !== 'mistaken') return [];
   return [findingAboutNode(node, { severity: 'error', ...wrongMachineMessage(node.name, reached) })];

@@ -9,10 +9,12 @@ import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from
 export interface DesiredLink {
   /** Name or alias of the link; absent when a selector picks it. */
   readonly name?: string;
-  readonly selector?: Tree;
+  /** A `deviceSelector` as a CEL expression. For a VLAN it selects the parent. */
+  readonly match?: string;
   readonly kind: 'physical' | 'bond' | 'bridge' | 'vlan' | 'dummy' | 'other';
   readonly addresses: readonly string[];
   readonly dhcp?: boolean;
+  readonly dhcp6?: boolean;
   readonly mtu?: number;
   readonly gateways: readonly string[];
   /** The metrics of those default routes that have one, by gateway. */
@@ -20,6 +22,10 @@ export interface DesiredLink {
   /** All routes except default routes through a gateway. */
   readonly routes?: readonly DesiredRoute[];
   readonly members: readonly string[];
+  /** A bond's `deviceSelectors` as CEL expressions. */
+  readonly memberMatches?: readonly string[];
+  /** The bridge that the link joins by `bridgePort`. */
+  readonly bridge?: string;
   readonly parent?: string;
   readonly vlanId?: number;
   readonly vip?: string | undefined;
@@ -58,12 +64,15 @@ export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly
   const dhcpLinks = ofKind('DHCPv4Config').map((document) =>
     plainLink({ name: textAt(document, 'name') ?? '', dhcp: true }),
   );
+  const dhcp6Links = ofKind('DHCPv6Config').map((document) =>
+    plainLink({ name: textAt(document, 'name') ?? '', dhcp6: true }),
+  );
   const hostnameDocument = ofKind('HostnameConfig')[0];
   const hostname = textAt(legacy, 'machine', 'network', 'hostname') ?? textAt(hostnameDocument, 'hostname');
   const vip = vipOf(interfaces, ofKind('Layer2VIPConfig')[0]);
   const firewall = desiredFirewall(ofKind('NetworkDefaultActionConfig')[0], ofKind('NetworkRuleConfig'));
   return {
-    links: [...interfaces.flatMap(fromInterface), ...documentLinks, ...dhcpLinks],
+    links: [...interfaces.flatMap(fromInterface), ...documentLinks, ...dhcpLinks, ...dhcp6Links],
     ...(hostname === undefined ? {} : { hostname }),
     autoHostname: autoHostname(legacy, hostnameDocument),
     nameservers: [
@@ -95,7 +104,7 @@ export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly
       name: textAt(document, 'name') ?? '',
       match: textAt(document, 'selector', 'match') ?? '',
     })),
-    turnsDefaultDhcpOff: documentLinks.length > 0 || dhcpLinks.length > 0,
+    turnsDefaultDhcpOff: documentLinks.length + dhcpLinks.length + dhcp6Links.length > 0,
   };
 }
 
@@ -135,13 +144,17 @@ function fromDocument(document: Tree, kind: DesiredLink['kind']): DesiredLink {
 function fromInterface(item: Tree): readonly DesiredLink[] {
   const name = textAt(item, 'interface');
   const selector = at(item, 'deviceSelector');
+  const selected = isRecord(selector) ? { match: selectorExpression(selector) } : {};
+  if (flagAt(item, 'ignore') === true) return [plainLink({ ...optional('name', name), ...selected })];
   const dhcp = flagAt(item, 'dhcp');
   const mtu = numberAt(item, 'mtu');
   const bonds = at(item, 'bond') !== undefined;
   const bridges = at(item, 'bridge') !== undefined;
   const link = plainLink({
     ...(name === undefined ? {} : { name }),
-    ...(isRecord(selector) ? { selector } : {}),
+    ...selected,
+    ...optional('bridge', textAt(item, 'bridgePort', 'master')),
+    memberMatches: listAt(item, 'bond', 'deviceSelectors').map(selectorExpression),
     ...(dhcp === undefined ? {} : { dhcp }),
     ...(mtu === undefined ? {} : { mtu }),
     kind: bonds
@@ -153,7 +166,7 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
           : at(item, 'wireguard') === undefined
             ? 'physical'
             : 'other',
-    addresses: textsAt(item, 'addresses'),
+    addresses: addressesOf(item),
     vip: textAt(item, 'vip', 'ip'),
     ...routesOf(item, 'network'),
     members: [...textsAt(item, 'bond', 'interfaces'), ...textsAt(item, 'bridge', 'interfaces')],
@@ -165,15 +178,38 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
       name: `${name ?? ''}.${id}`,
       kind: 'vlan',
       vlanId: id,
+      ...selected,
       ...(name === undefined ? {} : { parent: name }),
       ...(vlanDhcp === undefined ? {} : { dhcp: vlanDhcp }),
-      addresses: textsAt(vlan, 'addresses'),
+      addresses: addressesOf(vlan),
       vip: textAt(vlan, 'vip', 'ip'),
       ...optional('mtu', numberAt(vlan, 'mtu')),
       ...routesOf(vlan, 'network'),
     });
   });
   return [link, ...vlans];
+}
+
+function addressesOf(device: unknown): readonly string[] {
+  return [textsAt(device, 'addresses'), textAt(device, 'cidr') ?? []].flat();
+}
+
+const SELECTOR_FIELDS = {
+  hardwareAddr: 'mac(link.hardware_addr)',
+  permanentAddr: 'mac(link.permanent_addr)',
+  driver: 'link.driver',
+  busPath: 'link.bus_path',
+  pciID: 'link.pciid',
+};
+
+function selectorExpression(selector: unknown): string {
+  const terms = Object.entries(SELECTOR_FIELDS).flatMap(([key, field]) => {
+    const pattern = key.endsWith('Addr') ? textAt(selector, key)?.toLowerCase() : textAt(selector, key);
+    return pattern === undefined ? [] : `glob(${JSON.stringify(pattern)}, ${field})`;
+  });
+  const isPhysical = flagAt(selector, 'physical');
+  if (isPhysical !== undefined) terms.push(isPhysical ? 'link.kind == ""' : 'link.kind != ""');
+  return terms.join(' && ') || 'false';
 }
 
 function routesOf(link: unknown, destinationKey: string): Pick<DesiredLink, 'gateways' | 'metrics' | 'routes'> {

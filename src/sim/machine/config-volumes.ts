@@ -35,7 +35,12 @@ const USER_MIN = 100 * MIB;
 
 /** The volumes in provisioning order: by wave, then non-growing first, then smaller maximum, then id (volumes.CompareVolumeConfigs). */
 export function desiredVolumes(documents: readonly Tree[]): readonly DesiredVolume[] {
-  const declared = [state(documents), ephemeral(documents), ...documents.flatMap(volumesFromDocument)];
+  const declared = [
+    state(documents),
+    ephemeral(documents),
+    ...documents.flatMap(promotedVolume),
+    ...documents.flatMap(volumesFromDocument),
+  ];
   return declared.toSorted(
     (left, right) =>
       left.wave - right.wave ||
@@ -87,19 +92,41 @@ function ephemeral(documents: readonly Tree[]): DesiredVolume {
   const document = documents.findLast(
     (candidate) => at(candidate, 'kind') === 'VolumeConfig' && textAt(candidate, 'name') === 'EPHEMERAL',
   );
+  return systemVolume(document, { id: 'EPHEMERAL', target: '/var', grow: true });
+}
+
+function systemVolume(
+  document: Tree | undefined,
+  defaults: Pick<DesiredVolume, 'id' | 'target' | 'grow'>,
+): DesiredVolume {
   return {
-    id: 'EPHEMERAL',
+    ...defaults,
     label: 'system-volume',
     wave: -1,
     type: 'partition',
     match: textAt(document, 'provisioning', 'diskSelector', 'match') ?? 'system_disk',
     minBytes: bytesAt(document, 'minSize') ?? EPHEMERAL_MIN,
     ...maxSizeOf(document),
-    grow: flagAt(document, 'provisioning', 'grow') ?? true,
+    grow: flagAt(document, 'provisioning', 'grow') ?? defaults.grow,
     filesystem: 'xfs',
     ...encryptionOf(document),
-    target: '/var',
   };
+}
+
+/** Since 1.14 these directories of EPHEMERAL become partitions if their document has `provisioning`. */
+const PROMOTABLE: Readonly<Record<string, string>> = {
+  ETCD: '/var/lib/etcd',
+  CRI: '/var/lib/containerd',
+  KUBELET: '/var/lib/kubelet',
+  LOG: '/var/log',
+};
+
+function promotedVolume(document: Tree): readonly DesiredVolume[] {
+  const id = textAt(document, 'name') ?? '';
+  const target = PROMOTABLE[id];
+  if (at(document, 'kind') !== 'VolumeConfig' || target === undefined || at(document, 'provisioning') === undefined)
+    return [];
+  return [systemVolume(document, { id, target, grow: false })];
 }
 
 const KINDS = {

@@ -13,6 +13,8 @@ export interface Partition {
   readonly size: number;
   /** The content that Talos' blkid recognises: `xfs`, `vfat`, `talosmeta`, `luks`; empty when it is blank or not known to Talos. */
   readonly content: string;
+  readonly filesystemLabel?: string;
+  readonly filesystemUuid?: string;
   /** Digests of the keys in the partition's LUKS header. If absent, any key opens the partition. */
   readonly keys?: readonly string[];
   /** GPT type GUID. */

@@ -1,11 +1,8 @@
-/**
- * Evaluates Talos' CEL disk selectors. They can use `disk` (fields of the Disks resource), `system_disk`, the size constants, and `glob`.
- */
-import { CelScalar, celFunc, celUint, isCelError, run, type CelInput } from '@bufbuild/cel';
+/** What Talos' CEL selectors see of a disk (the Disks resource) and of a partition (DiscoveredVolumes). */
 import type { DiskDefinition } from '../definition.ts';
 import { partitionName, type Partition } from './disk-content.ts';
 import { diskLinks, reportedSerial } from './disk-links.ts';
-import { glob } from './network.ts';
+import { selects, type SelectorFields } from './expression.ts';
 
 /** Whether the disk matches; false if the expression cannot be evaluated. `isSystemDisk` is undefined while there is no system disk. */
 export function evaluateDiskExpression(
@@ -13,65 +10,60 @@ export function evaluateDiskExpression(
   disk: DiskDefinition,
   isSystemDisk: boolean | undefined,
 ): boolean {
-  return evaluate(expression, {
-    disk: diskVariable(disk),
-    ...(isSystemDisk === undefined ? {} : { system_disk: isSystemDisk }),
-  });
+  return selects(expression, { ...diskFields(disk), ...(isSystemDisk !== undefined && { system_disk: isSystemDisk }) });
 }
 
-/** Evaluates a CEL volume selector. `volume` has the fields of DiscoveredVolumes, and `disk` is the disk that holds the volume. */
-export function evaluateVolumeExpression(
-  expression: string,
-  { disk, partition }: { readonly disk: DiskDefinition; readonly partition: Partition },
-): boolean {
-  const volume = new Map<string, CelInput>([
-    ['name', partition.content],
-    ['partition_label', partition.label],
-    ['partition_uuid', partition.uuid],
-    ['partition_type', partition.type],
-    ['partition_index', celUint(BigInt(partition.index))],
-    ['size', celUint(BigInt(partition.size))],
-    ['dev_path', `/dev/${partitionName(disk.name, partition.index)}`],
-    ['parent_dev_path', `/dev/${disk.name}`],
-    ['parent', disk.name],
-    ['label', ''],
-    ['uuid', ''],
-  ]);
-  return evaluate(expression, { volume, disk: diskVariable(disk) });
+/** The fields of a partition, and of the disk that holds it. */
+export function volumeFields(disk: DiskDefinition, partition: Partition): SelectorFields {
+  return {
+    ...diskFields(disk),
+    'volume.type': 'partition',
+    'volume.name': partition.content,
+    'volume.partition_label': partition.label,
+    'volume.partition_uuid': partition.uuid,
+    'volume.partition_type': partition.type,
+    'volume.partition_index': BigInt(partition.index),
+    'volume.size': BigInt(partition.size),
+    'volume.dev_path': `/dev/${partitionName(disk.name, partition.index)}`,
+    'volume.parent_dev_path': `/dev/${disk.name}`,
+    'volume.parent': disk.name,
+    'volume.label': partition.filesystemLabel ?? '',
+    'volume.uuid': partition.filesystemUuid ?? '',
+  };
 }
 
-function evaluate(expression: string, variables: Readonly<Record<string, CelInput>>): boolean {
-  const globFunction = celFunc('glob', [CelScalar.STRING, CelScalar.STRING], CelScalar.BOOL, (pattern, text) =>
-    glob(pattern, text),
-  );
-  const result = run(expression, { ...CONSTANTS, ...variables }, { funcs: [globFunction] });
-  return !isCelError(result) && result === true;
+export function diskFields(disk: DiskDefinition): SelectorFields {
+  return {
+    'disk.dev_path': `/dev/${disk.name}`,
+    'disk.size': BigInt(disk.sizeBytes),
+    'disk.pretty_size': prettySize(disk.sizeBytes),
+    'disk.io_size': 512n,
+    'disk.sector_size': 512n,
+    'disk.model': disk.model ?? '',
+    'disk.serial': reportedSerial(disk) ?? '',
+    'disk.wwid': disk.wwid ?? '',
+    'disk.uuid': disk.uuid ?? '',
+    'disk.modalias': disk.modalias ?? '',
+    'disk.firmware_version': '',
+    'disk.bus_path': disk.busPath ?? '',
+    'disk.transport': disk.transport,
+    'disk.rotational': disk.rotational === true,
+    'disk.readonly': disk.readonly === true,
+    'disk.cdrom': disk.cdrom === true,
+    'disk.sub_system': '/sys/class/block',
+    'disk.secondary_disks': [],
+    'disk.symlinks': diskLinks(disk),
+  };
 }
 
-const CONSTANTS: Readonly<Record<string, CelInput>> = Object.fromEntries(
-  ['K', 'M', 'G', 'T', 'P'].flatMap((letter, index) => [
-    [`${letter === 'K' ? 'k' : letter}B`, celUint(1000n ** BigInt(index + 1))],
-    [`${letter}B`, celUint(1000n ** BigInt(index + 1))],
-    [`${letter}iB`, celUint(1024n ** BigInt(index + 1))],
-  ]),
-);
-
-function diskVariable(disk: DiskDefinition): CelInput {
-  const fields: [string, CelInput][] = [
-    ['dev_path', `/dev/${disk.name}`],
-    ['size', celUint(BigInt(disk.sizeBytes))],
-    ['model', disk.model ?? ''],
-    ['serial', reportedSerial(disk) ?? ''],
-    ['wwid', disk.wwid ?? ''],
-    ['uuid', disk.uuid ?? ''],
-    ['modalias', disk.modalias ?? ''],
-    ['bus_path', disk.busPath ?? ''],
-    ['transport', disk.transport],
-    ['rotational', disk.rotational === true],
-    ['readonly', disk.readonly === true],
-    ['cdrom', disk.cdrom === true],
-    ['sub_system', '/sys/class/block'],
-    ['symlinks', [...diskLinks(disk)]],
-  ];
-  return new Map(fields);
+/** Formats a size as Talos does: decimal units and two digits. */
+export function prettySize(bytes: number): string {
+  const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1000 && unit < units.length - 1) {
+    value /= 1000;
+    unit += 1;
+  }
+  return `${value >= 10 || unit === 0 ? Math.round(value) : value.toFixed(1)} ${units[unit] ?? 'B'}`;
 }

@@ -5,10 +5,10 @@
 import type { DiskDefinition } from '../definition.ts';
 import type { DesiredInstall } from './config.ts';
 import { evaluateDiskExpression } from './disk-expression.ts';
-import { diskLinks, reportedSerial } from './disk-links.ts';
-import { glob } from './network.ts';
+import { diskLinks } from './disk-links.ts';
 import type { Machine } from './state.ts';
 import { textAt, type Tree } from './tree.ts';
+import { parseSize } from '../../spec/size.ts';
 
 export type DiskChoice =
   | { readonly kind: 'found'; readonly disk: DiskDefinition }
@@ -26,9 +26,9 @@ export function chooseDisk(machine: Machine, desired: DesiredInstall): DiskChoic
       `no disk matches the expression "${desired.match}"`,
     );
   if (desired.selector !== undefined) {
-    const { selector } = desired;
+    const match = selectorExpression(desired.selector);
     return first(
-      disks.filter((disk) => !disk.readonly && !disk.cdrom && matchesSelector(selector, disk)),
+      disks.filter((disk) => !disk.readonly && !disk.cdrom && evaluateDiskExpression(match, disk, false)),
       'no disk found matching provided parameters',
     );
   }
@@ -43,69 +43,39 @@ function first(disks: readonly DiskDefinition[], reason: string): DiskChoice {
   return disk === undefined ? { kind: 'missing', reason } : { kind: 'found', disk };
 }
 
-function matchesSelector(selector: Tree, disk: DiskDefinition): boolean {
-  const matches = (key: string, value: string | undefined): boolean => {
+const PATTERN_FIELDS = {
+  model: 'model',
+  serial: 'serial',
+  modalias: 'modalias',
+  uuid: 'uuid',
+  wwid: 'wwid',
+  busPath: 'bus_path',
+};
+
+const TYPE_TERMS: Readonly<Record<string, string>> = {
+  nvme: 'disk.transport == "nvme"',
+  sd: 'disk.transport == "mmc"',
+  hdd: 'disk.rotational',
+  ssd: '!disk.rotational',
+};
+
+/** The CEL expression that Talos makes of a `diskSelector` (`InstallConfig.DiskMatchExpression`). */
+export function selectorExpression(selector: Tree): string {
+  const terms = Object.entries(PATTERN_FIELDS).flatMap(([key, field]) => {
     const pattern = textAt(selector, key);
-    return pattern === undefined || (value !== undefined && glob(pattern, value));
-  };
+    return pattern === undefined ? [] : `glob(${JSON.stringify(pattern)}, disk.${field})`;
+  });
   const type = textAt(selector, 'type');
-  const size = textAt(selector, 'size');
-  return (
-    matches('name', disk.name) &&
-    matches('model', disk.model) &&
-    matches('serial', reportedSerial(disk)) &&
-    matches('modalias', disk.modalias) &&
-    matches('uuid', disk.uuid) &&
-    matches('wwid', disk.wwid) &&
-    matches('busPath', disk.busPath) &&
-    (type === undefined || diskType(disk) === type.toLowerCase()) &&
-    (size === undefined || matchesSize(size, disk.sizeBytes))
-  );
+  if (type !== undefined) terms.push(TYPE_TERMS[type] ?? 'false');
+  const [, operator = '==', size] = /^\s*(==|>=|<=|>|<)?\s*(.+)$/.exec(textAt(selector, 'size') ?? '') ?? [];
+  if (size !== undefined) terms.push(`disk.size ${operator} ${parseSize(size)}u`);
+  // Talos does not support a selector on the name.
+  if (textAt(selector, 'name') !== undefined) terms.push('false');
+  return terms.join(' && ') || 'true';
 }
 
 export function diskType(disk: DiskDefinition): 'nvme' | 'sd' | 'hdd' | 'ssd' {
   if (disk.transport === 'nvme') return 'nvme';
   if (disk.transport === 'mmc') return 'sd';
   return disk.rotational === true ? 'hdd' : 'ssd';
-}
-
-const UNITS: Readonly<Record<string, number>> = {
-  '': 1,
-  b: 1,
-  k: 1e3,
-  kb: 1e3,
-  m: 1e6,
-  mb: 1e6,
-  g: 1e9,
-  gb: 1e9,
-  t: 1e12,
-  tb: 1e12,
-  ki: 2 ** 10,
-  kib: 2 ** 10,
-  mi: 2 ** 20,
-  mib: 2 ** 20,
-  gi: 2 ** 30,
-  gib: 2 ** 30,
-  ti: 2 ** 40,
-  tib: 2 ** 40,
-};
-
-/** Matches a size condition such as `4GB` or `>= 1TiB`. */
-function matchesSize(desired: string, sizeBytes: number): boolean {
-  const match = /^\s*(==|>=|<=|>|<)?\s*([\d.]+)\s*([a-zA-Z]*)\s*$/.exec(desired);
-  const unit = UNITS[(match?.[3] ?? '').toLowerCase()];
-  if (match === null || unit === undefined) return false;
-  const bytes = Number(match[2]) * unit;
-  switch (match[1] ?? '==') {
-    case '>=':
-      return sizeBytes >= bytes;
-    case '<=':
-      return sizeBytes <= bytes;
-    case '>':
-      return sizeBytes > bytes;
-    case '<':
-      return sizeBytes < bytes;
-    default:
-      return sizeBytes === bytes;
-  }
 }

@@ -45,7 +45,7 @@ export function ownAddresses(turn: Turn): readonly string[] {
 }
 
 function sortAddresses(addresses: readonly string[]): readonly string[] {
-  return addresses.toSorted((one, other) => compareBytes(bytesOf(one), bytesOf(other)));
+  return [...new Set(addresses)].toSorted((one, other) => compareBytes(bytesOf(one), bytesOf(other)));
 }
 
 function bytesOf(ip: string): readonly number[] {

@@ -4,6 +4,11 @@ import { seededUuid, type Seed } from '../seeded.ts';
 import { EFI_SYSTEM, LINUX_FILESYSTEM, MIB, type DiskContent, type Partition } from './disk-content.ts';
 import { systemLayout } from './system-layout.ts';
 
+export function initialContent(disk: DiskDefinition, seed: Seed): DiskContent {
+  const { holds, partitions = [] } = disk;
+  return holds === undefined ? { format: 'gpt', partitions } : foreignContent(disk, holds, seed);
+}
+
 /** Talos' blkid recognises LVM, BlueStore, ZFS and ext4 but not NTFS, so Windows shows only through its partition types. */
 export function foreignContent(disk: DiskDefinition, holding: DiskHolding, seed: Seed): DiskContent {
   switch (holding.kind) {

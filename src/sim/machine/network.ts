@@ -10,8 +10,10 @@ import type { DesiredLink, DesiredNetwork, DesiredRoute } from './config-network
 import { initialAddresses, NETWORK_ID } from './meta-network.ts';
 import type { Machine } from './state.ts';
 import { isResolver, isAddressReachable, type Attachment } from './surroundings.ts';
-import { at, flagAt, textAt } from './tree.ts';
 import { acceptedRoutes, usedRoutes, type DefaultRoute } from './default-routes.ts';
+import { optional } from '../../base/record.ts';
+import { portsOf, resolveLinks, type ResolvedLinks } from './link-selection.ts';
+import { ipOf } from '../../talos/effective/links.ts';
 
 export const DEFAULT_NAMESERVERS: readonly string[] = ['1.1.1.1', '8.8.8.8'];
 
@@ -34,6 +36,7 @@ export interface EffectiveLink extends Attachment {
   readonly definition?: LinkDefinition;
   readonly master?: string;
   readonly runsDhcp: boolean;
+  readonly runsDhcp6?: boolean;
   /** The VIPs that are assigned to this link when its node wins the election. */
   readonly vips: readonly string[];
 }
@@ -87,50 +90,23 @@ export function networkOf(machine: Machine, desired: DesiredNetwork | undefined,
 }
 
 function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined, seed: string): EffectiveNetwork {
-  const physical = machine.definition.links;
-  const slaves = new Map(
-    (desired?.links ?? [])
-      .filter((wanted) => wanted.kind === 'bond' || wanted.kind === 'bridge')
-      .flatMap((wanted) => wanted.members.map((member) => [member, wanted.name ?? ''])),
-  );
-  const links: EffectiveLink[] = [];
+  const cards = machine.definition.links;
+  const resolved = resolveLinks(desired, cards);
+  const entriesOf = (name: string): readonly DesiredLink[] => resolved.links.filter((link) => link.name === name);
+  const virtual = resolved.links.filter(({ kind }) => kind !== 'physical');
+  const names = new Set([...cards, ...virtual].map(({ name }) => name));
+  const hasDefaultDhcp = desired?.turnsDefaultDhcpOff !== true;
+  const links = [...names].map((name) => effectiveLink(name, { cards, resolved, hasDefaultDhcp }));
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
-  for (const link of physical) {
-    const own = (desired?.links ?? []).filter((wanted) => appliesToLink(wanted, link, desired));
-    const master = slaves.get(link.name);
-    const runsDhcp = master === undefined && doesDhcp(own, desired);
-    links.push(effectiveLink(link, own, { master, runsDhcp, desired }));
-    if (link.carrier === false) continue;
-    addStatic(link.name, own, addresses, gateways);
-    if (master === undefined)
-      addInitial(link, initialAddresses(machine), runsDhcp, { addresses, gateways, isFirst: link === physical[0] });
+  for (const link of links.filter(({ isUp }) => isUp)) {
+    addStatic(link.name, entriesOf(link.name), addresses, gateways);
+    // A DHCP server does not hand out an address that is in use.
+    const used = resolved.links.flatMap((other) => (other.name === link.name ? [] : other.addresses.map(ipOf)));
+    const offered = offeredAddresses(link, machine).filter(({ kind, ip }) => kind !== 'dhcp' || !used.includes(ip));
+    if (link.master === undefined) addInitial(link, offered, { addresses, gateways });
   }
-  for (const wanted of desired?.links ?? []) {
-    if (wanted.kind === 'physical' || wanted.name === undefined) continue;
-    const lower =
-      physical.find((link) => wanted.members.includes(link.name) || wanted.parent === link.name) ?? physical[0];
-    const vlan = wanted.kind === 'vlan' ? (wanted.vlanId ?? 0) : 0;
-    links.push({
-      name: wanted.name,
-      vlan,
-      ports: portsOf(wanted, physical, desired),
-      mac: lower?.mac ?? '00:00:00:00:00:00',
-      kind: wanted.kind,
-      mtu: wanted.mtu ?? 1500,
-      isUp: true,
-      runsDhcp: desired?.links.some(({ name, dhcp }) => name === wanted.name && dhcp === true) === true,
-      vips: vipsOn([wanted.name], [wanted], desired),
-    });
-    addStatic(wanted.name, [wanted], addresses, gateways);
-    const lease = machine.leases.find((initial) => initial.kind === 'dhcp');
-    if (wanted.dhcp === true && lease !== undefined && machine.surroundings?.vlans.includes(vlan) !== false)
-      addInitial({ name: wanted.name, mac: '' }, [{ ...lease, link: wanted.name }], true, {
-        addresses,
-        gateways,
-        isFirst: false,
-      });
-  }
+  addStatic('lo', entriesOf('lo'), addresses, gateways);
   const [hostname = '', ...domain] = hostnameOf(machine, desired, addresses, seed).split('.');
   const nameservers =
     desired === undefined || desired.nameservers.length === 0 ? DEFAULT_NAMESERVERS : desired.nameservers;
@@ -138,7 +114,7 @@ function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined,
     links,
     ...connectivity({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
     gateways: acceptedRoutes(gateways),
-    routes: links.flatMap((link) => routesOn(link, addresses, desired)),
+    routes: links.flatMap((link) => routesOn(link.name, addresses, entriesOf(link.name))),
     hostname,
     domain: domain.join('.'),
     nameservers,
@@ -149,13 +125,11 @@ function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined,
 
 /** Linux rejects a gateway outside the link's subnets. */
 function routesOn(
-  { name, definition }: EffectiveLink,
+  name: string,
   addresses: readonly EffectiveAddress[],
-  desired: DesiredNetwork | undefined,
+  entries: readonly DesiredLink[],
 ): EffectiveNetwork['routes'] {
-  const routes = (desired?.links ?? [])
-    .filter((wanted) => (definition === undefined ? wanted.name === name : appliesToLink(wanted, definition, desired)))
-    .flatMap((wanted) => wanted.routes ?? []);
+  const routes = entries.flatMap((wanted) => wanted.routes ?? []);
   const networks = [
     'fe80::/10',
     ...addresses.flatMap(({ ip, prefix, link }) => (link === name ? `${ip}/${prefix}` : [])),
@@ -164,27 +138,6 @@ function routesOn(
   return routes
     .filter(({ gateway }) => gateway === '' || networks.some((network) => isInside(gateway, network)))
     .map((route) => ({ ...route, link: name }));
-}
-
-/** The names of the physical links beneath a link. Members chosen by a selector are not resolved. */
-function portsOf(
-  wanted: DesiredLink,
-  links: readonly LinkDefinition[],
-  desired: DesiredNetwork | undefined,
-): readonly string[] {
-  const all = links.map(({ name }) => name);
-  const beneath = wanted.kind === 'vlan' && wanted.parent !== undefined ? [wanted.parent] : wanted.members;
-  const ports = beneath.flatMap((name): readonly string[] => {
-    const master = desired?.links.find(
-      (link) => link.name === name && (link.kind === 'bond' || link.kind === 'bridge'),
-    );
-    if (master !== undefined) return portsOf(master, links, desired);
-    const alias = desired?.aliases.find((item) => item.name === name);
-    return links
-      .filter((link) => link.name === name || (alias !== undefined && matchesAlias(alias.match, link)))
-      .map((link) => link.name);
-  });
-  return beneath.length === 0 ? all : ports;
 }
 
 /** Computes the machine's connectivity with these settings in its surrounding network. */
@@ -235,7 +188,6 @@ function hasWayOut(
 interface AddressAccumulator {
   readonly addresses: EffectiveAddress[];
   readonly gateways: DefaultRoute[];
-  readonly isFirst: boolean;
 }
 
 function addStatic(
@@ -247,7 +199,7 @@ function addStatic(
   for (const wanted of desiredLinks) {
     for (const cidr of wanted.addresses) {
       const [ip = '', prefix] = cidr.split('/');
-      if (!addresses.some((address) => address.ip === ip)) {
+      if (!addresses.some((address) => address.ip === ip && address.link === link)) {
         addresses.push({ ip, prefix: Number(prefix ?? (isIP(ip) === 6 ? 128 : 32)), link, source: 'configuration' });
       }
     }
@@ -255,15 +207,18 @@ function addStatic(
   }
 }
 
-function addInitial(
-  link: LinkDefinition,
-  leases: readonly InitialAddress[],
-  runsDhcp: boolean,
-  into: AddressAccumulator,
-): void {
+/** The addresses that DHCP or the platform has for a link. A virtual link without a lease of its own gets the machine's. */
+function offeredAddresses({ name, kind, vlan }: EffectiveLink, machine: Machine): readonly InitialAddress[] {
+  const first = machine.definition.links[0]?.name;
+  const own = initialAddresses(machine).filter(({ link = first }) => link === name);
+  if (kind === 'physical' || own.length > 0) return own;
+  if (machine.surroundings?.vlans.includes(vlan) === false) return [];
+  return machine.leases.filter((lease) => lease.kind === 'dhcp').slice(0, 1);
+}
+
+function addInitial(link: EffectiveLink, leases: readonly InitialAddress[], into: AddressAccumulator): void {
   for (const lease of leases) {
-    const isHere = lease.link === undefined ? into.isFirst : lease.link === link.name;
-    if (!isHere || (lease.kind === 'dhcp' && !runsDhcp)) continue;
+    if (lease.kind === 'dhcp' && !link.runsDhcp) continue;
     const { gateway, isOfPlatform = false } = lease;
     const isConfigured = into.addresses.some((address) => address.ip === lease.ip);
     const isNew = !into.gateways.some((route) => route.gateway === gateway);
@@ -279,75 +234,36 @@ function addInitial(
   }
 }
 
-function doesDhcp(own: readonly DesiredLink[], desired: DesiredNetwork | undefined): boolean {
-  if (own.some((wanted) => wanted.dhcp === true)) return true;
-  if (own.length > 0) return false;
-  return desired === undefined || !desired.turnsDefaultDhcpOff;
-}
-
 interface LinkContext {
-  readonly master: string | undefined;
-  readonly runsDhcp: boolean;
-  readonly desired: DesiredNetwork | undefined;
+  readonly cards: readonly LinkDefinition[];
+  readonly resolved: ResolvedLinks;
+  readonly hasDefaultDhcp: boolean;
 }
 
-function effectiveLink(link: LinkDefinition, own: readonly DesiredLink[], context: LinkContext): EffectiveLink {
-  const alias = context.desired?.aliases.find((item) => matchesAlias(item.match, link))?.name;
+function effectiveLink(name: string, { cards, resolved, hasDefaultDhcp }: LinkContext): EffectiveLink {
+  const own = resolved.links.filter((link) => link.name === name);
+  const card = cards.find((one) => one.name === name);
+  const virtual = own.find(({ kind }) => kind !== 'physical');
+  const master = resolved.links.find(({ kind, members }) => kind !== 'other' && members.includes(name))?.name;
+  const beneath = portsOf(name, resolved.links);
+  const ports = cards.filter((one) => beneath.includes(one.name));
+  const wantsDhcp = own.length === 0 ? hasDefaultDhcp && master === undefined : own.some(({ dhcp }) => dhcp === true);
+  const vipDocuments = resolved.vipDocuments.filter(({ link }) => link === name);
   return {
-    name: link.name,
-    vlan: 0,
-    ports: [link.name],
-    mac: link.mac,
-    kind: 'physical',
-    mtu: Math.min(own.find((wanted) => wanted.mtu !== undefined)?.mtu ?? link.mtu ?? 1500, link.mtu ?? Infinity),
-    isUp: link.carrier !== false,
-    definition: link,
-    runsDhcp: context.runsDhcp,
-    vips: vipsOn([link.name, alias], own, context.desired),
-    ...(alias === undefined ? {} : { alias }),
-    ...(context.master === undefined ? {} : { master: context.master }),
+    name,
+    kind: virtual?.kind ?? 'physical',
+    vlan: virtual?.vlanId ?? 0,
+    ports: ports.map((port) => port.name),
+    mac: (ports[0] ?? cards[0])?.mac ?? '00:00:00:00:00:00',
+    mtu: Math.min(own.findLast(({ mtu }) => mtu !== undefined)?.mtu ?? card?.mtu ?? 1500, card?.mtu ?? Infinity),
+    isUp: card?.carrier !== false,
+    runsDhcp: wantsDhcp,
+    ...optional('master', master),
+    ...(own.some(({ dhcp6 }) => dhcp6 === true) && { runsDhcp6: true }),
+    vips: [...own.flatMap(({ vip }) => vip ?? []), ...vipDocuments.map(({ ip }) => ip)],
+    ...optional('definition', card),
+    ...optional('alias', resolved.aliases.get(name)),
   };
-}
-
-function vipsOn(
-  names: readonly (string | undefined)[],
-  own: readonly DesiredLink[],
-  desired: DesiredNetwork | undefined,
-): readonly string[] {
-  const documents = (desired?.vipDocuments ?? []).filter(({ link }) => names.includes(link));
-  return [...own.flatMap(({ vip }) => vip ?? []), ...documents.map(({ ip }) => ip)];
-}
-
-function appliesToLink(wanted: DesiredLink, link: LinkDefinition, desired: DesiredNetwork | undefined): boolean {
-  if (wanted.kind !== 'physical') return false;
-  if (wanted.name !== undefined) {
-    if (wanted.name === link.name) return true;
-    const alias = desired?.aliases.find((item) => item.name === wanted.name);
-    return alias !== undefined && matchesAlias(alias.match, link);
-  }
-  if (wanted.selector === undefined) return false;
-  const mac = textAt(wanted.selector, 'hardwareAddr') ?? textAt(wanted.selector, 'permanentAddr');
-  const driver = textAt(wanted.selector, 'driver');
-  const busPath = textAt(wanted.selector, 'busPath');
-  const isPhysical = flagAt(wanted.selector, 'physical');
-  if (mac !== undefined && !glob(mac.toLowerCase(), link.mac.toLowerCase())) return false;
-  if (driver !== undefined && !glob(driver, link.driver ?? 'virtio_net')) return false;
-  if (busPath !== undefined && !glob(busPath, link.busPath ?? '')) return false;
-  return (mac ?? driver ?? busPath) !== undefined || isPhysical === true || at(wanted.selector, 'pciID') !== undefined;
-}
-
-/** Supports only the common link selectors, which compare the MAC address or the driver. */
-function matchesAlias(match: string, link: LinkDefinition): boolean {
-  const macs = [...match.matchAll(/["']([0-9a-fA-F:]{17})["']/g)].map((found) => (found[1] ?? '').toLowerCase());
-  if (macs.length > 0) return macs.includes(link.mac.toLowerCase());
-  const driver = /link\.driver\s*==\s*["']([^"']+)["']/.exec(match);
-  return driver !== null && driver[1] === (link.driver ?? 'virtio_net');
-}
-
-/** Matches a glob pattern. Only `*` is supported, as in Talos' library github.com/ryanuber/go-glob. */
-export function glob(pattern: string, text: string): boolean {
-  const expression = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '.*');
-  return new RegExp(`^${expression}$`).test(text);
 }
 
 /** Without a configured hostname, Talos derives one from the first address, or from the machine's identity if stable hostnames are on. */

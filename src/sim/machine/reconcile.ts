@@ -198,10 +198,9 @@ export function apiServerReady(turn: Turn): void {
 /** The configured VIP. Undefined if there is none or its link is missing, in which case no election is held. */
 function desiredVip(turn: Turn): string | undefined {
   const network = runOf(turn).config?.facts.network;
-  const { ip, link } = network?.vip ?? {};
+  const ip = network?.vip?.ip;
   const { links } = networkOf(machineOf(turn), network, turn.world.seed);
-  const isThere = link === undefined || links.some(({ name, alias }) => name === link || alias === link);
-  return isThere ? ip : undefined;
+  return links.flatMap(({ vips }) => vips).find((vip) => vip === ip);
 }
 
 function reconcileVip(turn: Turn, before: ClusterState): void {

@@ -8,7 +8,7 @@ import type { UploadedDatabase } from '../cluster/etcd-database.ts';
 import type { KubernetesCluster } from '../cluster/kubernetes.ts';
 import type { ConfigFacts } from './config.ts';
 import type { DiskContent } from './disk-content.ts';
-import { foreignContent } from './foreign-disk.ts';
+import { initialContent } from './foreign-disk.ts';
 import type { TrackedComponents } from './follow-config.ts';
 import type { ImageLoad } from './image-space.ts';
 import type { WrittenFile } from './written-files.ts';
@@ -355,7 +355,7 @@ export function newMachine(definition: MachineDefinition, seed: Seed): Machine {
     power: false,
     contents: Object.fromEntries(
       definition.disks.flatMap((disk) =>
-        disk.holds === undefined ? [] : [[disk.name, foreignContent(disk, disk.holds, seed)]],
+        (disk.holds ?? disk.partitions) === undefined ? [] : [[disk.name, initialContent(disk, seed)]],
       ),
     ),
     ...(installation === undefined ? {} : { installation }),

@@ -105,7 +105,9 @@ function workerErrors(type: string, legacy: Tree, facts: ConfigFacts): readonly 
     errors.push('issuing Talos API CA key is not allowed on non-controlplane nodes (.machine.ca)');
   if (facts.kubernetesCa?.key !== undefined)
     errors.push('issuing Kubernetes API CA key is not allowed on non-controlplane nodes (.cluster.ca)');
-  if (facts.network.vip !== undefined) errors.push('virtual (shared) IP is not allowed on non-controlplane nodes');
+  // Talos checks only v1alpha1's devices, and accepts a VIP document on a worker.
+  if (facts.network.links.some(({ vip }) => vip !== undefined))
+    errors.push('virtual (shared) IP is not allowed on non-controlplane nodes');
   return errors;
 }
 

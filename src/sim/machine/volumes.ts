@@ -19,10 +19,11 @@ import {
   type DiskContent,
   type Partition,
 } from './disk-content.ts';
-import { evaluateDiskExpression, evaluateVolumeExpression } from './disk-expression.ts';
+import { evaluateDiskExpression, volumeFields } from './disk-expression.ts';
 import { presentDisks } from './disk-selector.ts';
 import type { Machine, Run, VolumeState } from './state.ts';
 import { hasJob, machineOf, runOf, startJob, updateMachine, updateRun, type Turn } from './turn.ts';
+import { selects } from './expression.ts';
 
 export interface DiskContents {
   readonly contents: Readonly<Record<string, DiskContent>>;
@@ -134,7 +135,7 @@ function locate({ machine, contents }: VolumePass, desired: DesiredVolume): Foun
   if (desired.label !== 'existing-volume') return findPartition({ ...machine, contents }, desired.id);
   for (const disk of presentDisks(machine)) {
     const partition = contentOf({ contents }, disk.name).partitions.find((candidate) =>
-      evaluateVolumeExpression(desired.match, { disk, partition: candidate }),
+      selects(desired.match, volumeFields(disk, candidate)),
     );
     if (partition !== undefined) return { disk, partition };
   }
@@ -222,6 +223,8 @@ function provision(volumePass: VolumePass, desired: DesiredVolume): VolumeState 
   let wrong = 0;
   for (const disk of matching) {
     const content = contentOf(volumePass, disk.name);
+    // A volume on a whole disk has no label. Talos finds it again by its selector.
+    if (desired.type === 'disk' && content.format === formatOf(desired)) return { phase: 'ready', disk: disk.name };
     const isUsable = content.format === '' || (content.format === 'gpt' && desired.type === 'partition');
     const available = largestFree(disk.sizeBytes, content)?.size ?? 0;
     const overhead = content.format === '' ? EMPTY_DISK_OVERHEAD : 0;
@@ -234,9 +237,14 @@ function provision(volumePass: VolumePass, desired: DesiredVolume): VolumeState 
   );
 }
 
+function formatOf({ isEncrypted, filesystem }: DesiredVolume): string {
+  if (isEncrypted) return 'luks';
+  return filesystem === 'none' ? '' : filesystem;
+}
+
 function createVolumeOn(volumePass: VolumePass, desired: DesiredVolume, disk: DiskDefinition): VolumeState {
   const content = contentOf(volumePass, disk.name);
-  const fresh = desired.isEncrypted ? 'luks' : desired.filesystem === 'none' ? '' : desired.filesystem;
+  const fresh = formatOf(desired);
   if (desired.type === 'disk') {
     setDiskContent(volumePass, disk, { format: fresh, partitions: [] });
     return { phase: 'ready', disk: disk.name };

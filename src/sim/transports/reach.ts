@@ -22,6 +22,16 @@ export function machineAt(simulation: Simulation, host: string): RunningView | u
   return found;
 }
 
+/** The address of each machine that has a DNS name. The name follows the machine's first lease. */
+export function dnsRecords(simulation: Simulation): Readonly<Record<string, string>> {
+  const records: Record<string, string> = {};
+  for (const { machine } of simulation.views()) {
+    const [name, lease] = [machine.definition.dnsName, machine.leases[0]];
+    if (name !== undefined && lease !== undefined) records[name] = lease.ip;
+  }
+  return records;
+}
+
 const answered = new WeakMap<Simulation, Set<string>>();
 
 /** Whether the address is or was a machine's. Such an address is never treated as a load balancer, even while the machine is off. */

@@ -22,6 +22,7 @@ import {
   TALOS_PORT,
   talosAuthority,
   TRUSTD_PORT,
+  dnsRecords,
 } from './reach.ts';
 import { kubernetesIdentity, maintenanceIdentity, secureIdentity } from './certificates.ts';
 import { Listener, type DesiredListener } from './listener.ts';
@@ -158,7 +159,7 @@ class SocketTransport {
     if (changed.length === 0) return;
     await Promise.all(changed.map((view) => this.#reconcileMachine(view)));
     await Promise.all([...this.#balancerBackends().keys()].map((endpoint) => this.#balancers.open(endpoint)));
-    this.#world?.write(this.sockets());
+    this.#world?.write(this.sockets(), dnsRecords(this.#options.simulation));
   }
 
   /** State is immutable, so comparing by identity is enough. */
@@ -289,7 +290,7 @@ class SocketTransport {
     this.#isPublishing = true;
     setImmediate(() => {
       this.#isPublishing = false;
-      if (!this.#isClosed) this.#world?.write(this.sockets());
+      if (!this.#isClosed) this.#world?.write(this.sockets(), dnsRecords(this.#options.simulation));
     });
   }
 }

@@ -4,7 +4,7 @@ import type { SocketAddress, World } from '../../base/world.ts';
 
 export interface WorldFile {
   /** Writes the file only if its content has changed. */
-  write(sockets: World['sockets']): void;
+  write(sockets: World['sockets'], names?: World['names']): void;
   remove(): void;
 }
 
@@ -29,7 +29,7 @@ export function createWorldFile({ path, speed, clock, factory, services = [] }: 
   const fingerprints = Object.fromEntries(services.map(({ key, fingerprint }) => [key, fingerprint]));
   let written = '';
   return {
-    write(sockets) {
+    write(sockets, names = {}) {
       const sorted = Object.fromEntries(
         [...Object.entries(sockets), ...others].toSorted(([a], [b]) => (a < b ? -1 : 1)),
       );
@@ -38,6 +38,7 @@ export function createWorldFile({ path, speed, clock, factory, services = [] }: 
         speed,
         pid: process.pid,
         sockets: sorted,
+        ...(Object.keys(names).length === 0 ? {} : { names }),
         ...(services.length === 0 ? {} : { fingerprints }),
         ...(clock === undefined ? {} : { clock }),
         ...(factory === undefined ? {} : { factory }),

@@ -49,6 +49,8 @@ export interface EffectiveConfig {
   readonly host: EffectiveHost;
   readonly kubernetes: EffectiveKubernetes;
   readonly registries: EffectiveRegistries;
+  /** The documents themselves, for the simulator, which reads a config with its own code. */
+  readonly documents?: () => readonly ConfigRecord[];
   readonly uniqueLists?: () => readonly UniqueList[];
   /** True if any value of the final config contains the text. Values that a later patch deleted or replaced do not count. */
   readonly mentions: (text: string) => boolean;
@@ -105,6 +107,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     host: effectiveHost(config),
     kubernetes: effectiveKubernetes(config),
     registries: effectiveRegistries(config),
+    documents: () => documents.filter(isRecord),
     uniqueLists: () => uniqueLists(config, effectiveKubernetes(config).parts),
     mentions: (text) => mentions(documents, text),
   };

@@ -8,6 +8,7 @@ import { locationOf, volumeViews, type VolumeView } from '../volume-views.ts';
 import { contentOf, mappedDevices } from '../volumes.ts';
 import { volumeProto } from './health-protos.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
+import { prettySize } from '../disk-expression.ts';
 
 export const DISK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'Disks.block.talos.dev': ({ machine }) => [
@@ -63,18 +64,6 @@ function diskSpec(disk: DiskDefinition): Readonly<Record<string, unknown>> {
     rotational: disk.rotational,
     symlinks: diskLinks(disk).length === 0 ? undefined : diskLinks(disk),
   };
-}
-
-/** Formats a size as Talos does: decimal units and two digits. */
-function prettySize(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
-  let value = bytes;
-  let unit = 0;
-  while (value >= 1000 && unit < units.length - 1) {
-    value /= 1000;
-    unit += 1;
-  }
-  return `${value >= 10 || unit === 0 ? Math.round(value) : value.toFixed(1)} ${units[unit] ?? 'B'}`;
 }
 
 /** Disks and partitions as the kernel lists them, including content that Talos does not know. */
@@ -141,6 +130,8 @@ function discoveredPartition(view: RunningView, disk: DiskDefinition, partition:
       sector_size: 512,
       io_size: 512,
       name: partition.content,
+      ...(partition.filesystemLabel !== undefined && { label: partition.filesystemLabel }),
+      ...(partition.filesystemUuid !== undefined && { uuid: partition.filesystemUuid }),
       partition_uuid: partition.uuid,
       partition_type: partition.type,
       ...(partition.label === '' ? {} : { partition_label: partition.label }),

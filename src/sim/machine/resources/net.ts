@@ -20,7 +20,7 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
       owner: 'network.LinkStatusController',
       spec: {
         ...linkSpec(link, index + 2),
-        masterIndex: masterIndex(link, network.links, run),
+        masterIndex: masterIndex(link, network.links),
         ...(isContainer(machine) && link.kind === 'physical' && VETH),
       },
     })),
@@ -121,21 +121,15 @@ const LOOPBACK: ResourceDraft = {
   },
 };
 
-function masterIndex(
-  { name, alias }: EffectiveLink,
-  links: readonly EffectiveLink[],
-  { config }: RunningView['run'],
-): number | undefined {
-  const master = config?.facts.network.links.find(({ members }) =>
-    members.some((one) => one === name || one === alias),
-  );
-  return master && links.findIndex((link) => link.name === master.name) + 2;
+function masterIndex({ master }: EffectiveLink, links: readonly EffectiveLink[]): number | undefined {
+  return master === undefined ? undefined : links.findIndex(({ name }) => name === master) + 2;
 }
 
 function linkSpec(link: EffectiveLink, index: number): Readonly<Record<string, unknown>> {
   const isPhysical = link.kind === 'physical';
   return {
     alias: link.alias,
+    altNames: link.definition?.altNames,
     index,
     type: 'ether',
     linkIndex: 0,

@@ -13,7 +13,10 @@ interface Settings {
 
 export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'OperatorSpecs.net.talos.dev': ({ network }) =>
-    network.links.flatMap(({ name: linkName, runsDhcp, vips }) => [
+    network.links.flatMap(({ name: linkName, runsDhcp, runsDhcp6, vips }) => [
+      ...(runsDhcp6 === true
+        ? singleResource(`dhcp6/${linkName}`, OPERATORS, { operator: 'dhcp6', linkName, requireUp: true })
+        : []),
       ...(runsDhcp
         ? singleResource(`dhcp4/${linkName}`, OPERATORS, { operator: 'dhcp4', linkName, requireUp: true })
         : []),
