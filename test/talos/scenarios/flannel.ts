@@ -38,12 +38,15 @@ export const lateFlannel: Scenario = {
   name: 'late-flannel',
   title: 'a cluster that was created without a CNI gets flannel',
   on: { controlPlanes: 1, workers: 1, isBlank: true },
+  // No application runs without a CNI.
+  makesFaults: true,
   async run(lab) {
     lab.edit((file) => (file.network['cni'] = 'none'));
     await lab.ichor('apply --yes');
     lab.edit((file) => (file.network['cni'] = 'flannel'));
 
     expect((await lab.ichor('apply --yes')).text).toContain('flannel is ready');
+    await lab.application.check();
   },
 };
 
