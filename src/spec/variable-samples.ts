@@ -36,22 +36,45 @@ const SAMPLES_BY_PATTERN: readonly (readonly [RegExp, string])[] = [
 /** Returns a sample value for each variable that patches use. */
 export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
   const uses = variableUses(cluster);
+  if (uses.length === 0) return new Map();
+  const lan = lanOf(cluster);
+  const addresses = ownAddressSamples(cluster, lan);
   const samples = [
     ...uses.map(
       ({ name, setting }) => [name, SAMPLES_BY_PATTERN.find(([pattern]) => pattern.test(setting))?.[1]] as const,
     ),
-    ...uses.map((use) => [use.name, networkSample(cluster, use)] as const),
+    ...uses.map((use) => [use.name, networkSample(use, lan, addresses)] as const),
+    ...addresses,
   ];
   return new Map(samples.flatMap(([name, sample]) => (sample === undefined ? [] : [[name, sample] as const])));
 }
 
 /** A sample for a value that works only if it agrees with the nodes' addresses. */
-function networkSample(cluster: Cluster, { setting, linkAddress }: VariableUse): string | undefined {
-  const lan = lanOf(cluster);
+function networkSample(
+  { setting, linkAddress }: VariableUse,
+  lan: string,
+  addresses: ReadonlyMap<string, string>,
+): string | undefined {
   if (/\.(valid|advertised|listen)Subnets=#$/.test(setting)) return lan;
   if (/\.(valid|advertised|listen)Subnets=#\//.test(setting)) return lan.split('/')[0];
-  const link = setting.endsWith('.routes.gateway=#') ? parseCidr(linkAddress ?? lan) : undefined;
+  const address = linkAddress?.replace(/\$\{(\w+)\}/, (text, name: string) => addresses.get(name) ?? text);
+  const link = setting.endsWith('.routes.gateway=#') ? parseCidr(address ?? lan) : undefined;
   return link && addressAt(link, 1);
+}
+
+/** If patches alone configure a node's links and none has its address, the first variable in the place of an address stands for it. */
+function ownAddressSamples(cluster: Cluster, lan: string): ReadonlyMap<string, string> {
+  const samples = new Map<string, string>();
+  for (const node of cluster.nodes.filter(({ hasUnmanagedLinks }) => hasUnmanagedLinks)) {
+    const ip = wantedIp(node);
+    if (ip === undefined || node.patches.some(({ text }) => text.includes(`${ip}/`) || /dhcp: true|DHCPv4/.test(text)))
+      continue;
+    const use = variableUses({ ...cluster, nodes: [node] }).find(({ setting }) =>
+      /\.addresses(\.address)?=#(\/|$)/.test(setting),
+    );
+    if (use !== undefined) samples.set(use.name, use.setting.endsWith('#') ? `${ip}/${lan.split('/')[1]}` : ip);
+  }
+  return samples;
 }
 
 /** A subnet with all nodes whose addresses are known. */

@@ -156,6 +156,18 @@ const WORKING: Readonly<Record<string, Case>> = {
     ],
     more: 'variables: { MAC: { env: A }, ROUTER: { env: B }, DISK: { env: C }, LAN: { env: D }, NET: { env: E } }',
   },
+  'its own address in a variable': {
+    patches: [
+      interfaces('interface: eth0, addresses: ["${IP}/24"], routes: [{ network: 0.0.0.0/0, gateway: "${ROUTER}" }]'),
+    ],
+    more: 'variables: { IP: { env: A }, ROUTER: { env: B } }',
+  },
+  'an IPv6 route on a link with DHCP': {
+    patches: [interfaces('interface: eth0, dhcp: true, routes: [{ network: "fd01::/64", gateway: "fd00::1" }]')],
+  },
+  'the former key for scheduling': {
+    patches: ['{ cluster: { allowSchedulingOnControlPlanes: { $patch: delete }, allowSchedulingOnMasters: true } }'],
+  },
   'etcd on a second network with DHCP': {
     patches: [
       interfaces('interface: eth0, dhcp: true', 'interface: eth1, dhcp: true'),
@@ -205,6 +217,14 @@ test.each<[string, Case, RegExp]>([
 
   expect((await firstPlan(world)).findings.map((finding) => finding.message).join('\n')).toMatch(message);
   expect((await world.apply()).exit).not.toBe(0);
+});
+
+test('a worker accepts a VIP document', async () => {
+  const worker = `  w-1: { role: worker, address: { unmanaged: 10.0.4.12 }, install: { disk: { serial: S2 } } }\n`;
+  const file = fileOf({ patches: [document('Layer2VIP', '10.0.4.10', 'link: eth0')] });
+  const world = await operatorWorld(file.replace('patches:', `${worker}patches:`));
+
+  expect(await world.apply()).toMatchObject({ exit: 0 });
 });
 
 function rehearse(one: Case): ReturnType<CommandFolder['run']> {

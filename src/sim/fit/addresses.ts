@@ -2,12 +2,12 @@
 import { isIP } from 'node:net';
 import { autoconfiguredIp } from '../../spec/autoconfigured.ts';
 import { metaNetworkText } from '../../spec/first-boot-network.ts';
-import { addressAt, isInside, parseCidr, passesSubnetFilter } from '../../spec/ip.ts';
+import { addressAt, isInside, parseCidr, passesSubnetFilter, isLinkLocal } from '../../spec/ip.ts';
 import { type Cluster, type NodeSpec, hasIdentity } from '../../spec/model.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { InitialAddress, LinkDefinition } from '../definition.ts';
 import type { DesiredLink, DesiredNetwork } from '../machine/config-network.ts';
-import { resolveLinks } from '../machine/link-selection.ts';
+import { resolveLinks, type ResolvedLink } from '../machine/link-selection.ts';
 import { uplinkOf } from './card-needs.ts';
 
 export interface AddressRequest {
@@ -33,7 +33,23 @@ export function fitAddresses(request: AddressRequest): readonly InitialAddress[]
     if (subnet === undefined || held.some((ip) => isInside(ip, subnet))) continue;
     addresses.push({ kind: 'dhcp', link, ip: freeAddress(request, subnet), prefix: prefixOf(subnet) });
   }
-  return addresses;
+  return [...addresses, ...autoconfiguredAddresses(links, cards)];
+}
+
+/** An IPv6 gateway on a link with DHCP and without an IPv6 address implies a router that advertises its prefix. */
+function autoconfiguredAddresses(
+  links: readonly ResolvedLink[],
+  cards: readonly LinkDefinition[],
+): readonly InitialAddress[] {
+  return links
+    .filter(({ dhcp }) => dhcp === true)
+    .flatMap(({ name }): readonly InitialAddress[] => {
+      const entries = links.filter((link) => link.name === name);
+      if (entries.some(({ addresses }) => addresses.some((cidr) => cidr.includes(':')))) return [];
+      const gateway = gatewaysOf(entries, 6).find((ip) => !isLinkLocal(ip));
+      const ip = gateway === undefined ? undefined : autoconfiguredIp(`${gateway}/64`, cards[0]?.mac ?? '');
+      return ip === undefined ? [] : [{ kind: 'dhcp', link: name, ip, prefix: 64 }];
+    });
 }
 
 /** The node's final address if the image or a reservation provides that, otherwise a DHCP lease. */
@@ -79,10 +95,10 @@ function impliedSubnet(
   return named[0] ?? around[0] ?? '10.0.0.0/24';
 }
 
-function gatewaysOf(entries: readonly DesiredLink[]): readonly string[] {
+function gatewaysOf(entries: readonly DesiredLink[], family = 4): readonly string[] {
   return entries
     .flatMap(({ gateways, routes = [] }) => [...gateways, ...routes.map(({ gateway }) => gateway)])
-    .filter((ip) => isIP(ip) === 4);
+    .filter((ip) => isIP(ip) === family);
 }
 
 function subnetsAround(hosts: readonly string[]): readonly string[] {

@@ -9,7 +9,8 @@ import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from
 export interface DesiredLink {
   /** Name or alias of the link; absent when a selector picks it. */
   readonly name?: string;
-  /** A `deviceSelector` as a CEL expression. For a VLAN it selects the parent. */
+  readonly selector?: Tree;
+  /** `selector` as a CEL expression. For a VLAN it selects the parent. */
   readonly match?: string;
   readonly kind: 'physical' | 'bond' | 'bridge' | 'vlan' | 'dummy' | 'other';
   readonly addresses: readonly string[];
@@ -144,7 +145,7 @@ function fromDocument(document: Tree, kind: DesiredLink['kind']): DesiredLink {
 function fromInterface(item: Tree): readonly DesiredLink[] {
   const name = textAt(item, 'interface');
   const selector = at(item, 'deviceSelector');
-  const selected = isRecord(selector) ? { match: selectorExpression(selector) } : {};
+  const selected = isRecord(selector) ? { selector, match: selectorExpression(selector) } : {};
   if (flagAt(item, 'ignore') === true) return [plainLink({ ...optional('name', name), ...selected })];
   const dhcp = flagAt(item, 'dhcp');
   const mtu = numberAt(item, 'mtu');

@@ -223,9 +223,10 @@ function proxyFacts(
   isLegacy: boolean,
 ): Pick<ConfigFacts, 'hasProxy' | 'proxyArgs'> {
   return {
-    hasProxy: isLegacy
-      ? flagAt(legacy, 'cluster', 'proxy', 'disabled') !== true
-      : document !== undefined && flagAt(document, 'enabled') !== false,
+    hasProxy:
+      isLegacy && document === undefined
+        ? flagAt(legacy, 'cluster', 'proxy', 'disabled') !== true
+        : document !== undefined && flagAt(document, 'enabled') !== false,
     proxyArgs: {
       // With a KubeProxyConfig document, kube-proxy starts with a configuration file (siderolabs/talos k8s/control_plane.go).
       ...(document === undefined ? {} : { config: '/var/lib/kube-proxy/config.conf' }),
@@ -247,6 +248,7 @@ function kubernetesFacts(
   const node = kind('KubeNodeConfig');
   const schedules =
     flagAt(legacy, 'cluster', 'allowSchedulingOnControlPlanes') ??
+    flagAt(legacy, 'cluster', 'allowSchedulingOnMasters') ??
     (node !== undefined && at(node, 'taints', CONTROL_PLANE) === undefined);
   const podCidrs = [
     ...textsAt(legacy, 'cluster', 'network', 'podSubnets'),
@@ -270,9 +272,9 @@ function kubernetesFacts(
     },
     cni: cniOf(legacy, kind, isLegacy),
     ...proxyFacts(legacy, kind('KubeProxyConfig'), isLegacy),
-    hasCoreDns: isLegacy
-      ? flagAt(legacy, 'cluster', 'coreDNS', 'disabled') !== true
-      : flagAt(kind('KubeCoreDNSConfig'), 'enabled') !== false,
+    hasCoreDns:
+      flagAt(legacy, 'cluster', 'coreDNS', 'disabled') !== true &&
+      flagAt(kind('KubeCoreDNSConfig'), 'enabled') !== false,
     podCidrs: podCidrs.length > 0 ? podCidrs : ['10.244.0.0/16'],
     serviceCidrs: serviceCidrs.length > 0 ? serviceCidrs : ['10.96.0.0/12'],
     dnsDomain:

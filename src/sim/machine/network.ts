@@ -211,9 +211,9 @@ function addStatic(
 function offeredAddresses({ name, kind, vlan }: EffectiveLink, machine: Machine): readonly InitialAddress[] {
   const first = machine.definition.links[0]?.name;
   const own = initialAddresses(machine).filter(({ link = first }) => link === name);
-  if (kind === 'physical' || own.length > 0) return own;
+  if (kind === 'physical' || own.some(({ ip }) => isIP(ip) === 4)) return own;
   if (machine.surroundings?.vlans.includes(vlan) === false) return [];
-  return machine.leases.filter((lease) => lease.kind === 'dhcp').slice(0, 1);
+  return [...machine.leases.filter((lease) => lease.kind === 'dhcp').slice(0, 1), ...own];
 }
 
 function addInitial(link: EffectiveLink, leases: readonly InitialAddress[], into: AddressAccumulator): void {

@@ -8,6 +8,12 @@ export const SETTING_BEHAVIOURS = [
     source: 'siderolabs/talos pkg/machinery/resources; most are in recording 09',
   },
   {
+    name: 'link-selectors',
+    what: 'A `deviceSelector` applies to every card that it matches. An alias that matches several cards is skipped, unless its name has `%d`. Only cards are selected, although in Talos a `deviceSelector` can match a virtual link too.',
+    mark: 'read in source',
+    source: 'siderolabs/talos internal/app/machined/pkg/controllers/network (device_config.go, link_alias_config.go)',
+  },
+  {
     name: 'kubespan-peers',
     what: 'A KubeSpan peer is up if it answers and one side offers an endpoint. Without an endpoint its state is unknown, not down. Firewalls and NAT are not simulated.',
     mark: 'read in source',

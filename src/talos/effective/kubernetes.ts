@@ -74,7 +74,7 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
     coreDns: valueAt(cluster, 'coreDNS', 'disabled') !== true && one('KubeCoreDNSConfig')['enabled'] !== false,
     taintsControlPlane: config.has('KubeNodeConfig')
       ? CONTROL_PLANE in mapAt(one('KubeNodeConfig'), 'taints')
-      : cluster['allowSchedulingOnControlPlanes'] !== true && cluster['allowSchedulingOnMasters'] !== true,
+      : (cluster['allowSchedulingOnControlPlanes'] ?? cluster['allowSchedulingOnMasters']) !== true,
     ...optional('access', apiAccessSettings(config, parts.apiServer)),
     kubeProxy: valueAt(cluster, 'proxy', 'disabled') !== true && one('KubeProxyConfig')['enabled'] !== false,
     kubePrism,
