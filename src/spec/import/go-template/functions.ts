@@ -4,6 +4,7 @@ import { isRecord } from '../../../base/record.ts';
 import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';
 import { jsonText } from '../draft.ts';
 import { requireLength, requireSteps } from './budget.ts';
+import { REGEX_FUNCTIONS } from './regex.ts';
 
 export type TemplateFunction = (...values: readonly unknown[]) => unknown;
 
@@ -116,7 +117,15 @@ const COLLECTIONS: Readonly<Record<string, TemplateFunction>> = {
     Object.fromEntries(items.flatMap((key, index) => (index % 2 === 0 ? [[goText(key), items[index + 1] ?? '']] : []))),
 };
 
-export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = { ...TEXT, ...LOGIC, ...COLLECTIONS };
+/** A `must…` variant differs only in how Go reports a bad pattern. */
+const REGEX = Object.fromEntries(
+  Object.entries(REGEX_FUNCTIONS).flatMap(([name, call]) => {
+    const run: TemplateFunction = (pattern, text, last) => call(goText(pattern), goText(text), goText(last));
+    return [name, `mustR${name.slice(1)}`].map((alias) => [alias, run] as const);
+  }),
+);
+
+export const FUNCTIONS: Readonly<Record<string, TemplateFunction>> = { ...TEXT, ...LOGIC, ...COLLECTIONS, ...REGEX };
 
 /** Go template truthiness: zero values are false. */
 export function isTrue(value: unknown): boolean {

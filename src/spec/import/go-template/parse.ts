@@ -1,4 +1,4 @@
-/** The syntax of Go's `text/template`, without `define`, `template` and `block`. */
+/** The syntax of Go's `text/template`. */
 import { IchorError } from '../../../base/errors.ts';
 import { requireSteps } from './budget.ts';
 
@@ -26,7 +26,17 @@ export type TemplateNode =
   | { readonly kind: 'comment'; readonly text: string }
   | { readonly kind: 'break' | 'continue' }
   | { readonly kind: 'print'; readonly action: Action; readonly pipeline: Pipeline }
+  | NamedTemplate
   | Block;
+
+/** `define` has a body, `template` runs one, and `block` does both. */
+export interface NamedTemplate {
+  readonly kind: 'define' | 'template' | 'block';
+  readonly action: Action;
+  readonly name: string;
+  readonly pipeline: Pipeline;
+  readonly body: readonly TemplateNode[];
+}
 
 export interface Block {
   readonly kind: 'if' | 'with' | 'range';
@@ -82,7 +92,7 @@ function splitTemplate(template: string): readonly Piece[] {
   return [...pieces, textTo(template.length)];
 }
 
-const MAX_NESTING = 100;
+export const MAX_NESTING = 100;
 
 /** Parses up to the next `else` or `end`, and also returns that action. */
 function parseNodes(
@@ -106,6 +116,7 @@ function parseNodes(
 function parseNode(action: Action, word: string, pieces: Iterator<Piece, undefined>, depth: number): TemplateNode {
   if (action.text.startsWith('/*')) return { kind: 'comment', text: action.text.slice(2, -2).trim() };
   if (word === 'break' || word === 'continue') return { kind: word };
+  if (word === 'define' || word === 'template' || word === 'block') return parseNamed(action, word, pieces, depth);
   if (word !== 'if' && word !== 'with' && word !== 'range')
     return { kind: 'print', action, pipeline: pipelineOf(action.text, action) };
   const pipeline = pipelineOf(action.text.slice(word.length), action);
@@ -118,6 +129,21 @@ function parseNode(action: Action, word: string, pieces: Iterator<Piece, undefin
   const rest = parseNodes(pieces, depth + 1);
   if (rest.end?.text !== 'end') throw new TemplateError(action, `${word} without end`);
   return { kind: word, action, pipeline, body, otherwise: rest.nodes };
+}
+
+function parseNamed(
+  action: Action,
+  kind: NamedTemplate['kind'],
+  pieces: Iterator<Piece, undefined>,
+  depth: number,
+): NamedTemplate {
+  const [, name, argument = ''] = /^\w+\s+["`]([^"`]*)["`]([^]*)$/.exec(action.text) ?? [];
+  if (name === undefined) throw new TemplateError(action, 'the name of the template is missing');
+  const head = { kind, action, name, pipeline: pipelineOf(argument || 'nil', action) };
+  if (kind === 'template') return { ...head, body: [] };
+  const { nodes: body, end } = parseNodes(pieces, depth + 1);
+  if (end?.text !== 'end') throw new TemplateError(action, `${kind} without end`);
+  return { ...head, body };
 }
 
 const TOKEN = /"(?:\\.|[^"\\])*"|`[^`]*`|:=|[(|,=]|\)(?:\.\w+)*|[^\s()|,=:"`]+|\S/g;

@@ -24,6 +24,14 @@ it.each([
   ['{{ (split "-" .name)._1 | add1 | mul 3 }} {{ div 7 2 }} {{ mod 7 2 }} {{ trunc -1 .name }}', '6 3 1 1'],
   ['{{ append .list "a" | uniq }} {{ without .list "a" }} {{ print "a" 1 2 }}', '[a b] [b] a1 2'],
   ['{{ "}}" }}', '}}'],
+  ['{{ regexReplaceAll "^(?P<role>[[:alpha:]]+)\\\\-(.)" .name "${2}.$role$2x$$" }}', '1.cp$'],
+  ['{{ regexReplaceAll "a*" "baac" "-" }} {{ regexReplaceAllLiteral "p" .name "$0" }}', '-b-c- c$0-1'],
+  [
+    '{{ regexMatch "(?i)^CP" .name }} {{ mustRegexFind "[0-9]+$" .name }} {{ regexFindAll "." .name 2 }}',
+    'true 1 [c p]',
+  ],
+  ['{{ regexSplit "-" "-a-b-" -1 }} {{ regexSplit "" "abc" 2 }} {{ regexQuoteMeta "1.2" }}', '[ a b ] [a bc] 1\\.2'],
+  ['{{ template "x" .name }}{{ define "x" }}<{{ $ }}>{{ end }}{{ block "y" 2 }}{{ . }}{{ end }}', '<cp-1>2'],
 ])('%s renders the same as in Go', (template, text) => {
   expect(run(template).text).toBe(text);
 });
@@ -42,6 +50,9 @@ it.each([
   ['{{ until 9999999999 }}', 'invalid-input', /200,000 steps/],
   ['{{ $x := "a" }}{{ range until 99 }}{{ $x = cat $x $x }}{{ end }}', 'invalid-input', /16 MiB/],
   ['{{ $x := "aa" }}{{ range until 9 }}{{ $x = replace "a" $x $x }}{{ end }}', 'invalid-input', /16 MiB/],
+  ['{{ define "x" }}{{ template "x" }}{{ end }}{{ template "x" }}', 'invalid-input', /too deep/],
+  ['{{ regexFind "(?U)a+" "aa" }}', 'invalid-input', /does not evaluate: the pattern/],
+  [`{{ regexMatch "(a+)+b" "${'a'.repeat(60)}" }}`, 'invalid-input', /more than 2 seconds/],
 ])('%j is rejected with its position', (template, code, message) => {
   expect(() => run(template)).toThrow(expect.objectContaining({ code, message: expect.stringMatching(message) }));
 });

@@ -10,6 +10,8 @@ import {
   type Operand,
   type TemplateNode,
   type Pipeline,
+  MAX_NESTING,
+  type NamedTemplate,
 } from './parse.ts';
 import { Budget } from './budget.ts';
 
@@ -31,8 +33,9 @@ export interface RunTemplate {
 
 export function runTemplate(template: string, use: TemplateRunOptions): RunTemplate {
   try {
-    const run = new TemplateEvaluator(use);
-    run.nodes(parseTemplate(template), { dot: use.data, variables: new Map([['$', { value: use.data }]]) });
+    const nodes = parseTemplate(template);
+    const run = new TemplateEvaluator(use, definitionsIn(nodes));
+    run.nodes(nodes, scopeOf(use.data));
     return { text: run.output.join(''), comments: [...run.comments] };
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
@@ -66,8 +69,11 @@ class TemplateEvaluator {
   readonly #use: TemplateRunOptions;
   readonly #functions: ReadonlyMap<string, TemplateFunction>;
   readonly #budget = new Budget();
+  readonly #definitions: ReadonlyMap<string, NamedTemplate>;
+  #depth = 0;
 
-  constructor(use: TemplateRunOptions) {
+  constructor(use: TemplateRunOptions, definitions: readonly NamedTemplate[]) {
+    this.#definitions = new Map(definitions.map((definition) => [definition.name, definition]));
     this.#use = use;
     this.#functions = new Map(Object.entries({ ...FUNCTIONS, ...use.functions }));
   }
@@ -75,7 +81,9 @@ class TemplateEvaluator {
   nodes(nodes: readonly TemplateNode[], scope: Scope): Jump {
     for (const node of nodes) {
       this.#budget.spend('text' in node ? node.text : undefined);
+      this.#depth += 1;
       const jump = this.#runNode(node, scope);
+      this.#depth -= 1;
       if (jump !== undefined) return jump;
     }
     return undefined;
@@ -92,6 +100,12 @@ class TemplateEvaluator {
       case 'comment':
         this.comments.add(node.text);
         return undefined;
+      case 'define':
+        return undefined;
+      case 'template':
+      case 'block':
+        this.#call(node, scope);
+        return undefined;
       case 'print': {
         const value = this.#pipeline(node.pipeline, scope, node.action);
         if (node.pipeline.variables.length === 0) this.output.push(value === null ? '<no value>' : goText(value));
@@ -101,6 +115,13 @@ class TemplateEvaluator {
       default:
         return this.#block(node, { dot: scope.dot, variables: new Map(scope.variables) });
     }
+  }
+
+  #call({ name, pipeline, action }: NamedTemplate, scope: Scope): void {
+    const definition = this.#definitions.get(name);
+    if (definition === undefined) throw new TemplateError(action, `this file defines no template "${name}"`);
+    if (this.#depth > MAX_NESTING) throw new TemplateError(action, 'the nesting is too deep');
+    this.nodes(definition.body, scopeOf(this.#pipeline(pipeline, scope, action)));
   }
 
   #block({ kind, pipeline, action, body, otherwise }: Block, scope: Scope): Jump {
@@ -169,6 +190,18 @@ class TemplateEvaluator {
     }
     return value;
   }
+}
+
+function scopeOf(dot: unknown): Scope {
+  return { dot, variables: new Map([['$', { value: dot }]]) };
+}
+
+/** A template may be used above its definition. */
+function definitionsIn(nodes: readonly TemplateNode[]): readonly NamedTemplate[] {
+  return nodes.flatMap((node) => {
+    if (node.kind === 'define' || node.kind === 'block') return [node, ...definitionsIn(node.body)];
+    return 'otherwise' in node ? definitionsIn([...node.body, ...node.otherwise]) : [];
+  });
 }
 
 function variable(name: string, { variables }: Scope, action: Action): { value: unknown } {
