@@ -161,7 +161,8 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     modules: ['thunderbolt', 'thunderbolt_net'],
-    optionalModules: ['thunderbolt_net'],
+    // udev loads a PCI driver when it finds the controller.
+    optionalModules: ['thunderbolt', 'thunderbolt_net'],
     modulesNote: 'Networking over Thunderbolt also needs thunderbolt_net.',
     note: 'Authorises every device without asking and disables power saving.',
     path: 'drivers/thunderbolt',

@@ -108,7 +108,7 @@ patches:
     // @proves F3-4
     ['a file without effect', /^warning file-without-effect /],
     // @proves F3-11
-    ['a link that is chosen by its name', /^warning link-pinned-by-name .*`mac`/],
+    ['a link that is chosen by its name', /^notice link-pinned-by-name .*`mac`/],
     // @proves S0-3
     ['the guest agent on metal', /^warning extension-wrong-platform w-1: qemu-guest-agent /],
     // @proves S0-9

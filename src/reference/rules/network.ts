@@ -171,10 +171,10 @@ export const NETWORK_RULES = {
     { breaks: ['install', 'network'] },
   ],
   'link-pinned-by-name': [
-    'warning',
+    'notice',
     'A link is selected by its name, which changes when hardware is added.',
     'Select it by `mac`.',
-    'advice',
+    { mattersTo: ['install', 'network'] },
   ],
   'link-without-address': [
     'error or warning',

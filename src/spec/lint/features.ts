@@ -11,13 +11,23 @@ import { featureDependency, featuresOf, installedFeatures } from '../node-featur
 import { declaredVolumes } from '../node-volumes.ts';
 import { listAt, valueAt } from '../patch-facts.ts';
 import { parseSecretReference } from '../secret-reference.ts';
-import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
+import {
+  findingAt,
+  type LintedCluster,
+  type LintRule,
+  isRendered,
+  type ConfigRule,
+  type ConfiguredCluster,
+} from './rule.ts';
 
 export const featureRules: readonly LintRule[] = [
   { name: 'features and their options are in the catalogue', check: checkNames },
   { name: 'features wait only for features that exist, and never in a cycle', check: checkOrder },
   { name: 'each feature fits its nodes', check: checkNodes },
   { name: 'install options apply to the add-on', check: checkInstallOptions },
+];
+
+export const containerdRules: readonly ConfigRule[] = [
   { name: 'no patch writes the same containerd file as a feature', check: checkContainerd },
   { name: 'containerd config fragments match its version', check: checkObsoleteCriTables },
 ];
@@ -142,13 +152,15 @@ function checkInstallOptions(cluster: LintedCluster): readonly Finding[] {
 const CONTAINERD_PART = '/etc/cri/conf.d/20-customization.part';
 
 /** Reports a patch that writes the same containerd file as a feature. Two entries for that file prevent the node from booting. */
-function checkContainerd(cluster: LintedCluster): readonly Finding[] {
+function checkContainerd(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const writers = containerdWriters(cluster, node);
-    if (writers.length === 0) return [];
+    if (writers.length === 0 || cluster.configOf(node) === undefined) return [];
     return cluster.patchesOf(node).documents.flatMap((document) =>
       listAt(document.value, 'machine', 'files').flatMap((file, index) => {
         if (valueAt(file, 'path') !== CONTAINERD_PART) return [];
+        const content = valueAt(file, 'content');
+        if (typeof content !== 'string' || !isRendered(cluster, node, content.split('${')[0] ?? '')) return [];
         const where = document.place(['machine', 'files', index]);
         return [
           {
@@ -164,12 +176,14 @@ function checkContainerd(cluster: LintedCluster): readonly Finding[] {
   });
 }
 
+const OLD_CRI_PLUGIN = 'io.containerd.grpc.v1.cri';
+
 /** containerd 2 uses config version 3, and silently ignores the tables of the old CRI plugin. */
-function checkObsoleteCriTables(cluster: LintedCluster): readonly Finding[] {
+function checkObsoleteCriTables(cluster: ConfiguredCluster): readonly Finding[] {
   const found = new Map<string, Finding>();
   for (const node of cluster.nodes) {
     for (const { place, text } of containerdTexts(cluster, node)) {
-      if (!text.includes('io.containerd.grpc.v1.cri')) continue;
+      if (!text.includes(OLD_CRI_PLUGIN) || cluster.configOf(node)?.mentions(OLD_CRI_PLUGIN) !== true) continue;
       const message =
         'a patch sets tables of `io.containerd.grpc.v1.cri`, the CRI plugin of containerd 1: containerd 2 ignores them without a message';
       const hint =

@@ -14,19 +14,18 @@ import type { NodeSpec } from '../model.ts';
 import { featureImage, featuresOf } from '../node-features.ts';
 import { listAt, textsAt, valueAt, type PatchDocument, createPatchReader } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
-import { findingAt, type LintedCluster, type LintRule } from './rule.ts';
+import { findingAt, type LintedCluster, type LintRule, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 import { patchedInstaller } from '../patched-installer.ts';
 
 export const imageRules: readonly LintRule[] = [
   {
     name: 'extensions exist for this Talos and go together',
-    check: checkExtensions,
+    check: (cluster) => checkExtensions(cluster, (node) => extensionUse(cluster, node), lintExtensions),
   },
   {
     name: 'pinned extensions can be verified',
     check: (cluster) => cluster.nodes.flatMap((node) => checkPins(cluster, node)),
   },
-  { name: 'every ExtensionServiceConfig has a matching extension', check: checkServiceDocuments },
   {
     name: 'the guest agent and its device in the virtual machine go together',
     check: (cluster) => cluster.nodes.flatMap((node) => checkGuestAgent(cluster, node)),
@@ -41,13 +40,26 @@ export const imageRules: readonly LintRule[] = [
   },
 ];
 
-function checkExtensions(cluster: LintedCluster): readonly Finding[] {
+export const imageConfigRules: readonly ConfigRule[] = [
+  {
+    name: 'the config has the services, files and modules that extensions need',
+    check: (cluster) => checkExtensions(cluster, (node) => configuredUse(cluster, node), lintExtensionConfig),
+  },
+  { name: 'every ExtensionServiceConfig has a matching extension', check: checkServiceDocuments },
+];
+
+function checkExtensions(
+  cluster: LintedCluster,
+  useOf: (node: NodeSpec) => ExtensionUse | undefined,
+  lint: typeof lintExtensions,
+): readonly Finding[] {
   // Cache the results, because most nodes of a large cluster use the same extensions.
   const known = new Map<string, readonly CatalogFinding[]>();
   return cluster.nodes.flatMap((node) => {
-    const use = extensionUse(cluster, node);
+    const use = useOf(node);
+    if (use === undefined) return [];
     const key = JSON.stringify(use);
-    const findings = known.get(key) ?? lintExtensions(use);
+    const findings = known.get(key) ?? lint(use);
     known.set(key, findings);
     return findings.map((finding) => nodeFinding(cluster, node, finding, [['image', 'extensions'], ['hardware']]));
   });
@@ -73,26 +85,42 @@ function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return [at({ ...byRule('extension-pin-unverified'), message, hint })];
 }
 
-function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
-  const extensions = extensionsOf(cluster, node);
-  const services = servicesOf(extensions, node.talos);
-  const { documents } = cluster.patchesOf(node);
+/** Adds what the rendered config provides. Features count even while they hold their config back. */
+function configuredUse(cluster: ConfiguredCluster, node: NodeSpec): ExtensionUse | undefined {
+  const host = cluster.configOf(node)?.host;
+  if (host === undefined) return undefined;
+  const use = extensionUse(cluster, node);
+  const services = servicesOf(use.extensions, node.talos);
+  const patchedModules = cluster.patchesOf(node).documents.flatMap(modulesOf);
   return {
-    extensions,
-    platform: node.platform,
-    talos: node.talos,
-    arch: node.image.arch,
+    ...use,
     // `checkServiceDocuments` reports documents that have no extension.
     serviceConfigs: [
-      ...documents.flatMap((document) => serviceOf(document) ?? []),
+      ...(host.serviceConfigs ?? []),
       ...featuresOf(cluster, node).flatMap(({ definition }) => definition.serviceConfigs ?? []),
     ].filter((name) => services.has(name)),
-    etcFiles: documents.flatMap(({ kind, name }) => (kind === 'EtcFileConfig' ? (name ?? []) : [])),
+    etcFiles: host.etcFiles,
     modules: [
       ...profilesOf(node).flatMap(({ modules }) => modules ?? []),
       ...featureImage(cluster, node).modules.map(({ value }) => value),
-      ...documents.flatMap(modulesOf),
+      ...patchedModules.filter(({ name }) => host.modules.includes(name)),
     ],
+  };
+}
+
+/** The findings that the image alone does not give. */
+function lintExtensionConfig(use: ExtensionUse): readonly CatalogFinding[] {
+  const { serviceConfigs: _services, etcFiles: _files, modules: _modules, ...image } = use;
+  const ofImage = new Set(lintExtensions(image).map(({ message }) => message));
+  return lintExtensions(use).filter(({ message }) => !ofImage.has(message));
+}
+
+function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
+  return {
+    extensions: extensionsOf(cluster, node),
+    platform: node.platform,
+    talos: node.talos,
+    arch: node.image.arch,
     ...(isVirtual(node) && { isVirtual: true }),
     isOwnInstaller: (node.image.installer ?? patchedInstaller(node, createPatchReader())) !== undefined,
     isOwnFactory: node.image.factory !== undefined || node.image.installer !== undefined,
@@ -123,7 +151,7 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
 }
 
 /** A service document has no effect without its extension. A cluster-wide document is fine if any node has the extension. */
-function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
+function checkServiceDocuments(cluster: ConfiguredCluster): readonly Finding[] {
   const known = new Map<NodeSpec, ReturnType<typeof servicesOf>>();
   const hasService = (node: NodeSpec, name: string): boolean => {
     const services = known.get(node) ?? servicesOf(extensionsOf(cluster, node), node.talos);
@@ -140,6 +168,7 @@ function checkServiceDocuments(cluster: LintedCluster): readonly Finding[] {
           const isOwn = document.patch.origin.layer.kind === 'node' || document.patch.origin.layer.kind === 'class';
           const nodes = isOwn ? [node] : cluster.nodes;
           if (name === undefined || seen.has(document) || nodes.some((one) => hasService(one, name))) return [];
+          if (cluster.configOf(node)?.host.serviceConfigs?.includes(name) !== true) return [];
           seen.add(document);
           const where = document.place(['name']);
           return [

@@ -78,11 +78,11 @@ describe('the effective network', () => {
     expect(rules(await lintWith(vip))).toEqual([
       'warning link-without-address',
       'error vip-on-worker',
-      'warning link-pinned-by-name',
+      'notice link-pinned-by-name',
     ]);
     const leased =
       'w-1: { role: worker, address: dhcp, serial: W11, patches: [{ machine: { network: { interfaces: [{ interface: enp9s0, mtu: 1400 }] } } }]';
-    expect(rules(await lint([W1, leased]))).toEqual(['error link-without-address', 'warning link-pinned-by-name']);
+    expect(rules(await lint([W1, leased]))).toEqual(['error link-without-address', 'notice link-pinned-by-name']);
 
     const vlans = 'vlans: [{ vlanId: 20, addresses: [10.0.20.5/24] }]';
     const onVlan = `patches:\n  - machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 }, ${vlans} }] } }\n`;
@@ -110,10 +110,10 @@ describe('the effective network', () => {
       ['https://10.0.4.100', 'https://10.0.4.99'],
       ['mac: "00:23:24:00:00:01"', 'serial: C1'],
     ];
-    expect(rules(await lint(...withoutVip, [CP1, document]))).toEqual(['warning link-pinned-by-name']);
+    expect(rules(await lint(...withoutVip, [CP1, document]))).toEqual(['notice link-pinned-by-name']);
 
     const entry = `${leased}, platform: nocloud, patches: [{ machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } } }]`;
-    expect(rules(await lint([CP1, entry]))).toEqual(['warning link-without-address', 'warning link-pinned-by-name']);
+    expect(rules(await lint([CP1, entry]))).toEqual(['warning link-without-address', 'notice link-pinned-by-name']);
   });
 
   test('a gateway must lie in a network of its link, or have a route of its own', async () => {
@@ -171,13 +171,13 @@ describe('the effective network', () => {
     ];
 
     expect(rules(await lint(named('eth0')))).toEqual(['warning link-name-unlikely']);
-    expect(rules(await lint(named('ens18')))).toEqual(['warning link-pinned-by-name']);
+    expect(rules(await lint(named('ens18')))).toEqual(['notice link-pinned-by-name']);
     expect(rules((await load(`${spoiled(named('eth0'))}image: { kernelArgs: [net.ifnames=0] }\n`)).findings)).toEqual([
-      'warning link-pinned-by-name',
+      'notice link-pinned-by-name',
     ]);
     // The nocloud image already has net.ifnames=0.
     const [from, to] = named('eth0');
-    expect(rules(await lint([from, to.replace('{', '{ platform: nocloud,')]))).toEqual(['warning link-pinned-by-name']);
+    expect(rules(await lint([from, to.replace('{', '{ platform: nocloud,')]))).toEqual(['notice link-pinned-by-name']);
   });
 
   // @proves F4-6
@@ -196,7 +196,7 @@ describe('the effective network', () => {
       '{ apiVersion: v1alpha1, kind: LinkAliasConfig, name: ens9, selector: { match: \'mac(link.permanent_addr) == "00:23:24:00:00:11"\' } }';
     const linked: Edit = [W1, `${W1}, links: [{ name: ens9, addresses: [10.0.4.111/24] }]`];
 
-    expect(rules(await lint(linked))).toEqual(['warning link-pinned-by-name']);
+    expect(rules(await lint(linked))).toEqual(['notice link-pinned-by-name']);
     expect(await lint([W1, `${linked[1]}, patches: [${alias}]`])).toEqual([]);
   });
 

@@ -15,7 +15,14 @@ import { missingProxySeverity } from './cni.ts';
 import { CGNAT } from './endpoint.ts';
 import { hasPlatformNetwork, linkSourcePosition } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
-import { findingAt, findingIn, type ConfigRule, type ConfiguredCluster, type LintedCluster } from './rule.ts';
+import {
+  findingAt,
+  findingIn,
+  type ConfigRule,
+  type ConfiguredCluster,
+  type LintedCluster,
+  isRendered,
+} from './rule.ts';
 
 export const networkRules: readonly ConfigRule[] = [
   { name: 'no static address beside a DHCP lease', check: (cluster) => onEachNode(cluster, checkStaticBesideDhcp) },
@@ -38,7 +45,7 @@ export const networkRules: readonly ConfigRule[] = [
 
 const MAGIC_DNS = '100.100.100.100';
 
-type NodeCheck = (cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig) => readonly Finding[];
+type NodeCheck = (cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig) => readonly Finding[];
 
 function onEachNode(cluster: ConfiguredCluster, check: NodeCheck): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
@@ -196,7 +203,8 @@ function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effec
         }),
       ];
     }
-    if (!/^(eth|en|wl|ww)/.test(name)) return [];
+    // A name such as enx002324000001 comes from the MAC address, and does not change.
+    if (!/^(eth|en(?!x)|wl|ww)/.test(name)) return [];
     const message = `link ${name} of \`${node.name}\` is chosen by its name: adding a card or disk can rename it, and the node comes up without an address`;
     return [
       findingAtLink(cluster, node, link, {
@@ -220,11 +228,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
   });
   const usesTailscale =
     cluster.features.some(({ name }) => name === 'tailscale') ||
-    cluster.nodes.some((node) =>
-      cluster
-        .patchesOf(node)
-        .documents.some(({ kind, name }) => kind === 'ExtensionServiceConfig' && name === 'tailscale'),
-    );
+    cluster.nodes.some((node) => cluster.configOf(node)?.host.serviceConfigs?.includes('tailscale'));
   const message = `the LAN ${subnet} is in 100.64.0.0/10, the range of tailnets: their addresses cannot be told apart${usesTailscale ? ', and Tailscale drops LAN peers without --netfilter-mode=nodivert' : ''}`;
   const remedies = [
     ...(undeclared.length === 0
@@ -257,7 +261,7 @@ function capitalize(text: string): string {
  * Warns if etcd or the kubelet uses a tailnet address. The tailnet starts after etcd and needs the internet; a deleted auth key has cost a
  * cluster its quorum for an hour.
  */
-function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function checkTailnetDependency(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { subnet } = cluster.network;
   const isLan = (cidr: string): boolean => subnet !== undefined && isInside(cidr.split('/')[0] ?? '', subnet);
   const found: Finding[] = [];
@@ -272,6 +276,7 @@ function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec): readonl
       for (const cidr of textsAt(document.value, ...path)) {
         const ip = cidr.replace(/^!/, '').split('/')[0] ?? '';
         if (cidr.startsWith('!') || !isInside(ip, CGNAT) || isLan(cidr)) continue;
+        if (!isRendered(cluster, node, cidr)) continue;
         const component = path.includes('etcd') ? 'etcd' : 'the kubelet';
         const where = document.place(path);
         const message = `${component} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;

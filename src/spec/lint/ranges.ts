@@ -313,22 +313,25 @@ function hostBitsOf(cidr: string): readonly string[] {
 }
 
 /** tailscaled crash-loops if an advertised route has host bits. */
-function advertisedWithHostBits(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+function advertisedWithHostBits(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   return cluster
     .patchesOf(node)
     .documents.filter(({ kind, name }) => kind === 'ExtensionServiceConfig' && name === 'tailscale')
     .flatMap((document) =>
       textsAt(document.value, 'environment').flatMap((line, index) =>
-        (line.match(/\d+(?:\.\d+){3}\/\d+/g) ?? []).flatMap(hostBitsOf).map((message) => {
-          const where = document.place(['environment', index]);
-          return {
-            severity: 'error',
-            rule: 'host-bits',
-            message,
-            node: node.name,
-            ...(where && { where }),
-          } satisfies Finding;
-        }),
+        (line.match(/\d+(?:\.\d+){3}\/\d+/g) ?? [])
+          .filter((cidr) => cluster.configOf(node)?.mentions(cidr))
+          .flatMap(hostBitsOf)
+          .map((message) => {
+            const where = document.place(['environment', index]);
+            return {
+              severity: 'error',
+              rule: 'host-bits',
+              message,
+              node: node.name,
+              ...(where && { where }),
+            } satisfies Finding;
+          }),
       ),
     );
 }

@@ -14,9 +14,9 @@ import { cniRule } from './cni.ts';
 import { controlPlaneRules } from './control-plane.ts';
 import { diskKeyRule } from './disk-keys.ts';
 import { endpointConfigRules, endpointRules } from './endpoint.ts';
-import { featureRules } from './features.ts';
+import { featureRules, containerdRules } from './features.ts';
 import { hostnameRule } from './hostname.ts';
-import { imageRules } from './image.ts';
+import { imageRules, imageConfigRules } from './image.ts';
 import { inlineManifestRule } from './inline-manifests.ts';
 import { installConfigRules, installRules } from './install.ts';
 import { installerRules } from './installer.ts';
@@ -88,6 +88,8 @@ const LINT_RULES: readonly LintRule[] = [
 
 /** Rules that check the rendered machine configs. */
 const CONFIG_RULES: readonly ConfigRule[] = [
+  ...containerdRules,
+  ...imageConfigRules,
   ...endpointConfigRules,
   ...kubeVipConfigRules,
   certNameRule,

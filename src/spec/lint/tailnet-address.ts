@@ -51,8 +51,6 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
 function tailnetOf(cluster: ConfiguredCluster, node: NodeSpec): string | undefined {
   if (featuresOf(cluster, node).some(({ definition }) => definition.isOverlay === true)) return undefined;
   const extensions = node.image.extensions.map(shortName);
-  const documents = cluster
-    .patchesOf(node)
-    .documents.flatMap(({ kind, name }) => (kind === 'ExtensionServiceConfig' && name !== undefined ? [name] : []));
+  const documents = cluster.configOf(node)?.host.serviceConfigs ?? [];
   return TAILNETS.find((one) => extensions.includes(one) || documents.includes(one));
 }

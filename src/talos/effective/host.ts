@@ -18,6 +18,8 @@ export interface EffectiveHost {
   readonly sysctls: readonly string[];
   /** The kernel modules that the config loads. */
   readonly modules: readonly string[];
+  /** The names of the ExtensionServiceConfig documents. */
+  readonly serviceConfigs?: readonly string[];
   /** The paths in `machine.files`. */
   readonly files: readonly string[];
   /** True if `machine.install` has kernel arguments. With `usesImageArguments`, GRUB uses the image's instead. */
@@ -65,6 +67,7 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
     modules: [...listAt(machine, 'kernel', 'modules'), ...all('KernelModuleConfig')].flatMap(
       (one) => textAt(one, 'name') ?? [],
     ),
+    serviceConfigs: all('ExtensionServiceConfig').flatMap((service) => textAt(service, 'name') ?? []),
     files: listAt(machine, 'files').flatMap((file) => textAt(file, 'path') ?? []),
     hasInstallArguments: listAt(machine, 'install', 'extraKernelArgs').length > 0,
     usesImageArguments: valueAt(machine, 'install', 'grubUseUKICmdline') === true,
