@@ -14,6 +14,7 @@ import { layersOf, type RenderInput } from './layers.ts';
 import { OlderPatches } from './older-patch.ts';
 import { createPatchLocator } from './patch-place.ts';
 import { withPatchErrors } from './renderer.ts';
+import { withoutRepeatedNames } from './certificate-names.ts';
 
 export type ConfigLayer =
   /** The config that Talos generates for this version. */
@@ -88,7 +89,7 @@ export function replay(input: RenderInput): Replay {
     placeOf?: Snapshot['placeOf'],
   ): void => {
     typed = documents;
-    const plain = plainDocuments(finalEtcdForm(documents, node.talos), patcher.context);
+    const plain = plainDocuments(finalEtcdForm(withoutRepeatedNames(documents), node.talos), patcher.context);
     snapshots.push({ layer, documents: plain, ...(placeOf !== undefined && { placeOf }) });
   };
   recordLayer({ kind: 'talos', talos: node.talos }, typed);

@@ -11,10 +11,10 @@ const BUNDLE: SecretsBundle = parse(
   readFileSync(fileURLToPath(new URL('../../test/fixtures/secrets/a-contract-1.11.yaml', import.meta.url)), 'utf8'),
 );
 const PATCHES = `patches:
-  - machine: { sysctls: { a: "1" }, certSANs: [a.example] }
+  - machine: { sysctls: { a: "1" }, udev: { rules: [a] } }
   - { apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, provisioning: { diskSelector: { match: "!system_disk" }, minSize: 1GB } }
   - { apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, provisioning: { maxSize: 2GB } }
-  - machine: { certSANs: [a.example] }
+  - machine: { udev: { rules: [a] } }
 `;
 const IMAGE = { installer: 'factory.example/x:1', modules: [{ name: 'nbd' }], sysctls: { b: '2' } };
 
@@ -51,7 +51,7 @@ describe('one renderer for all nodes', () => {
     } as const;
 
     expect(renderer.render(first, IMAGE).warnings).toEqual([
-      expect.stringContaining('certSANs now holds the same element'),
+      expect.stringContaining('rules now holds the same element'),
     ]);
     expect(renderer.render(second, IMAGE).warnings).toHaveLength(1);
     for (const node of [first, second])

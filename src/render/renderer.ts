@@ -28,6 +28,7 @@ import { OlderPatches, type FormChoice } from './older-patch.ts';
 import type { Fragment, Setting } from './setting.ts';
 import { withSettingErrors } from './setting-problems.ts';
 import type { NodeImage } from './settings/hardware.ts';
+import { isNameListPath, withoutRepeatedNames } from './certificate-names.ts';
 
 export interface RenderedNode {
   readonly node: string;
@@ -137,9 +138,10 @@ class TalosRenderer {
       });
       typed = patched.documents;
       steps.push({ source: patch, documents: typed });
-      const relevant = patched.warnings.filter((one) => !repeatsOwnName(this.#input.cluster, patch, one));
+      const relevant = patched.warnings.filter(({ kind, path = '' }) => kind !== 'repeated' || !isNameListPath(path));
       warnings.push(...relevant.map(({ message }) => prefixWithPosition(patch, message)));
     }
+    if (this.#input.cluster.repeatsCertificateNames !== true) typed = withoutRepeatedNames(typed);
     const all = finalEtcdForm(typed, node.talos);
     const writeContext = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writeContext);
@@ -278,15 +280,4 @@ function describePatch({ origin: { where } }: Patch): string {
 
 function prefixWithPosition({ origin: { where } }: Patch, message: string): string {
   return where === undefined ? message : `${where.file}:${where.line}:${where.column}: ${message}`;
-}
-
-/** True for the warning that a patch repeats a certificate name which Ichor has added unasked. The repetition does no harm. */
-function repeatsOwnName(
-  { endpoint, network }: RendererInput['cluster'],
-  { text }: { readonly text: string },
-  { kind, path = '' }: { readonly kind: string; readonly path?: string },
-): boolean {
-  // A variable may stand for one of the names.
-  const isNamed = [endpoint.host, network.vip ?? [], '${'].flat().some((name) => text.includes(name));
-  return isNamed && kind === 'repeated' && /cert(Extra)?SANs$/.test(path);
 }

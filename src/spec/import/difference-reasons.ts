@@ -36,7 +36,7 @@ const REASONS: readonly Reason[] = [
   {
     matches: ({ path, was, is }) => isNameList(path) && isSubset(was, is),
     reason:
-      'Ichor puts every name of the endpoint, the VIP and `certSANs` into both certificates; a repeated name has no effect, and no existing name is lost',
+      'Ichor puts every name of the endpoint, the VIP and `certSANs` into both certificates, once; no existing name is lost',
     isSameMeaning: true,
   },
   {

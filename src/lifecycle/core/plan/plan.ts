@@ -12,6 +12,8 @@ export interface Plan {
   readonly cluster: string;
   /** A keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
   readonly specDigest: string;
+  /** The digests cover configs that list each certificate name once. Absent in plans up to Ichor 0.3. */
+  readonly hasUniqueNames?: true;
   /** A keyed digest of `limits` and `gates`, which control how steps run. Absent in plans from earlier releases. */
   readonly limitsDigest?: string;
   /** Milliseconds since the epoch, by the run's clock. */
