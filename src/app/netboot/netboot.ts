@@ -27,6 +27,7 @@ import { createDiskTargets, type DiskTargets } from './disk-targets.ts';
 import type { ClusterSource, FetchImage, ServerHost } from './host.ts';
 import type { Interface } from './interface.ts';
 import { openMatchboxFolder, type MatchboxFolder } from './matchbox-folder.ts';
+import { plural } from '../../base/plural.ts';
 
 export interface NetbootRequest {
   readonly source: ClusterSource;
@@ -287,7 +288,7 @@ async function openPorts(
     Object.assign(served, { catalog: { ...catalog, files }, cluster });
     for (const node of catalog.directory.nodes) if (node.isPersistent === true) diskTarget(node);
     host.inform(
-      `${cluster.file} has changed; its ${catalog.directory.nodes.length} nodes are now served from the new version`,
+      `${cluster.file} has changed; its ${plural(catalog.directory.nodes.length, 'node is', `${catalog.directory.nodes.length} nodes are`)} now served from the new version`,
     );
   });
   return { http, hearsBroadcasts: server.hearsBroadcasts };

@@ -74,11 +74,10 @@ function diagnoseReportFile(context: IchorContext, file: string): ReturnType<typ
     return diagnoseAndRender(context, report);
   } catch (cause) {
     if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
-    throw new IchorError(
-      'invalid-input',
-      `${file} is a damaged report: a value is missing or has the wrong type (${cause.message})`,
-      { hint, cause },
-    );
+    throw new IchorError('invalid-input', `${file} is a damaged report: a value is missing or has the wrong type`, {
+      hint,
+      cause,
+    });
   }
 }
 

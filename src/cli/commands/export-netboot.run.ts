@@ -23,6 +23,7 @@ import { serverOrigin } from '../listen.ts';
 import { print, printJson, say } from '../output.ts';
 import type { ExportNetbootFlags } from './export.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
+import { counted } from '../../base/plural.ts';
 
 export async function runExportNetboot(this: IchorContext, flags: ExportNetbootFlags): Promise<void> {
   const cluster = await requireClusterAndWarn(this, flags.file);
@@ -78,7 +79,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     });
   print(
     this,
-    `Wrote ${written.length} files for ${targets.length} nodes to ${flags.to}; README.md there explains where each file goes.`,
+    `Wrote ${written.length} files for ${counted(targets.length, 'node')} to ${flags.to}; README.md there explains where each file goes.`,
   );
 }
 

@@ -13,6 +13,7 @@ import { print, printJson, say, stderrColours } from '../output.ts';
 import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { ExportFlags } from './export.ts';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
+import { counted, plural } from '../../base/plural.ts';
 
 export async function runExport(this: IchorContext, flags: ExportFlags): Promise<void> {
   const cluster = await loadDespiteErrors(this, flags.file);
@@ -36,7 +37,7 @@ export async function runExport(this: IchorContext, flags: ExportFlags): Promise
     });
   print(
     this,
-    `Wrote ${rendered.length} configs and README.md to ${flags.to}. They hold the secrets of ${cluster.name}: do not commit them.`,
+    `Wrote ${counted(rendered.length, 'config')} and README.md to ${flags.to}. ${plural(rendered.length, 'It holds', 'They hold')} the secrets of ${cluster.name}: do not commit ${plural(rendered.length, 'it', 'them')}.`,
   );
 }
 

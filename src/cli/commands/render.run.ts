@@ -18,6 +18,7 @@ import type { RenderFlags } from './render.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { secretsInPatches } from '../../spec/lint/secrets.ts';
 import { unredacted } from '../unredacted-output.ts';
+import { counted, plural } from '../../base/plural.ts';
 
 const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs despite these errors';
 
@@ -33,7 +34,7 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
     const count = await writeConfigs(resolve(this.cwd, flags.to), rendered);
     return say(
       this,
-      `Wrote ${count} configs to ${flags.to}. They hold the secrets of ${cluster.name}: do not commit them.`,
+      `Wrote ${counted(count, 'config')} to ${flags.to}. ${plural(count, 'It holds', 'They hold')} the secrets of ${cluster.name}: do not commit ${plural(count, 'it', 'them')}.`,
     );
   }
   this.redactor.add([...ephemeral, ...secretsInPatches(cluster.nodes)]);

@@ -4,6 +4,7 @@ import { describeProbe, type ClusterProbe } from '../../catalog/probes/probe.ts'
 import { isTrue, type KubernetesPod, type KubernetesSession, type LonghornNode } from '../../kubernetes/port.ts';
 import type { HealthInput } from '../check.ts';
 import { fails, holds, waits, type ProbeAnswer } from '../../observe/probes/answer.ts';
+import { counted } from '../../base/plural.ts';
 
 export async function askCluster(probe: ClusterProbe, input: HealthInput): Promise<ProbeAnswer> {
   const { kubernetes, signal } = input;
@@ -64,5 +65,5 @@ function judgeLonghorn(nodes: readonly LonghornNode[]): ProbeAnswer {
   const disks = nodes.flatMap((node) => node.disks).length;
   return disks === 0
     ? waits('Longhorn has no disk on any node')
-    : holds(`Longhorn can use ${disks} disks of ${nodes.length} nodes`);
+    : holds(`Longhorn can use ${counted(disks, 'disk')} of ${counted(nodes.length, 'node')}`);
 }

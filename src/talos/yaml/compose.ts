@@ -6,7 +6,7 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import { resolvePlain } from './scalar.ts';
 import type { Resolved } from './scalar.ts';
-import { malformed } from './malformed.ts';
+import { malformed, beyondLimit } from './malformed.ts';
 import type { AliasNode, MapEntry, NodePosition, ScalarNode, YamlNode } from './node.ts';
 import type { Directive } from './scan-properties.ts';
 import type { SimpleTokenKind, Token, TokenSource } from './scanner.ts';
@@ -122,7 +122,7 @@ class Composer {
     if (target === 'open') throw malformed(`the anchor ${JSON.stringify(name)} contains itself`, at.line);
     this.#aliased += this.#sizes.get(name) ?? 1;
     if (this.#aliased > YAML_LIMITS.aliasedValues)
-      throw malformed(
+      throw beyondLimit(
         `its aliases add more than ${YAML_LIMITS.aliasedValues.toLocaleString('en')} values, the limit for one file`,
         at.line,
       );

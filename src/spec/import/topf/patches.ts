@@ -79,9 +79,7 @@ function documentsIn(text: string, { name }: TopfFile): readonly unknown[] {
     const documents = plainDocuments(text);
     if (documents.every(isRecord)) return documents.filter((document) => Object.keys(document).length > 0);
   } catch (reason) {
-    throw reason instanceof IchorError
-      ? new IchorError('invalid-input', `${name} is not YAML: ${reason.message}`)
-      : reason;
+    throw reason instanceof IchorError ? new IchorError('invalid-input', `${name}: ${reason.message}`) : reason;
   }
   throw new IchorError('invalid-input', `${name} is not a strategic merge patch, the only kind that topf accepts`);
 }
