@@ -490,7 +490,8 @@ it('writes a file of configs that have something to mend, and marks it there', a
     /endpoint: https:..10.0.4.11: a URL without a port means port 443.*service account tokens/,
   );
   expect(text).toMatch(/# Fix: .*install\.disk/);
-  expect(text).not.toMatch(/^\s+endpoint:/m);
+  expect(text).toMatch(/^endpoint: https:..10.0.4.11:6443$/m);
+  expect(text).toMatch(/^ +endpoint: https:..10.0.4.11$/m);
 });
 
 it('gives patch files beside the configs to the machines that their names mean, unless the configs hold them already', async () => {

@@ -32,7 +32,7 @@ import {
   withReferences,
   type SecretVariable,
 } from '../../spec/import/secret-variables.ts';
-import { isControlledByKey } from '../../spec/import/settings.ts';
+import { isControlledByKey, type Key } from '../../spec/import/settings.ts';
 import { migrateToDocuments } from '../../spec/import/talhelper/early-documents.ts';
 import { specText } from '../../spec/import/write-spec.ts';
 import { loadCluster } from '../../spec/load.ts';
@@ -48,7 +48,7 @@ import { withProposedChain, type ChainInput } from './chain/propose.ts';
 import { importedImageKeys, pinnedNotes } from './image-keys.ts';
 import { createFormRenderer } from './nearest-form.ts';
 import { checkedFile, CLUSTER_FILE, comparison, type FileCheck, type ImportReport } from './report.ts';
-import { findSchematics, type ReadSchematic } from './schematics.ts';
+import { findSchematics, type ReadSchematic, withReorderedExtensions } from './schematics.ts';
 import { manualStepNotes } from '../../spec/import/advice.ts';
 import { withLiterals } from '../../spec/import/literals.ts';
 import { withPatchesInFiles } from '../../spec/import/long-patches.ts';
@@ -56,6 +56,8 @@ import { withoutNegatedLabel } from '../../spec/import/negated-labels.ts';
 import { withValuesInFiles } from './addons/values-files.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { withAddonComments } from './addons/version-comments.ts';
+import { importWithValidKeys } from './valid-keys.ts';
+import { valueAt } from '../../spec/patch-facts.ts';
 
 export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'>, Pick<ChainInput, 'readClone'> {
   readonly random: Random;
@@ -112,11 +114,57 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   const bundle = hasBundle ? own : await sampleBundle(FALLBACK_VERSIONS.talos, tools.random);
   const images = await imagesOf(configs, input, tools);
   const rendering = { bundle, hasBundle, variables: input.variables ?? [], readFile: tools.readFile };
-  const made = await draftWithoutConflictingKeys(
-    configs,
-    { secrets: input.paths.bundle, source: input.source, imageOf: images.imageOf },
-    rendering,
-  );
+  const notes = [...working, images].flatMap((part) => part.notes);
+  const { source, paths, encryptedValues: encrypted } = input;
+  const options = { secrets: paths.bundle, source, encrypted, imageOf: images.imageOf };
+  return importWithValidKeys(async (asPatches) => {
+    const made = await draftWithoutConflictingKeys(configs, { ...options, asPatches }, rendering);
+    const { cluster, ...report } = await completeDraft(
+      made,
+      { ...input, configs, notes: [...(input.notes ?? []), ...notes] },
+      { ...rendering, ...images },
+      tools,
+    );
+    return {
+      report: { ...report, bundle: own },
+      keys: replaceableKeys(made.draft),
+      errors: await countErrors(report.findings, cluster, tools),
+    };
+  });
+}
+
+/** `certSANs` and `install` are missing, because no patch is made for them. */
+function replaceableKeys({ values, nodes }: ConfigsDraft['draft']): readonly Key[] {
+  const holders = [values['network'], ...nodes.map((node) => node.values)];
+  const isUsed = (key: Key): boolean => holders.some((holder) => valueAt(holder, key) !== undefined);
+  return [...OPTIONAL_KEYS.filter((key) => key !== 'certSANs' && isUsed(key)), 'kubeSpan', 'links'];
+}
+
+/** Also counts Talos' refusals, which `check` looks for only once the file has no other error. */
+async function countErrors(
+  found: ImportReport['findings'],
+  cluster: Cluster | undefined,
+  { verify }: ImportTools,
+): Promise<number> {
+  if (found.length === 0) return 0;
+  if (cluster === undefined) return Infinity;
+  const verified = await verify(cluster).catch((reason: unknown) => {
+    if (reason instanceof IchorError) return [];
+    throw reason;
+  });
+  return new Set([...found, ...verified].filter(({ severity }) => severity === 'error').map(({ message }) => message))
+    .size;
+}
+
+/** Adds patch files, references and add-ons, then checks the file and compares its configs with the old ones. */
+async function completeDraft(
+  made: ConfigsDraft,
+  input: ConfigsInput,
+  { imageOf, schematics, ...rendering }: Rendering & Awaited<ReturnType<typeof imagesOf>>,
+  tools: ImportTools,
+) {
+  const { configs } = input;
+  const { bundle } = rendering;
   const files = withPatchFiles(made.draft, input.patchFiles ?? [], (node, text) =>
     patchChangesConfig(made.configs.get(node), text),
   );
@@ -141,23 +189,24 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   ];
   const spec = factorOutSharedValues(draft);
   const { cluster, ...written } = await writtenFiles(spec, values.files, input, { ...tools, secrets });
-  const compare = (loaded: Cluster) => differencesOf(loaded, made.configs, { ...rendering, variables });
+  const compare = (loaded: Cluster) =>
+    withReorderedExtensions(differencesOf(loaded, made.configs, { ...rendering, variables }), schematics);
   return {
     ...written,
     ...comparison(cluster, compare),
     notes: [
       ...(input.notes ?? []),
       ...addonNotes(values.addons, cluster),
-      ...[...working, made, images, files].flatMap(({ notes }) => notes),
+      ...[made, files].flatMap(({ notes }) => notes),
       ...variableNotes(variables),
       ...manualStepNotes(draft, spec),
       ...[...made.configs].flatMap(([name, config]) =>
-        kernelArgumentNotes(name, config, images.imageOf(config).image?.['kernelArgs']),
+        kernelArgumentNotes(name, config, imageOf(config).image?.['kernelArgs']),
       ),
       ...written.notes,
     ],
     secrets,
-    bundle: own,
+    cluster,
     variables,
   };
 }
@@ -235,7 +284,7 @@ async function imagesOf(configs: readonly MachineConfig[], input: ConfigsInput, 
   const schematics = new Map([...found.schematics, ...(input.schematics ?? [])]);
   const imageOf = (config: MachineConfig) =>
     importedImageKeys(machineImage(config, versionsOf(config).talos ?? FALLBACK_VERSIONS.talos), schematics);
-  return { imageOf, notes: [...found.notes, ...pinnedNotes(configs.map(imageOf), schematics)] };
+  return { imageOf, schematics, notes: [...found.notes, ...pinnedNotes(configs.map(imageOf), schematics)] };
 }
 
 interface Rendering extends Pick<FileCheck, 'readFile'> {
@@ -247,14 +296,14 @@ interface Rendering extends Pick<FileCheck, 'readFile'> {
 /** Drafts the file repeatedly, dropping any key that a patch would have to undo. This terminates, because each round drops at least one key. */
 async function draftWithoutConflictingKeys(
   configs: readonly MachineConfig[],
-  options: DraftOptions,
+  { asPatches, ...options }: DraftOptions & { readonly asPatches: readonly string[] },
   rendering: Rendering,
 ): Promise<ConfigsDraft> {
   const droppedKeys = new Set<string>();
   for (;;) {
     const made = draftFromConfigs(configs, {
       ...options,
-      needsPatch: (node, key) => droppedKeys.has(`${node} ${key}`),
+      needsPatch: (node, key) => asPatches.includes(key) || droppedKeys.has(`${node} ${key}`),
     });
     const remainders = await remaindersOf(made, rendering);
     const before = droppedKeys.size;

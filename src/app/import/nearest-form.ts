@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor, tagOf } from '../../catalog/version.ts';
-import { earlierReleases, OLDEST } from '../../catalog/versions.ts';
+import { earlierReleases, OLDEST, releaseWithTables } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import { formsIn } from '../../observe/machine-config/running-forms.ts';
 import { renderInFormOf } from '../../render/earlier-form.ts';
@@ -15,6 +15,7 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { jsonText } from '../../spec/import/draft.ts';
 import { mapDocuments, type Document } from '../../talos/documents-text.ts';
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
+import { splitNewerDocuments } from '../../observe/machine-config/newer-documents.ts';
 
 /** If no format can be rendered, the renderer throws the error for the node's own Talos version. */
 export function createFormRenderer(
@@ -32,8 +33,14 @@ export function createFormRenderer(
     const refusals: IchorError[] = [];
     const rendered = versionsFor(node).flatMap((talos) => {
       try {
-        const form = renderInFormOf(talos, node, (older) => renderer.render(older, image, forms));
-        const documents = mapDocuments(form.documents, etcdAsFields);
+        // As in a plan, documents that this format lacks are added beside it.
+        const { patches, newerKinds } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
+        const form = renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, forms));
+        const newer =
+          newerKinds.size === 0
+            ? []
+            : renderer.render(node, image, forms).documents.filter(({ kind = '' }) => newerKinds.has(kind));
+        const documents = mapDocuments([...form.documents, ...newer], etcdAsFields);
         return [{ documents, distance: distance(documents, original) }];
       } catch (reason) {
         if (!(reason instanceof IchorError)) throw reason;

@@ -3,6 +3,7 @@ import { IchorError } from '../../base/errors.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import { parseSchematic, schematicId, VANILLA_SCHEMATIC_ID, type Schematic } from '../../talos/schematic/schematic.ts';
+import type { ConfigDifference } from '../../spec/import/differences.ts';
 
 /** The text of a schematic, or undefined when that factory does not know the id. `factory` is `https://HOST`. */
 export type ReadSchematic = (factory: string, id: string) => Promise<string | undefined>;
@@ -73,4 +74,22 @@ export function schematicEntries(text: string): readonly (readonly [string, Sche
     if (reason instanceof IchorError) return [];
     throw reason;
   }
+}
+
+/** Marks a new installer as equivalent if only the order of its extensions differs. `hardware` sorts them, which changes the schematic id. */
+export function withReorderedExtensions(
+  differences: readonly ConfigDifference[],
+  schematics: FoundSchematics['schematics'],
+): readonly ConfigDifference[] {
+  return differences.map((difference) => {
+    const { was = '', is = '', isSameMeaning } = difference;
+    const [id = ''] = /\b[0-9a-f]{64}\b/.exec(was) ?? [];
+    const schematic = schematics.get(id);
+    if (isSameMeaning || schematic === undefined) return difference;
+    const officialExtensions = schematic.customization?.systemExtensions?.officialExtensions?.toSorted();
+    const customization = { ...schematic.customization, systemExtensions: { officialExtensions } };
+    const sorted = was.replace(id, schematicId(JSON.stringify({ ...schematic, customization })).id);
+    if (sorted.replace('/installer', '/metal-installer') !== is) return difference;
+    return { ...difference, isSameMeaning: true, reason: 'the same extensions in another order; no node is upgraded' };
+  });
 }

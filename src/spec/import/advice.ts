@@ -6,17 +6,8 @@ import type { ImportNote } from './note.ts';
 import { textList } from './plain-yaml.ts';
 
 export function manualStepNotes(draft: SpecDraft, spec: FactoredSpec): readonly ImportNote[] {
-  return [
-    ...unsharedPatchNotes(spec),
-    ...unsharedLinkNotes(spec),
-    ...gpuNotes(draft),
-    ...literalNotes(draft),
-    ...portlessEndpointNotes(draft),
-  ];
+  return [...unsharedPatchNotes(spec), ...unsharedLinkNotes(spec), ...gpuNotes(draft), ...literalNotes(draft)];
 }
-
-/** The `endpoint.outside` text used when the endpoint is a cluster address without a port. */
-export const ON_PORT_443 = 'whatever forwards port 443 to 6443';
 
 function reviewNote(place: string, what: string, reason: string): ImportNote {
   return { kind: 'check', place, what, reason };
@@ -55,11 +46,4 @@ function literalNotes({ values }: SpecDraft): readonly ImportNote[] {
   const reason =
     'the old configs contain these strings literally, so the nodes get them unchanged. If any of them is a placeholder, move it to `variables`';
   return texts.length === 0 ? [] : [reviewNote('literal', texts.join(', '), reason)];
-}
-
-function portlessEndpointNotes({ values }: SpecDraft): readonly ImportNote[] {
-  if (valueAt(values, 'endpoint', 'outside') !== ON_PORT_443) return [];
-  const reason =
-    'a URL without a port means port 443, but the API server listens on 6443. The URL is kept because it is the issuer of service account tokens. If nothing forwards that port, add :6443 and apply';
-  return [reviewNote('endpoint', String(valueAt(values, 'endpoint', 'url')), reason)];
 }

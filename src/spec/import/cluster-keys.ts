@@ -4,7 +4,10 @@ import { valueAt } from '../patch-facts.ts';
 import { CONTROL_PLANE_KEY, documentsOfKind, effectiveConfigOf, legacyDocumentOf } from './config-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { asText, type PlainMap } from './plain-yaml.ts';
-import { withoutUnsetKeys } from './talhelper/devices.ts';
+import { withoutUnsetKeys, document } from './talhelper/devices.ts';
+import { hasKubeSpanDocument, parseContract } from '../../talos/contract.ts';
+import type { DraftPatch } from './draft.ts';
+import { patchYaml } from './talhelper/links.ts';
 
 export function clusterNameIn(plane: MachineConfig): string {
   const [cluster] = documentsOfKind(plane, 'KubeClusterConfig');
@@ -40,4 +43,19 @@ export function allowsScheduling(plane: MachineConfig): boolean {
 
 function nonDefaultRanges(ranges: readonly string[], usual: string): unknown {
   return ranges.length > 1 ? ranges : ranges[0] === usual ? undefined : ranges[0];
+}
+
+/** Deletes the generated KubeSpanConfig, because Talos rejects it alongside `machine.network.kubespan`. */
+export function withoutKubeSpanDocument(
+  config: Pick<MachineConfig, 'documents'>,
+  talos: string,
+): readonly DraftPatch[] {
+  if (!hasKubeSpanDocument(parseContract(talos))) return [];
+  if (valueAt(legacyDocumentOf(config), 'machine', 'network', 'kubespan') === undefined) return [];
+  return [
+    {
+      text: patchYaml(document('KubeSpanConfig', { $patch: 'delete' })),
+      comment: 'a patch sets `machine.network.kubespan`, and Talos does not accept both forms',
+    },
+  ];
 }

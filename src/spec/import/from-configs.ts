@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { DNS_NAME, hostOfUrl, isInside, networkOf, parseCidr } from '../ip.ts';
 import { clusterNameOf } from './cluster-name.ts';
-import { allowsScheduling, clusterNameIn, importedNetworkKeys } from './cluster-keys.ts';
+import { allowsScheduling, clusterNameIn, importedNetworkKeys, withoutKubeSpanDocument } from './cluster-keys.ts';
 import {
   certificateNames,
   effectiveConfigOf,
@@ -16,14 +16,13 @@ import {
   versionsOf,
 } from './config-keys.ts';
 import { sameJson, type DraftNode, type DraftPatch, type SpecDraft } from './draft.ts';
-import { importedEndpoint } from './endpoint-key.ts';
+import { importedEndpoint, endpointNotes } from './endpoint-key.ts';
 import {
   linkOfVip,
   importedLinkKeys,
   machineAddressing,
   unmanagedLinkKeys,
   type ImportedLinkKeys,
-  identifyingMacs,
 } from './link-keys.ts';
 import type { MachineConfig } from './machine-configs.ts';
 import { freeNodeName, nodeNameOf } from './node-name.ts';
@@ -32,6 +31,8 @@ import type { PlainMap } from './plain-yaml.ts';
 import { setsKey, type Key } from './settings.ts';
 import { withoutPrefix } from './subnet.ts';
 import { withoutUnsetKeys } from './talhelper/devices.ts';
+import { identifyingMacs, withIdentity } from './identity.ts';
+import type { SecretVariable } from './secret-variables.ts';
 
 export interface ConfigsDraft {
   readonly draft: SpecDraft;
@@ -47,6 +48,8 @@ export interface DraftOptions {
   readonly secrets: string;
   /** Describes where the configs came from, for the header comment "Imported from …". */
   readonly source: string;
+  /** Values of encrypted files, which the cluster file should not show. */
+  readonly encrypted?: readonly SecretVariable[] | undefined;
   /** Returns a machine's `platform`, `image` and `boot` keys. */
   readonly imageOf?: (config: MachineConfig) => PlainMap;
   /** Returns true if a key would render differently from the node's config, so patches must carry its settings. `vip` means `network.vip`. */
@@ -68,24 +71,31 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
   }));
   const vip = sharedVip(machines);
   const subnet = sharedSubnet(all);
-  const macs = identifyingMacs(all);
-  const drafts = machines.map((machine) => nodeDraft(machine, { plane, vip, mac: macs.get(machine.config), options }));
+  const macs = identifyingMacs(all, options.encrypted ?? []);
+  const drafts = machines.map((machine, index) =>
+    withIdentity(nodeDraft(machine, { plane, vip, options }), macs[index]),
+  );
   const network = { subnet, ...commonNetwork(drafts, all), vip };
   const nodes = drafts.map((node) => ({
     ...node,
     values: Object.fromEntries(Object.entries(node.values).filter(([key]) => !(key in network))),
   }));
+  const values = clusterValues(plane, machines, { secrets: options.secrets, network });
   return {
     draft: {
       header: [`Imported from ${options.source}.`],
-      values: clusterValues(plane, machines, { secrets: options.secrets, network }),
+      values,
       nodes: subnet === undefined ? nodes : nodes.map((node) => withoutPrefix(node, subnet)),
       patches: [],
       comments: {},
     },
     configs,
     cards: new Map(machines.map((machine) => [machine.name, linksOf(machine, vip)?.card])),
-    notes: [...machines.flatMap(addressNotes), ...guessedVersions(plane)],
+    notes: [
+      ...machines.flatMap(addressNotes),
+      ...guessedVersions(plane),
+      ...endpointNotes(effectiveConfigOf(plane).kubernetes.endpoint ?? '', values['endpoint']),
+    ],
   };
 }
 
@@ -161,16 +171,14 @@ interface DraftContext {
   /** The first control plane, whose versions become the cluster's. */
   readonly plane: MachineConfig;
   readonly vip: string | undefined;
-  readonly mac: string | undefined;
   readonly options: DraftOptions;
 }
 
-function nodeDraft(machine: ImportedNode, { plane, vip, mac, options }: DraftContext): DraftNode {
+function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext): DraftNode {
   const { name, config, canUseKey } = machine;
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
-  const links =
-    linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined, mac);
+  const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
   // Ichor adds these SANs to control planes automatically.
   const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveConfigOf(plane).kubernetes.endpoint ?? '')] : [];
   const lists = {
@@ -199,7 +207,12 @@ function nodeDraft(machine: ImportedNode, { plane, vip, mac, options }: DraftCon
       ...Object.fromEntries(OPTIONAL_KEYS.filter(canUseKey).map((key) => [key, Reflect.get(optional, key)])),
       ...facts.values,
     }),
-    sharedPatches: kept?.shared ?? [],
+    sharedPatches: [
+      ...(options.needsPatch?.(name, 'kubeSpan') === true
+        ? withoutKubeSpanDocument(config, own.talos ?? FALLBACK_VERSIONS.talos)
+        : []),
+      ...(kept?.shared ?? []),
+    ],
     patches: kept?.own ?? [],
   };
 }
@@ -258,6 +271,7 @@ function clusterValues(
     network: withoutUnsetKeys({
       ...network,
       ...Object.fromEntries(importedKeys.filter(([key]) => !setsKey(kept, key))),
+      ...(machines.some(({ canUseKey }) => !canUseKey('kubeSpan')) && { kubeSpan: undefined }),
     }),
     scheduling: allowsScheduling(plane) && !setsKey(kept, 'scheduling') ? true : undefined,
   });

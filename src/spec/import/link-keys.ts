@@ -42,24 +42,13 @@ export function machineAddressing(config: MachineConfig): MachineAddressing {
 }
 
 /** The keys for a node whose links Ichor does not manage. The cluster's `vip` still needs a link name. */
-export function unmanagedLinkKeys(config: MachineConfig, vip: string | undefined, mac?: string): PlainMap {
+export function unmanagedLinkKeys(config: MachineConfig, vip: string | undefined): PlainMap {
   const { ip } = machineAddressing(config);
   return withoutUnsetKeys({
     address: ip === undefined ? 'unmanaged' : { unmanaged: ip },
-    mac: importedMacs(config, undefined) ?? mac,
+    mac: importedMacs(config, undefined),
     link: vip === undefined ? undefined : linkOfVip(config, vip),
   });
-}
-
-/** The MAC address that identifies each machine: the first by which its config, and no other, selects a card. */
-export function identifyingMacs(configs: readonly MachineConfig[]): ReadonlyMap<MachineConfig, string | undefined> {
-  const selected = configs.map((config) =>
-    (linkEntries(config) ?? []).flatMap(
-      ({ mac, selector }) => asText(mac) ?? (isRecord(selector) ? exactMac(selector) : undefined) ?? [],
-    ),
-  );
-  const isUnique = (mac: string): boolean => selected.filter((macs) => macs.includes(mac)).length === 1;
-  return new Map(configs.map((config, index) => [config, selected[index]?.find(isUnique)]));
 }
 
 export function linkOfVip(config: MachineConfig, vip: string): string | undefined {

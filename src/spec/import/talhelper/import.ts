@@ -2,24 +2,18 @@
 import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { minorOf } from '../../../catalog/version.ts';
-import {
-  hasKubernetesDocuments,
-  hasKubeSpanDocument,
-  parseContract,
-  usesUkiCommandLine,
-} from '../../../talos/contract.ts';
+import { hasKubernetesDocuments, parseContract, usesUkiCommandLine } from '../../../talos/contract.ts';
 import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
-import { DNS_NAME, parseIp } from '../../ip.ts';
+import { DNS_NAME } from '../../ip.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import { manualStepNotes } from '../advice.ts';
-import { clusterNameOf } from '../cluster-name.ts';
 import { configDifferences } from '../differences.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from '../draft.ts';
-import { importedEndpoint } from '../endpoint-key.ts';
+import { endpointNotes } from '../endpoint-key.ts';
 import { factorOutSharedValues, type FactoredSpec } from '../factored.ts';
 import type { ImportedImageKeys, MachineImage } from '../machine-image.ts';
 import type { ImportNote } from '../note.ts';
-import { asText, plainDocuments, recordList, textList, type PlainMap } from '../plain-yaml.ts';
+import { asText, plainDocuments } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
 import {
   exposedSecretNotes,
@@ -30,19 +24,22 @@ import {
 } from '../secret-variables.ts';
 import { sharedSubnet, withoutPrefix } from '../subnet.ts';
 import { specText } from '../write-spec.ts';
-import { document, withoutUnsetKeys } from './devices.ts';
+import { withoutUnsetKeys } from './devices.ts';
 import { encryptionPatches, encryptionVariable } from './early-documents.ts';
 import { imageDraft, type ImageDraft, type InstallerOf } from './image.ts';
 import { installerImage } from './installer.ts';
 import { networkDraft, patchYaml } from './links.ts';
 import { withSentLiterals } from './literals.ts';
-import { allowsScheduling, evaluatedPatches, isTemplate, renderAsTalhelper, repeatedKernelArgs } from './made.ts';
+import { evaluatedPatches, isTemplate, renderAsTalhelper, repeatedKernelArgs } from './made.ts';
 import { nodeSettings } from './node.ts';
 import { nodeNotes } from './notes.ts';
 import type { PatchSource } from './patch-reader.ts';
 import { requiredText, type Project, type ProjectNode } from './project.ts';
 import { clusterRemarks, nodeRemarks } from './subjects.ts';
 import { withoutInstaller } from './without-installer.ts';
+import { clusterPatches, clusterValues } from './cluster.ts';
+import { identifyingMacs, withIdentity } from '../identity.ts';
+import { withoutKubeSpanDocument } from '../cluster-keys.ts';
 
 export interface ImportTools {
   /** The secrets for trial renders. Any bundle will do, because the patch order does not depend on secrets. */
@@ -82,23 +79,21 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     installedTalosVersion(project, installer),
   );
   const talos = others.every((other) => other === first) ? first : project.talos;
-  const drafts = nodes.map((node) => nodeDraft({ project, tools, vip, last, talos }, node));
+  const drafts = nodeDrafts({ project, tools, vip, last, talos }, nodes);
   const subnet = sharedSubnet(drafts);
   const secrets = [...project.variables.secret, ...encryptionKey(project, tools.bundle)].map((one) => ({
     ...one,
     ...(one.file !== undefined && { file: tools.relocated(one.file) }),
   }));
+  const keys = clusterValues(project, { nodes, vip, subnet, bundle: tools.bundle, relocated: tools.relocated });
   const plain: SpecDraft = {
     header: [
       `Imported from ${project.file} of talhelper. ${plural(drafts.length, 'One node', `${drafts.length} nodes`)}; \`ichor check\` says what to fix,`,
       '`ichor render` shows the machine configs.',
     ],
-    values: {
-      ...clusterValues(project, { nodes, vip, subnet, bundle: tools.bundle, relocated: tools.relocated }),
-      talos,
-    },
+    values: { ...keys, talos },
     nodes: subnet === undefined ? drafts : drafts.map((node) => withoutPrefix(node, subnet)),
-    patches: [...clusterPatches(project), ...draftPatches(leading, tools)],
+    patches: [...clusterPatches(project, keys['endpoint']), ...draftPatches(leading, tools)],
     remarks: clusterRemarks(project),
     comments: {
       secrets:
@@ -127,6 +122,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
       ),
       ...nodeNotes(project, nodes),
       ...versionNotes(project, tools.bundle),
+      ...endpointNotes(requiredText(project.values, 'endpoint', project.file), keys['endpoint']),
       ...variableNotes(variables),
       ...manualStepNotes(draft, spec),
     ],
@@ -203,6 +199,13 @@ interface DraftContext {
   readonly last: readonly number[];
 }
 
+function nodeDrafts(context: DraftContext, nodes: readonly NamedNode[]): readonly DraftNode[] {
+  const { project, tools } = context;
+  const configs = nodes.map(({ source }) => ({ documents: renderAsTalhelper(project, source, tools.bundle) }));
+  const macs = identifyingMacs(configs, project.variables.secret);
+  return nodes.map((node, index) => withIdentity(nodeDraft(context, node), macs[index]));
+}
+
 function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: NamedNode): DraftNode {
   const { node: source, last: evaluated } = evaluatedPatches(project, node.source, tools.bundle);
   const network = networkDraft(project, source, node.address, vip);
@@ -236,7 +239,7 @@ function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: Nam
     remarks: [...nodeRemarks(project, node.source, values), ...installerRemarks(project, node.source, tools)],
     sharedPatches: [
       ...(source.isControlPlane && encryptionKey(project, tools.bundle).length > 0 ? encryptionPatches() : []),
-      ...withoutKubeSpanDocument(project, source, tools.bundle),
+      ...withoutKubeSpanDocument({ documents: renderAsTalhelper(project, source, tools.bundle) }, project.talos),
       ...settings.patches,
       ...grubArguments(project, source, image),
       ...draftPatches(source.groupPatches, tools),
@@ -244,19 +247,6 @@ function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: Nam
     ],
     patches: [...network.patches, ...draftPatches(source.patches, tools), ...(isClassFinal ? [] : final), ...manifests],
   };
-}
-
-/** Deletes the generated KubeSpanConfig, which talhelper's configs lack, because Talos rejects it alongside `machine.network.kubespan`. */
-function withoutKubeSpanDocument(project: Project, node: ProjectNode, bundle: SecretsBundle): readonly DraftPatch[] {
-  if (!hasKubeSpanDocument(parseContract(project.talos))) return [];
-  const legacy = renderAsTalhelper(project, node, bundle).find(({ kind }) => kind === undefined);
-  if (valueAt(legacy?.value, 'machine', 'network', 'kubespan') === undefined) return [];
-  return [
-    {
-      text: patchYaml(document('KubeSpanConfig', { $patch: 'delete' })),
-      comment: 'a patch sets `machine.network.kubespan`, and Talos does not accept both forms',
-    },
-  ];
 }
 
 /**
@@ -329,99 +319,6 @@ function draftPatch({ text, referring, reference, asWritten, remarks }: PatchSou
 function needsSplitting(text: string): boolean {
   if (text.includes('{{') || !/^---/m.test(text)) return false;
   return plainDocuments(text).filter((part) => isRecord(part) && part['kind'] === undefined).length > 1;
-}
-
-interface ClusterFacts {
-  readonly nodes: readonly NamedNode[];
-  readonly vip: string | undefined;
-  readonly subnet: string | undefined;
-  readonly bundle: SecretsBundle;
-  readonly relocated: ImportTools['relocated'];
-}
-
-function clusterValues(project: Project, facts: ClusterFacts): PlainMap {
-  const { values } = project;
-  const network = withoutUnsetKeys({
-    subnet: facts.subnet,
-    vip: facts.vip,
-    pods: ranges(values['clusterPodNets']),
-    services: ranges(values['clusterSvcNets']),
-    domain: asText(values['domain']),
-    cni: importedCni(project),
-  });
-  return withoutUnsetKeys({
-    ichor: 1,
-    name: clusterName(project),
-    endpoint: endpointOf(project, facts),
-    kubernetes: project.kubernetes,
-    secrets: project.secrets === undefined ? 'secrets.sops.yaml' : facts.relocated(project.secrets),
-    network: Object.keys(network).length > 0 ? network : undefined,
-    scheduling: allowsScheduling(values) ? true : undefined,
-  });
-}
-
-/** Talos accepts any cluster name, but the cluster file needs a DNS label. */
-function clusterName(project: Project): string {
-  const written = requiredText(project.values, 'clusterName', project.file);
-  return clusterNameOf(written);
-}
-
-function ranges(list: unknown): string | readonly string[] | undefined {
-  const texts = textList(list);
-  return texts.length === 0 ? undefined : texts.length === 1 ? texts[0] : texts;
-}
-
-/** Flannel with options, and other settings for which the file has no key, become a patch. */
-function importedCni(project: Project): unknown {
-  const { cniConfig } = project.values;
-  if (!isRecord(cniConfig)) return undefined;
-  if (cniConfig['name'] === 'none') return 'none';
-  const urls = textList(cniConfig['urls']);
-  return cniConfig['name'] === 'custom' && urls.length > 0 ? { urls } : undefined;
-}
-
-function endpointOf(project: Project, { nodes, bundle }: ClusterFacts): unknown {
-  const planes = nodes
-    .filter(({ source }) => source.isControlPlane)
-    .map(({ name, address, source }) => ({
-      name,
-      ip: parseIp(address) === undefined ? undefined : address,
-      documents: renderAsTalhelper(project, source, bundle),
-    }));
-  return importedEndpoint(requiredText(project.values, 'endpoint', project.file), planes);
-}
-
-/** The cluster file drops a slash after the port. A patch restores it, because the exact URL is the service-account token issuer. */
-function endpointPatches(project: Project): readonly DraftPatch[] {
-  const endpoint = requiredText(project.values, 'endpoint', project.file);
-  if (!/:\d+\/$/.test(endpoint)) return [];
-  const comment = 'keeps the trailing slash: this exact URL is the issuer of service-account tokens';
-  return [{ text: patchYaml({ cluster: { controlPlane: { endpoint } } }), comment }];
-}
-
-/** Settings that talhelper writes for all nodes and for which the cluster level has no key. */
-function clusterPatches(project: Project): readonly DraftPatch[] {
-  const { inlineManifests, cniConfig } = project.values;
-  const written = requiredText(project.values, 'clusterName', project.file);
-  const isDocumented = hasKubernetesDocuments(parseContract(project.talos));
-  const manifests = recordList(inlineManifests);
-  const isFlannel = isRecord(cniConfig) && importedCni(project) === undefined && Object.keys(cniConfig).length > 1;
-  const flannel = isDocumented
-    ? document('KubeFlannelCNIConfig', withoutUnsetKeys({ extraArgs: valueAt(cniConfig, 'flannel', 'extraArgs') }))
-    : { cluster: { network: { cni: cniConfig } } };
-  return [
-    ...(written === clusterName(project) || isDocumented
-      ? []
-      : [
-          {
-            text: patchYaml({ cluster: { clusterName: written } }),
-            comment: 'the cluster name that the machines already use',
-          },
-        ]),
-    ...endpointPatches(project),
-    ...(manifests.length > 0 ? [{ text: patchYaml({ cluster: { inlineManifests: manifests } }) }] : []),
-    ...(isFlannel ? [{ text: patchYaml(flannel) }] : []),
-  ];
 }
 
 /** The project's notes, except notes about secrets that have become references. */
