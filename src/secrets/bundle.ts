@@ -12,6 +12,7 @@ import type { BundleCertificate, SecretsBundle } from '../talos/secrets-bundle.t
 import { goScalar } from './go-scalar.ts';
 import { positionOf, readYaml, type YamlSource } from './yaml-source.ts';
 import { parseNotes, renderNotes } from './bundle-notes.ts';
+import { BUNDLE_KIND, otherFile, refuseOtherFile } from '../spec/other-file.ts';
 
 export interface GenerateBundleOptions {
   /** The version contract (`v1.13` or `v1.13.9`). It determines the kind of encryption secret and service-account key. */
@@ -119,6 +120,8 @@ const SHAPE: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
 
 /** Parses a plaintext bundle. Unknown and missing keys are errors with a source position. */
 export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle {
+  // A damaged bundle gets the more exact errors below.
+  if (!/^(certs|trustdinfo):/m.test(text)) refuseOtherFile(otherFile(file, text), BUNDLE_KIND);
   const source = readYaml(text, file);
   const value: unknown = source.document.toJS();
   if (!isRecord(value)) throw new IchorError('invalid-input', `${file} holds no secrets bundle`, { hint: BUNDLE_HINT });

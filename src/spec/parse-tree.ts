@@ -42,6 +42,15 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
     prettyErrors: false,
     customTags: (tags) => [OCTAL, ...tags],
   });
+  const other =
+    isMap(document.contents) && document.has('ichor') && !document.has('trustdinfo')
+      ? undefined
+      : otherFile(file, text);
+  if (other !== undefined && other.kind !== 'cluster') {
+    const message = `${file} is ${other.what}, not a cluster file`;
+    const where = { file, line: 1, column: 1 };
+    return { findings: [{ ...byRule('other-file'), message, hint: other.hint, where }] };
+  }
   const parseContext: ParseContext = { file, text, lines, document, outer };
   const findings: Finding[] = [];
   const broken = document.errors.filter((error) => error.code !== 'DUPLICATE_KEY');
@@ -60,12 +69,6 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
     const hint = 'Create a cluster file with `ichor init`, then edit it.';
     findings.push({ ...byRule('yaml-syntax'), message, hint, where: { file, line: 1, column: 1 } });
     return { findings };
-  }
-  const other = otherFile(new Set(root.items.map(({ key }) => (isScalar(key) ? String(key.value) : ''))));
-  if (other !== undefined) {
-    const message = `${file} is ${other.what}, not a cluster file`;
-    const where = { file, line: 1, column: 1 };
-    return { findings: [{ ...byRule('other-file'), message, hint: other.hint, where }] };
   }
   return { tree: mapTree(parseContext, root, []), findings };
 }

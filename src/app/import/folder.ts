@@ -1,12 +1,14 @@
 /** Reads a folder of machine configs, and suggests the right importer for other kinds of project. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { classifyFiles, type MachineConfig, type ConfigFile } from '../../spec/import/machine-configs.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { PatchFile } from '../../spec/import/patch-files.ts';
 import { schematicEntries } from './schematics.ts';
+import { FROM_NODES } from '../../spec/other-file.ts';
+import { wayInFrom, expectFile } from '../project/other-files.ts';
 
 export interface ConfigsFolder {
   readonly configs: readonly MachineConfig[];
@@ -16,18 +18,18 @@ export interface ConfigsFolder {
   readonly notes: readonly ImportNote[];
 }
 
-/** `path` is the absolute path of a folder or config, and `named` is what the user typed. `home` is the cluster file's folder. */
+/** `named` is a folder or config, as the user typed it. `home` is the cluster file's folder. */
 export function readConfigsFolder(
-  path: string,
+  cwd: string,
   { named, home }: { readonly named: string; readonly home: string },
 ): ConfigsFolder {
+  const path = resolve(cwd, named);
   if (!existsSync(path)) throw new IchorError('not-found', `${named} does not exist`);
   const isFolder = statSync(path).isDirectory();
   const folder = isFolder ? path : dirname(path);
   const names = isFolder ? ['', 'patches'].flatMap((inner) => yamlFiles(folder, inner)) : [basename(path)];
   const files = names.map((file) => ({ file, text: readTextFile(join(folder, file), file) }));
   const { configs, patches, others, unreadable } = classifyFiles(files);
-  const otherWay = suggestImporter(folder, 'talosctl');
   // Fail on an unreadable config, since skipping it would drop a node.
   const broken = unreadable.find(({ file }) => files.some((one) => one.file === file && /^\s+token:/m.test(one.text)));
   if (configs.length === 0 || broken !== undefined) {
@@ -37,9 +39,20 @@ export function readConfigsFolder(
         ? `there is no machine config in ${named}`
         : `${first.file} is not a machine config: ${first.why}`;
     throw new IchorError(first === undefined ? 'not-found' : 'invalid-input', message, {
-      hint: otherWay ?? `A complete config has \`machine.type\` and the cluster endpoint. ${FROM_NODES}`,
+      hint:
+        (broken === undefined ? suggestImporter(cwd, isFolder ? named : dirname(named)) : undefined) ??
+        `A complete config has \`machine.type\` and the cluster endpoint. ${FROM_NODES}`,
     });
   }
+  for (const { file } of configs)
+    expectFile(cwd, isFolder ? join(named, file) : named, {
+      what: 'a plain machine config',
+      kinds: ['controlplane', 'worker'],
+    });
+  if (configs.every(({ role }) => role === 'worker'))
+    throw new IchorError('invalid-input', `none of the configs in ${named} is for a control plane`, {
+      hint: suggestImporter(cwd, named) ?? FROM_NODES,
+    });
   const schematics = files.filter(
     ({ file, text }) =>
       others.includes(file) && /^(customization|overlay):/m.test(text) && schematicEntries(text).length > 0,
@@ -54,7 +67,7 @@ export function readConfigsFolder(
       ...others
         .filter((name) => !schematics.some(({ file }) => file === name))
         .map((file) => lost(file, 'the file is neither a machine config nor a config patch')),
-      ...unreadable.map(({ file, why }) => lost(file, `it is not YAML: ${why}`)),
+      ...unreadable.map(({ file, why }) => lost(file, why)),
     ],
   };
 }
@@ -67,25 +80,19 @@ function yamlFiles(folder: string, inner: string): readonly string[] {
     .toSorted();
 }
 
-export const FROM_NODES =
-  'If the cluster is running, `ichor import cluster --talosconfig FILE` reads everything from its nodes.';
-
 const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; readonly what: string }[] = [
-  { file: /^talconfig\.ya?ml$/, importer: 'talhelper', what: 'a talhelper project' },
-  { file: /^topf\.ya?ml$/, importer: 'topf', what: 'a topf project' },
   { file: /^groups$/, importer: 'matchbox', what: 'the data folder of matchbox' },
-  { file: /^controlplane\.ya?ml$/, importer: 'talosctl', what: 'a folder of machine configs' },
   { file: /^Chart\.yaml$/, what: 'a talm project, whose templates need talm' },
   { file: /\.tf$/, what: 'a Terraform or OpenTofu project' },
   { file: /\.(j2|tmpl|tpl|tftpl)$/, what: 'a templated project, which only its own tools can render' },
 ];
 
-/** Suggests another way to import a folder that `importer` cannot read. Undefined if the project type is unknown. */
-export function suggestImporter(folder: string, importer: string): string | undefined {
+/** Suggests another way to import a folder that an importer cannot read. Undefined if the project type is unknown. */
+export function suggestImporter(cwd: string, named: string): string | undefined {
+  const folder = resolve(cwd, named);
   const names = existsSync(folder) && statSync(folder).isDirectory() ? readdirSync(folder) : [];
-  const found = PROJECTS.find(
-    (project) => project.importer !== importer && names.some((name) => project.file.test(name)),
-  );
-  if (found === undefined) return undefined;
-  return `This is ${found.what}. ${found.importer === undefined ? FROM_NODES : `Use \`ichor import ${found.importer}\`.`}`;
+  const found = PROJECTS.find((project) => names.some((name) => project.file.test(name)));
+  if (found?.importer !== undefined) return `This is ${found.what}. Use \`ichor import ${found.importer}\`.`;
+  const wayIn = wayInFrom(cwd, named);
+  return found === undefined ? wayIn : `This is ${found.what}. ${wayIn ?? FROM_NODES}`;
 }

@@ -16,9 +16,11 @@ import { isTemplate, type TopfFile } from '../../spec/import/topf/patches.ts';
 import { foldersOf, parseTopf, projectNotes, type TopfProject } from '../../spec/import/topf/project.ts';
 import { secretPlaceholder, TopfSecrets } from '../../spec/import/topf/secrets.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { FROM_NODES, suggestImporter } from './folder.ts';
+import { suggestImporter } from './folder.ts';
 import type { ConfigsInput } from './from-configs.ts';
 import { hasValsReferences } from '../../secrets/vals.ts';
+import type { SecretVariable } from '../../spec/import/secret-variables.ts';
+import { FROM_NODES } from '../../spec/other-file.ts';
 
 export interface TopfRequest {
   /** topf.yaml, as an absolute path. */
@@ -32,13 +34,14 @@ export interface TopfRequest {
   readonly random: Random;
 }
 
-/** `path` is the absolute path of the project's folder or file, and `named` is what the user typed. */
-export function topfFileOf(path: string, named: string): string {
+/** `named` is the project's folder or file, as the user typed it. */
+export function topfFileOf(cwd: string, named: string): string {
+  const path = resolve(cwd, named);
   if (existsSync(path) && !statSync(path).isDirectory()) return path;
   const found = ['topf.yaml', 'topf.yml'].map((name) => join(path, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
   throw new IchorError('not-found', `there is no topf.yaml in ${named}`, {
-    hint: suggestImporter(path, 'topf') ?? 'Pass the path of topf.yaml, or of its folder.',
+    hint: suggestImporter(cwd, named) ?? 'Pass the path of topf.yaml, or of its folder.',
   });
 }
 
@@ -62,8 +65,8 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
   const made = topfConfigs({ project, encrypted, patches, schematics, bundle: own.bundle, env: request.env, secrets });
   // These settings become cluster file keys, which cannot hold secret references.
   const { data: _data, nodes, ...keys } = project;
-  const inKeys = new TopfSecrets(undefined);
-  inKeys.split({ ...keys, nodes: nodes.map((node) => ({ ...node, data: {} })) }, encrypted, []);
+  const inKeys = encryptedEntries({ ...keys, nodes: nodes.map((node) => ({ ...node, data: {} })) }, encrypted);
+  const inMain = [...inKeys, ...encryptedEntries(project, encrypted)];
   return {
     ...made,
     source: `${main.name} of topf`,
@@ -75,11 +78,22 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
     variables: secrets
       .variables()
       .map((variable) => ({ ...variable, value: variable.value ?? secretPlaceholder(variable.name) })),
-    encryptedValues: [...secrets.variables(), ...inKeys.variables()].flatMap(({ name, value, reference }) =>
-      value === undefined || reference !== undefined ? [] : [{ name, value }],
-    ),
+    encryptedValues: [...secrets.variables(), ...inKeys].flatMap(({ name, value, reference }) => {
+      if (value === undefined || reference !== undefined) return [];
+      const key = inMain.find((entry) => entry.value === value)?.name;
+      return [{ name, value, ...(key !== undefined && { file: main.name, key }) }];
+    }),
     notes: [...projectNotes(project, main.name), ...own.notes, ...made.notes, ...folderNotes(root, patches)],
   };
+}
+
+/** The values that the stored file has encrypted, named by their paths, such as `nodes[0].ip`. */
+function encryptedEntries(value: unknown, stored: unknown, path = ''): readonly SecretVariable[] {
+  if (typeof value === 'string') return String(stored).startsWith('ENC[') ? [{ name: path.slice(1), value }] : [];
+  if (typeof value !== 'object' || value === null || typeof stored !== 'object' || stored === null) return [];
+  return Object.entries(value).flatMap(([key, inner]) =>
+    encryptedEntries(inner, Reflect.get(stored, key), Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`),
+  );
 }
 
 async function fileAt(path: string, { file, home, identities }: TopfRequest): Promise<TopfFile> {

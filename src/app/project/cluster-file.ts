@@ -13,6 +13,8 @@ import { desiredLinks } from '../../spec/network/wanted-links.ts';
 import type { Confinement, Host } from '../environment/host.ts';
 import { IchorError } from '../../base/errors.ts';
 import { publicNamesOf } from '../credentials/references.ts';
+import { missingFileHint, recogniseFile } from './other-files.ts';
+import { CLUSTER_FILE_KIND, refuseOtherFile } from '../../spec/other-file.ts';
 
 type ReadFile = (path: string, named: string) => string | undefined;
 
@@ -26,10 +28,14 @@ export async function loadFile(
     throw new IchorError('not-found', `there is no cluster file ${file}`, {
       hint:
         file === defaultFile(host.cwd)
-          ? 'Create one with `ichor init`, or specify yours with --file.'
+          ? `Create one with \`ichor init\`, or specify yours with --file. ${missingFileHint(host.cwd) ?? ''}`.trimEnd()
           : 'Check the path, or create the file with `ichor init`.',
     });
   }
+  // The loader reports other tools' text files as findings, but cannot read binary ones.
+  const other =
+    read === readTextFileIfThere && host.confinement === undefined ? recogniseFile(host.cwd, file) : undefined;
+  if (other?.kind === 'backup' || other?.kind === 'snapshot') refuseOtherFile(other, CLUSTER_FILE_KIND);
   const options = { path: file, readFile: (name: string) => read(resolve(host.cwd, name), name) };
   const loaded = await (host.confinement === undefined
     ? loadCluster(options)

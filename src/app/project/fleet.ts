@@ -7,6 +7,7 @@ import { isFolder, readTextFile } from '../../base/text-file.ts';
 import { plainYaml, readYamlDocument } from '../../base/yaml-text.ts';
 import { loadFile } from './cluster-file.ts';
 import type { Host } from '../environment/host.ts';
+import { wayInFrom } from './other-files.ts';
 
 export interface FleetMember {
   readonly file: string;
@@ -67,7 +68,7 @@ function requireClusterFilesIn(cwd: string, folder: string): readonly string[] {
   const files = clusterFilesIn(cwd, folder);
   if (files.length > 0) return files;
   throw new IchorError('not-found', `${folder} has no cluster file`, {
-    hint: 'A cluster file begins with `ichor: 1`.',
+    hint: wayInFrom(cwd, folder) ?? 'A cluster file begins with `ichor: 1`.',
   });
 }
 

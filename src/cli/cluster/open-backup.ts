@@ -9,6 +9,7 @@ import { openStoredDatabase, type StoredDatabase } from '../../backup/database-f
 import type { Cluster } from '../../spec/model.ts';
 import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
+import { expectFile } from '../../app/project/other-files.ts';
 
 /** Returns undefined if no file is given and the default file does not exist. Prints no findings if the file loads. */
 export async function clusterIfThere(context: IchorContext, file: string | undefined): Promise<Cluster | undefined> {
@@ -22,6 +23,7 @@ export async function openBackup(
   cluster: Cluster | undefined,
   countsObjects = false,
 ): Promise<StoredDatabase> {
+  expectFile(context.cwd, location, { what: 'a backup', kinds: ['backup', 'snapshot'] });
   const { place, name } = await openLocation(context, location, cluster);
   const identities = identitiesOf(context, cluster);
   return openStoredDatabase(place, name, { path: location, identities, countsObjects, signal: context.signal });

@@ -22,6 +22,9 @@ import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs
 import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
 import { resolverOf } from '../../app/credentials/references.ts';
+import { expectFile, wayInFrom } from '../../app/project/other-files.ts';
+import { TALOSCONFIG_KIND } from '../../spec/other-file.ts';
+import { existsSync } from 'node:fs';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;
@@ -74,6 +77,13 @@ function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportC
 
 function readTalosContext(context: IchorContext, flags: ImportClusterFlags): TalosContext {
   const file = talosconfigPath(context.env, flags.talosconfig);
+  if (!existsSync(resolve(context.cwd, file)))
+    throw new IchorError('not-found', `there is no talosconfig ${file}`, {
+      hint:
+        wayInFrom(context.cwd, '.') ??
+        'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` says how to go on with each.',
+    });
+  expectFile(context.cwd, file, TALOSCONFIG_KIND);
   const talosconfig = parseTalosconfig(readTextFile(resolve(context.cwd, file), file), file);
   const name = flags.context ?? talosconfig.context;
   const found = talosconfig.contexts.get(name);

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, normalize, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
-import { FROM_NODES, suggestImporter } from '../../app/import/folder.ts';
+import { suggestImporter } from '../../app/import/folder.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { classifyFiles, type ConfigFile, type MachineConfig } from '../../spec/import/machine-configs.ts';
 import {
@@ -17,12 +17,15 @@ import type { IchorContext } from '../context.ts';
 import { VERSIONS_UNVERIFIED_NOTE, writeImport } from './import-configs.run.ts';
 import { endImport, reportDraft } from './import-output.ts';
 import type { ImportConfigsFlags } from './import.ts';
+import { FROM_NODES } from '../../spec/other-file.ts';
+import { expectFile } from '../../app/project/other-files.ts';
 
 export async function runImportMatchbox(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
+  expectFile(this.cwd, path, { what: 'a matchbox data folder', kinds: [] });
   const folder = resolve(this.cwd, path);
   if (!existsSync(join(folder, 'groups')) || !statSync(join(folder, 'groups')).isDirectory())
     throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
-      hint: suggestImporter(folder, 'matchbox') ?? 'Specify the folder that matchbox uses as -data-path.',
+      hint: suggestImporter(this.cwd, path) ?? 'Specify the folder that matchbox uses as -data-path.',
     });
   const read = readMatchbox(['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name)));
   const found = new Map(read.machines.map((machine) => [machine, configOf(folder, machine)]));

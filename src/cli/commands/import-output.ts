@@ -119,9 +119,14 @@ function redactReport({ redactor }: IchorContext, report: ImportReport): ImportR
 export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags): void {
   const secrets = notes.filter(({ kind }) => kind === 'secret');
   if (secrets.length === 0 || flags.reveal) return;
-  const list = secrets.map(({ place, what }) => `\n  ${place}: ${what}`).join('');
+  const list = [...new Set(secrets.map(({ place }) => place))]
+    .map((place) => {
+      const values = new Set(secrets.filter((note) => note.place === place).map(({ what }) => what));
+      return `\n  ${place}: ${[...values].join(', ')}`;
+    })
+    .join('');
   throw new IchorError('refused', `values from encrypted files would be unencrypted in the cluster file:${list}`, {
-    hint: 'If these values are not secret, run the command again with --reveal. Otherwise move them out of the patches first, into a feature that takes a reference.',
+    hint: 'Run the command again with --reveal. Before you commit the file, replace each secret in a patch with `${NAME}` and an entry under `variables`. Keys such as `name`, `endpoint` and `address` take no reference: to hide those, keep the file private.',
   });
 }
 

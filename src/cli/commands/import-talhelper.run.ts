@@ -6,7 +6,7 @@ import { suggestImporter } from '../../app/import/folder.ts';
 import { importedImageKeys } from '../../app/import/image-keys.ts';
 import { plannedInstaller } from '../../app/import/planned-installer.ts';
 import { checkedFile, comparison, type FileCheck } from '../../app/import/report.ts';
-import { findSchematics } from '../../app/import/schematics.ts';
+import { findSchematics, withReorderedExtensions } from '../../app/import/schematics.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
@@ -34,12 +34,14 @@ import type { IchorContext } from '../context.ts';
 import { endImport, clusterFileFolder, importTools, reportImport } from './import-output.ts';
 import type { ImportTalhelperFlags } from './import.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
+import { expectFile } from '../../app/project/other-files.ts';
 
 export async function runImportTalhelper(
   this: IchorContext,
   flags: ImportTalhelperFlags,
   path: string = '.',
 ): Promise<void> {
+  expectFile(this.cwd, path, { what: 'a talconfig.yaml', kinds: ['talhelper'] });
   const file = findTalconfig(this, path);
   const folder = dirname(file);
   const { project, sources } = await openProject(this, flags, file);
@@ -72,7 +74,9 @@ export async function runImportTalhelper(
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =
     old === undefined
-      ? comparison(cluster, (loaded) => differencesOf(loaded, { project, imported, bundle }))
+      ? comparison(cluster, (loaded) =>
+          withReorderedExtensions(differencesOf(loaded, { project, imported, bundle }), found.schematics),
+        )
       : { differences: [], notCompared: old.message };
   const notes = [...imported.notes, ...found.notes, ...chainNotes, ...renovateNotes(text, sources)];
   await reportImport(this, flags, { text, findings, ...compared, notes, secrets });
@@ -137,7 +141,7 @@ function findTalconfig(context: IchorContext, path: string): string {
   const found = ['talconfig.yaml', 'talconfig.yml'].map((name) => join(full, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
   throw new IchorError('not-found', `there is no talconfig.yaml in ${path}`, {
-    hint: suggestImporter(full, 'talhelper') ?? 'Pass the path of talconfig.yaml, or of its folder.',
+    hint: suggestImporter(context.cwd, path) ?? 'Pass the path of talconfig.yaml, or of its folder.',
   });
 }
 

@@ -14,9 +14,11 @@ import {
 } from './import-output.ts';
 import { canEncrypt, VARIABLES_FILE, writeVariables } from './import-secret-files.ts';
 import type { ImportTopfFlags } from './import.ts';
+import { expectFile } from '../../app/project/other-files.ts';
 
 export async function runImportTopf(this: IchorContext, flags: ImportTopfFlags, path: string = '.'): Promise<void> {
-  const file = topfFileOf(resolve(this.cwd, path), path);
+  expectFile(this.cwd, path, { what: 'a topf.yaml', kinds: ['topf'] });
+  const file = topfFileOf(this.cwd, path);
   refuseExisting(this, flags);
   const home = clusterFileFolder(this, flags, dirname(file));
   const target = { file: relative(this.cwd, resolve(home, VARIABLES_FILE)), age: flags.age };

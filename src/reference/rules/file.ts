@@ -56,8 +56,8 @@ export const FILE_RULES = {
   ],
   'other-file': [
     'error',
-    'The file belongs to another tool, or is a machine config.',
-    'Convert it with `ichor import`.',
+    'The file belongs to another tool, or is a machine config, a secrets bundle or a client config.',
+    'The hint names the way to a cluster file, if there is one.',
   ],
   'path-not-allowed': [
     'error',

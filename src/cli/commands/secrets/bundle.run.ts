@@ -25,6 +25,8 @@ import { readInput } from '../../input.ts';
 import { printJson, say } from '../../output.ts';
 import { readNodeConfig } from './from-node.ts';
 import type { GenerateSecretsFlags, ImportSecretsFlags, WriteFlags } from './route.ts';
+import { expectFile } from '../../../app/project/other-files.ts';
+import { BUNDLE_KIND } from '../../../spec/other-file.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
   await write(this, flags, { kind: 'new', talos: flags.talosVersion });
@@ -87,6 +89,15 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
       },
     );
   }
+  expectFile(context.cwd, fromBundle, BUNDLE_KIND);
+  expectFile(context.cwd, fromControlplaneConfig, {
+    what: 'a control plane’s plain config',
+    kinds: ['controlplane', 'worker'],
+  });
+  expectFile(context.cwd, fromTerraform, {
+    what: 'the output of Terraform',
+    kinds: ['terraform-json', 'terraform-state', 'bundle'],
+  });
   if (fromKubernetesPki !== undefined) {
     return bundleFromKubernetesPki(resolve(context.cwd, fromKubernetesPki), {
       readFile: readOptionalFile,

@@ -9,6 +9,8 @@ import { readActiveMachineConfig } from '../../../talos-api/resources/machine-co
 import { talosNetwork } from '../../../app/nodes/access.ts';
 import type { IchorContext } from '../../context.ts';
 import { openEnvironment } from '../../world.ts';
+import { expectFile } from '../../../app/project/other-files.ts';
+import { TALOSCONFIG_KIND } from '../../../spec/other-file.ts';
 
 export interface FromNodeFlags {
   readonly talosconfig?: string;
@@ -33,6 +35,7 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
 
 async function openContext(context: IchorContext, flags: FromNodeFlags): Promise<TalosContext> {
   const file = talosconfigPath(context.env, flags.talosconfig);
+  expectFile(context.cwd, file, TALOSCONFIG_KIND);
   const text = await readOptionalFile(resolve(context.cwd, file));
   if (text === undefined) {
     throw new IchorError('not-found', `there is no talosconfig ${file}`, {

@@ -1,0 +1,63 @@
+/** Looks at files and folders for what `spec/other-file.ts` recognises. */
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { otherFile, refuseOtherFile, type Expected, type OtherFile } from '../../spec/other-file.ts';
+
+const HEAD_BYTES = 512 * 1024;
+const MAX_FILES = 200;
+/** Where talhelper, Talos' manual and most repositories keep these files. */
+const USUAL_FOLDERS = ['.', 'talos', 'clusterconfig', '_out'];
+
+/** Undefined for anything but a readable regular file: a pipe can be read only once. */
+export function recogniseFile(cwd: string, file: string): OtherFile | undefined {
+  const path = resolve(cwd, file);
+  let handle: number | undefined;
+  try {
+    const stats = statSync(path);
+    if (!stats.isFile()) return undefined;
+    handle = openSync(path, 'r');
+    const head = Buffer.alloc(Math.min(stats.size, HEAD_BYTES));
+    readSync(handle, head);
+    // PowerShell redirects output as UTF-16.
+    const text = head.toString(head[0] === 0xff && head[1] === 0xfe ? 'utf16le' : 'latin1');
+    return otherFile(file, text.replace(/^(\uFEFF|\u00EF\u00BB\u00BF)/, ''));
+  } catch {
+    // The command that needs the file reports why it cannot be read.
+    return undefined;
+  } finally {
+    if (handle !== undefined) closeSync(handle);
+  }
+}
+
+export function expectFile(cwd: string, file: string | undefined, expected: Expected): void {
+  if (file !== undefined) refuseOtherFile(recogniseFile(cwd, file), expected);
+}
+
+/** Names the folder's most useful file of another tool, and the way in from it. */
+export function wayInFrom(cwd: string, folder: string): string | undefined {
+  const [best] = USUAL_FOLDERS.flatMap((inner) => filesIn(cwd, join(folder, inner)))
+    .flatMap((file) => recogniseFile(cwd, file) ?? [])
+    .filter(({ kind }) => kind !== 'cluster')
+    .toSorted((left, right) => left.rank - right.rank);
+  return best && `${best.file} is ${best.what}. ${best.hint}`;
+}
+
+/** The hint for a folder without the default cluster file, if it has a cluster file of another name or another tool's files. */
+export function missingFileHint(cwd: string): string | undefined {
+  const own = USUAL_FOLDERS.flatMap((inner) => filesIn(cwd, inner)).find(
+    (file) => recogniseFile(cwd, file)?.kind === 'cluster',
+  );
+  return own === undefined ? wayInFrom(cwd, '.') : `${own} is a cluster file.`;
+}
+
+function filesIn(cwd: string, folder: string): readonly string[] {
+  try {
+    return readdirSync(resolve(cwd, folder))
+      .filter((name) => /config$|\.(ya?ml|json|tfstate|db|snap|snapshot|tar|age|zst)$/.test(name))
+      .toSorted()
+      .slice(0, MAX_FILES)
+      .map((name) => join(folder, name));
+  } catch {
+    return [];
+  }
+}
