@@ -116,3 +116,15 @@ test.each([
 ])('a known Talos bug with mirrors is reported only if the file configures a mirror: %s', async (variation, count) => {
   expect(await checked('talos: v1.12.6', variation)).toHaveLength(count);
 });
+
+test.each([
+  ['10.0.5.0/24', true],
+  ['${SECOND}', false],
+])('with the second subnet %s, a dual-stack Node is known to lack a family: %s', async (subnet, isReported) => {
+  const findings = await checked(
+    'network: { pods: [10.244.0.0/16, "fd00:1::/56"], services: [10.96.0.0/12, "fd00:2::/112"] }, variables: { SECOND: { env: SECOND } }',
+    `patches: [{ machine: { kubelet: { nodeIP: { validSubnets: [10.0.4.0/24, "${subnet}"] } } } }]`,
+  );
+
+  expect(findings.some(({ message }) => message.includes('gives the Node'))).toBe(isReported);
+});

@@ -7,6 +7,7 @@ import { isInside, isLinkLocal, parseIp, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import type { Path } from '../tree.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
+import { textsAt } from '../patch-facts.ts';
 
 export const ipv6Rule: ConfigRule = {
   name: 'nodes have and use an address of each family that they need',
@@ -22,6 +23,7 @@ interface Addressing {
   readonly addresses: readonly string[];
   /** DHCP or the platform may add IPv4 addresses. Routers may always add IPv6 addresses. */
   readonly mayGetIpv4: boolean;
+  readonly isFilterKnown: boolean;
 }
 
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
@@ -32,7 +34,12 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     (ip) => parseIp(ip) !== undefined && !isLinkLocal(ip),
   );
   const mayGetIpv4 = node.address.kind !== 'static' || links.some(({ leases }) => leases.includes('ipv4'));
-  const addressing = { node, config, addresses, mayGetIpv4 };
+  // `check` does not know the family of a subnet that comes from a variable.
+  const filters = cluster
+    .patchesOf(node)
+    .documents.flatMap(({ value }) => NODE_FILTER.flatMap((path) => textsAt(value, ...path)));
+  const isFilterKnown = !filters.some((subnet) => subnet.includes('${'));
+  const addressing = { node, isFilterKnown, config, addresses, mayGetIpv4 };
   return [...ipv6OnlyProblems(addressing), ...dualStackProblems(addressing), ...unmatchedFilterProblems(addressing)]
     .filter((problem) => problem !== false)
     .map(({ config: paths = [], key = ['network'], ...problem }) =>
@@ -89,6 +96,7 @@ const NODE_FILTER = [
 function dualStackProblems({
   node,
   config: { kubernetes, nodeSubnets },
+  isFilterKnown,
   addresses,
   mayGetIpv4,
 }: Addressing): OptionalProblems {
@@ -109,6 +117,7 @@ function dualStackProblems({
       hint: 'Write the same families in the same order under `pods` and `services`.',
     },
     isDual &&
+      isFilterKnown &&
       allowed.size === 1 && {
         ...common,
         config: NODE_FILTER,
