@@ -18,7 +18,11 @@ const alias = (match: string): string =>
   `${document('LinkAliasConfig', `name: lan, selector: { match: '${match}' }`)}\n---\n${document('DHCPv4Config', 'name: lan')}`;
 
 /** Imports one control plane with this patch, and demands a valid file with equal configs. */
-async function imported(importer: string, patch: string, { talos = 'v1.13.9', form = '', endpoint = ENDPOINT } = {}) {
+async function imported(
+  importer: string,
+  patch: string,
+  { talos = 'v1.13.9', form = '', endpoint = ENDPOINT, worker = '' } = {},
+) {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
   const common = `clusterName: t\ntalosVersion: ${talos}\nkubernetesVersion: v1.34.1\n`;
@@ -29,7 +33,7 @@ async function imported(importer: string, patch: string, { talos = 'v1.13.9', fo
     'all/1.yaml': patch,
     'schematic.yaml': SCHEMATIC,
     'topf.yaml': `${common}clusterEndpoint: ${endpoint}\nschematicId: "@schematic.yaml"\nnodes: [{ host: a, ip: 10.0.4.11, role: control-plane }]`,
-    'talconfig.yaml': `${common}endpoint: ${endpoint}\npatches: ["@all/1.yaml"]\nnodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda, schematic: ${SCHEMATIC} }]`,
+    'talconfig.yaml': `${common}endpoint: ${endpoint}\npatches: ["@all/1.yaml"]\nnodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda, schematic: ${SCHEMATIC} }, ${worker}]`,
   };
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(folder.path(name)), { recursive: true });
@@ -122,4 +126,14 @@ test.each([
 
   expect(stdout.match(/- 10\.0\.4\.11$/gm)).toHaveLength(2);
   expect(stderr).not.toContain('more than once');
+});
+
+test('a worker registers once with a taint that talhelper’s key and a patch both give it', async () => {
+  const patch =
+    'machine: { kubelet: { extraConfig: { registerWithTaints: [{ key: slow, value: disk, effect: NoSchedule }] } } }';
+  const worker =
+    '{ hostname: b, ipAddress: 10.0.4.12, installDisk: /dev/sda, nodeTaints: { slow: "disk:NoSchedule" } }';
+  const { run } = await imported('talhelper', patch, { worker });
+
+  expect((await run('render --node b')).stdout.match(/key: slow/g)).toHaveLength(1);
 });

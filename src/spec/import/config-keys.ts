@@ -99,7 +99,7 @@ export function importedRegistration(config: MachineConfig): PlainMap {
   });
 }
 
-function registeredTaints(machine: unknown): PlainMap | undefined {
+export function registeredTaints(machine: unknown): PlainMap | undefined {
   const list = valueAt(machine, 'kubelet', 'extraConfig', 'registerWithTaints');
   if (!Array.isArray(list) || list.length === 0) return undefined;
   return Object.fromEntries(

@@ -1,7 +1,15 @@
 import { expect, it } from 'vitest';
 import { runTemplate } from './run.ts';
 
-const data = { name: 'cp-1', count: 3, none: null, list: ['a', 'b'], map: { z: 1, a: 2 }, version: 'v1.13.9' };
+const data = {
+  name: 'cp-1',
+  ip: '10.0.0.1',
+  count: 3,
+  none: null,
+  list: ['a', 'b'],
+  map: { z: 1, a: 2 },
+  version: 'v1.13.9',
+};
 const run = (template: string) => runTemplate(template, { data, place: 'a.tpl', hint: 'Write its value.' });
 
 it.each([
@@ -32,6 +40,7 @@ it.each([
   ],
   ['{{ regexSplit "-" "-a-b-" -1 }} {{ regexSplit "" "abc" 2 }} {{ regexQuoteMeta "1.2" }}', '[ a b ] [a bc] 1\\.2'],
   ['{{ template "x" .name }}{{ define "x" }}<{{ $ }}>{{ end }}{{ block "y" 2 }}{{ . }}{{ end }}', '<cp-1>2'],
+  ['{{ .ip.String }} {{ .ip.Is6 }}', '10.0.0.1 false'],
 ])('%s renders the same as in Go', (template, text) => {
   expect(run(template).text).toBe(text);
 });

@@ -55,6 +55,13 @@ export function runTemplate(template: string, use: TemplateRunOptions): RunTempl
   }
 }
 
+/** The methods of Go's `netip.Addr`, which is a string here. */
+const ADDRESS_METHODS = new Map<string, (address: string) => unknown>([
+  ['String', (address) => address],
+  ['Is4', (address) => !address.includes(':')],
+  ['Is6', (address) => address.includes(':')],
+]);
+
 interface Scope {
   readonly dot: unknown;
   readonly variables: Map<string, { value: unknown }>;
@@ -186,6 +193,7 @@ class TemplateEvaluator {
     for (const name of names) {
       if (this.#use.field !== undefined) value = this.#use.field(value, name);
       else if (isRecord(value) && Object.hasOwn(value, name)) value = value[name];
+      else if (typeof value === 'string' && ADDRESS_METHODS.has(name)) value = ADDRESS_METHODS.get(name)?.(value);
       else throw new TemplateError(action, `there is no \`${name}\``);
     }
     return value;

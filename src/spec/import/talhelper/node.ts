@@ -15,11 +15,19 @@ import { asText, recordList, textList, textMap } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { document, withoutUnsetKeys } from './devices.ts';
 import { patchYaml } from './links.ts';
-import { BALANCER_LABEL, evaluatedMap, extensionDocuments, firewallDocuments, templateData } from './made.ts';
+import {
+  BALANCER_LABEL,
+  evaluatedMap,
+  extensionDocuments,
+  firewallDocuments,
+  templateData,
+  renderAsTalhelper,
+} from './made.ts';
 import { importedBoot } from './installer.ts';
 import { migratePatchForTalos } from './migrate-patches.ts';
 import type { Project, ProjectNode } from './project.ts';
 import { volumesDraft } from './volumes.ts';
+import { legacyDocumentOf, registeredTaints } from '../config-keys.ts';
 
 export interface NodeSettings {
   readonly values: PlainMap;
@@ -43,7 +51,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
       nameservers: nameservers.length > 0 ? nameservers : undefined,
       labels: nonEmptyMap(evaluatedMap(node, 'nodeLabels', legacy)),
       annotations: nonEmptyMap(evaluatedMap(node, 'nodeAnnotations', legacy)),
-      taints: nonEmptyMap(textMap(values['nodeTaints'])),
+      taints: nonEmptyMap(taintsOf(project, node, bundle)),
       certSANs: certSANs.length > 0 ? [...new Set(certSANs)] : undefined,
       volumes: nonEmptyMap(volumes),
       boot: importedBoot(node),
@@ -60,6 +68,15 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
       })),
     ],
   };
+}
+
+/** A worker's `taints` become `registerWithTaints`. Kubernetes refuses a Node with a taint twice, so those of a patch are left out. */
+function taintsOf(project: Project, node: ProjectNode, bundle: SecretsBundle): PlainMap {
+  const taints = textMap(node.values['nodeTaints']);
+  if (node.isControlPlane || Object.keys(taints).length === 0) return taints;
+  const { machine } = legacyDocumentOf({ documents: renderAsTalhelper(project, node, bundle) });
+  const registered = registeredTaints(machine) ?? {};
+  return Object.fromEntries(Object.entries(taints).filter(([key]) => !(key in registered)));
 }
 
 interface InstallDraft {
