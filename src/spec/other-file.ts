@@ -44,7 +44,7 @@ const KINDS = {
   encrypted: [
     'a machine config or talosconfig that SOPS has encrypted',
     (file) =>
-      `Run \`ichor secrets decrypt ${file} -o decrypted.yaml\`; \`ichor check decrypted.yaml\` then says how to go on. Do not commit that file.`,
+      `Run \`sops decrypt ${file} > decrypted.yaml\`; \`ichor check decrypted.yaml\` then says how to go on. Do not commit that file.`,
   ],
   backup: [
     'a backup of Ichor',

@@ -35,7 +35,7 @@ test.each([
   ['plane-mc.yaml', resource(config('controlplane')), 'of a control plane', 'import talosctl plane-mc.yaml'],
   ['worker.yaml', config('worker'), 'of a worker', NO_WAY],
   ['worker-mc.yaml', resource(config('worker')), 'of a worker', NO_WAY],
-  ['node.sops.yaml', `${config('ENC[…]')}sops: {}\n`, 'SOPS has encrypted', 'secrets decrypt node.sops.yaml'],
+  ['node.sops.yaml', `${config('ENC[…]')}sops: {}\n`, 'SOPS has encrypted', 'sops decrypt node.sops.yaml'],
   ['secrets.yaml', 'trustdinfo: {}\ncerts: {}\nichor: {}\n', 'secrets bundle', '--with-secrets secrets.yaml'],
   ['secrets.sops.json', '{"trustdinfo":{},"certs":{},"sops":{}}', 'secrets bundle', '--with-secrets'],
   ['talosconfig', 'context: a\ncontexts: {}\n', 'a talosconfig', '--talosconfig talosconfig'],
@@ -81,15 +81,13 @@ test('the advice leads from each file to a cluster file with an empty plan', asy
   await ichor('secrets import --from-bundle secrets.yaml --to old/secrets.sops.yaml');
   writeFileSync(join(folder, 'old/secrets.yaml'), read('secrets.yaml'));
   writeFileSync(join(folder, 'old/mc.yaml'), resource(read('old/cp.yaml')));
-  writeFileSync(join(folder, 'old/cp.sops.yaml'), read('old/cp.yaml'));
-  await ichor('secrets encrypt old/cp.sops.yaml');
   const follow = async (check: string): Promise<void> => {
     const advice = (await ichor(check, 1)).replace(/If you lack.*/, '').replaceAll('ADDRESS', '10.0.4.101');
     for (const [, line = ''] of advice.matchAll(/`ichor ([^`]+)`/g))
-      await (line.startsWith('check') ? follow(line) : ichor(line, line.startsWith('restore') ? 2 : 0));
+      await ichor(line, line.startsWith('restore') ? 2 : 0);
   };
   const files = readdirSync(join(folder, 'old')).filter((name) => !name.startsWith('.'));
-  expect(files).toHaveLength(7);
+  expect(files).toHaveLength(6);
 
   for (const file of files) {
     for (const name of readdirSync(folder).filter((one) => !['old', 'home', '.sops.yaml'].includes(one)))

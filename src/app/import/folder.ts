@@ -81,6 +81,8 @@ function yamlFiles(folder: string, inner: string): readonly string[] {
 }
 
 const PROJECTS: readonly { readonly file: RegExp; readonly importer?: string; readonly what: string }[] = [
+  { file: /^talconfig\.ya?ml$/, importer: 'talhelper', what: 'a talhelper project' },
+  { file: /^topf\.ya?ml$/, importer: 'topf', what: 'a topf project' },
   { file: /^groups$/, importer: 'matchbox', what: 'the data folder of matchbox' },
   { file: /^Chart\.yaml$/, what: 'a talm project, whose templates need talm' },
   { file: /\.tf$/, what: 'a Terraform or OpenTofu project' },

@@ -1,5 +1,5 @@
 /** `ichor import talosctl`, and the code shared by all imports of complete machine configs. */
-import { relative, resolve } from 'node:path';
+import { relative, resolve, dirname } from 'node:path';
 import { readConfigsFolder } from '../../app/import/folder.ts';
 import { importConfigs, type ConfigsInput } from '../../app/import/from-configs.ts';
 import type { ImportReport } from '../../app/import/report.ts';
@@ -11,6 +11,7 @@ import { refuseUnprotected, variablesFile, writeSecretFiles } from './import-sec
 import type { ImportConfigsFlags } from './import.ts';
 import { expectFile } from '../../app/project/other-files.ts';
 import { CONTROL_PLANE_KIND } from '../../spec/other-file.ts';
+import { mkdir } from 'node:fs/promises';
 
 export const DEFAULT_SECRETS = 'secrets.sops.yaml';
 
@@ -52,6 +53,7 @@ export async function writeImport(
     if ('missing' in made.bundle)
       throw new IchorError('invalid-input', `no secrets bundle can be extracted from these configs: ${missing}`);
     const variables = made.variables.filter(({ file }) => file === paths.variables);
+    await mkdir(dirname(resolve(context.cwd, secretsTo)), { recursive: true });
     await writeSecretFiles(context, { file: secretsTo, age: flags.age }, { bundle: made.bundle, variables });
   }
   const report = { ...made, notes: [...made.notes, ...(secretsTo === undefined ? [bundleNote(missing)] : [])] };
