@@ -96,12 +96,14 @@ it('talosctl: configs in a folder', async () => {
   expect(await plannedFor(await imported('talosctl', 'configs'))).toEqual(NOTHING);
 });
 
-it('talosctl: no patch overrides an endpoint that gets its port afterwards', async () => {
+it('talosctl: the nodes get the endpoint’s port once the patch with the old URL is removed', async () => {
   for (const [name, text] of configs) write(`portless/${name}.yaml`, text.replaceAll('10.0.4.11:6443', '10.0.4.11'));
 
   const text = await imported('talosctl', 'portless');
 
-  expect(await plannedFor(text.replace(/^endpoint: .*/m, 'endpoint: https://10.0.4.11:6443'))).toEqual(NOTHING);
+  expect(
+    await plannedFor(text.replace(/controlPlane:\s+endpoint: https:\/\/10\.0\.4\.11$/m, 'controlPlane: {}')),
+  ).toEqual(NOTHING);
 });
 
 // @proves S4-15

@@ -41,6 +41,7 @@ import { coreDns } from '../../health/conditions/coredns.ts';
 import { installOwnDns } from '../../sim/cluster/own-dns.ts';
 import type { Simulation } from '../../sim/simulation.ts';
 import { seededUuid } from '../../sim/seeded.ts';
+import { counted } from '../../base/plural.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags);
@@ -273,7 +274,7 @@ function printSimulationNotice(context: IchorContext, cluster: Cluster, flags: R
   const shown = names.length > 8 ? `${names.slice(0, 8).join(', ')} and ${names.length - 8} more` : names.join(', ');
   say(
     context,
-    `SIMULATED: ${names.length} machines (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are generated for this run and discarded.\n`,
+    `SIMULATED: ${counted(names.length, 'machine')} (${shown}), time ×${flags.speed}${createdVmsText(cluster)}${poweredText(cluster)}. The Image Factory is simulated, too. Nothing on your network is touched, nothing is submitted; the secrets are generated for this run and discarded.\n`,
   );
 }
 

@@ -37,6 +37,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { loadFile } from '../../app/project/cluster-file.ts';
 import type { MissingDevice } from '../../sim/from-cluster.ts';
 import { missingDevicesText } from '../cluster/missing-devices.ts';
+import { counted } from '../../base/plural.ts';
 
 export async function runSim(this: IchorContext, flags: SimFlags, argument?: string): Promise<void> {
   if (flags.explain) return explain(this, flags);
@@ -148,7 +149,7 @@ function announce(context: IchorContext, flags: SimFlags, { file, machines, prox
   const others = servers === '' ? '' : `, and Proxmox VE at ${servers}, on which the other machines will be created`;
   say(
     context,
-    `SIMULATED: ${machines.length} machines${others}, time ×${flags.speed}. In another terminal: ICHOR_WORLD=${shellWord(flags.world)} ichor apply --file ${shellWord(file)}. Ctrl-C stops them.`,
+    `SIMULATED: ${counted(machines.length, 'machine')}${others}, time ×${flags.speed}. In another terminal: ICHOR_WORLD=${shellWord(flags.world)} ichor apply --file ${shellWord(file)}. Ctrl-C stops them.`,
   );
 }
 

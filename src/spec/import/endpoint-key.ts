@@ -39,6 +39,6 @@ export function hasAddedPort(url: string, endpoint: unknown): boolean {
 
 export function endpointNotes(url: string, endpoint: unknown): readonly ImportNote[] {
   if (!hasAddedPort(url, endpoint)) return [];
-  const reason = `a URL without a port means port 443, where the API server does not listen, so the file has ${String(endpoint)}. A patch keeps the old URL on the nodes, because it is the issuer of service account tokens. To correct them too, remove that patch and apply`;
+  const reason = `a URL without a port means port 443, where the API server does not listen, so the file has ${String(endpoint)}. A patch keeps the old URL on the nodes, because it is the issuer of service account tokens. To correct them too, remove that URL from the patch and apply`;
   return [{ kind: 'check', place: 'endpoint', what: url, reason }];
 }
