@@ -4,7 +4,7 @@ import type { Finding } from './finding.ts';
 import { type Cluster, wantedIp } from './model.ts';
 import { createPatchReader } from './patch-facts.ts';
 import type { Path } from './tree.ts';
-import { addressAt, isInside, networkOf, parseCidr } from './ip.ts';
+import { addressAt, isInside, networkOf, parseCidr, type Cidr } from './ip.ts';
 
 export const TEXT_SAMPLE = 'sample-of-a-rehearsal';
 /** A sample key. It has 32 bytes in base64, because a variable may be a WireGuard key, whose length Talos checks. */
@@ -43,7 +43,7 @@ export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
     ...uses.map(
       ({ name, setting }) => [name, SAMPLES_BY_PATTERN.find(([pattern]) => pattern.test(setting))?.[1]] as const,
     ),
-    ...uses.map((use) => [use.name, networkSample(use, lan, addresses)] as const),
+    ...uses.map((use) => [use.name, networkSample(cluster, use, lan, addresses)] as const),
     ...addresses,
   ];
   return new Map(samples.flatMap(([name, sample]) => (sample === undefined ? [] : [[name, sample] as const])));
@@ -51,6 +51,7 @@ export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
 
 /** A sample for a value that works only if it agrees with the nodes' addresses. */
 function networkSample(
+  cluster: Cluster,
   { setting, linkAddress }: VariableUse,
   lan: string,
   addresses: ReadonlyMap<string, string>,
@@ -59,7 +60,17 @@ function networkSample(
   if (/\.(valid|advertised|listen)Subnets=#\//.test(setting)) return lan.split('/')[0];
   const address = linkAddress?.replace(/\$\{(\w+)\}/, (text, name: string) => addresses.get(name) ?? text);
   const link = setting.endsWith('.routes.gateway=#') ? parseCidr(address ?? lan) : undefined;
-  return link && addressAt(link, 1);
+  return link && unusedAddress(cluster, link);
+}
+
+/** The lowest address of the subnet that the file does not name, so that no rule finds a conflict with the sample. */
+function unusedAddress({ nodes, network, endpoint }: Cluster, subnet: Cidr): string | undefined {
+  const patched = nodes.flatMap(({ patches }) => patches.flatMap(({ text }) => text.split(/[^\da-f.:]+/)));
+  const used = new Set([network.vip, endpoint.host, ...nodes.map(wantedIp), ...patched]);
+  for (let offset = 1; ; offset += 1) {
+    const ip = addressAt(subnet, offset);
+    if (ip === undefined || !used.has(ip)) return ip;
+  }
 }
 
 /** If patches alone configure a node's links and none has its address, the first variable in the place of an address stands for it. */

@@ -156,7 +156,8 @@ const WORKING: Readonly<Record<string, Case>> = {
     ],
     more: 'variables: { MAC: { env: A }, ROUTER: { env: B }, DISK: { env: C }, LAN: { env: D }, NET: { env: E } }',
   },
-  'its own address in a variable': {
+  'the first address of its subnet in a variable': {
+    node: 'address: { unmanaged: 10.0.4.1 }',
     patches: [
       interfaces('interface: eth0, addresses: ["${IP}/24"], routes: [{ network: 0.0.0.0/0, gateway: "${ROUTER}" }]'),
     ],
