@@ -1,8 +1,20 @@
 /** Parses and applies the initial contents of simulated disks, given as `worker-1=ceph` or `cp-1/sda=talos`. */
 import { IchorError } from '../base/errors.ts';
-import type { DiskHolding, MachineDefinition } from './definition.ts';
+import type { DiskDefinition, DiskHolding, MachineDefinition } from './definition.ts';
 
-const DISK_CONTENT_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'windows', 'linux', 'mbr', 'lvm-active'] as const;
+const DISK_CONTENT_KINDS = [
+  'talos',
+  'lvm',
+  'ceph',
+  'zfs',
+  'windows',
+  'linux',
+  'mbr',
+  'lvm-active',
+  'boot-stick',
+] as const;
+
+const BOOT_STICK: DiskDefinition = { name: 'sdz', sizeBytes: 32e9, transport: 'usb', holds: { kind: 'iso' } };
 
 /** An entry without a disk name applies to the first disk. `talosConfig` supplies the config in STATE for `talos` entries. */
 export function withInitialDiskContents(
@@ -52,11 +64,15 @@ function withDiskContent(
       },
     );
   const holds = holdingOf(holding, talosConfig(holding.machine));
-  const disks = machine.disks.map((disk) => (disk.name === name ? { ...disk, holds } : disk));
+  const isNewStick = holding.kind === 'boot-stick' && holding.disk === undefined;
+  const disks = isNewStick
+    ? [...machine.disks, BOOT_STICK]
+    : machine.disks.map((disk) => (disk.name === name ? { ...disk, holds } : disk));
   return machines.map((other) => (other === machine ? { ...machine, disks } : other));
 }
 
 function holdingOf({ kind }: DiskContentEntry, config: string | undefined): DiskHolding {
+  if (kind === 'boot-stick') return { kind: 'iso' };
   if (kind !== 'talos') return { kind };
   return { kind, ...(config === undefined ? {} : { config }) };
 }

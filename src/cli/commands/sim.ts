@@ -8,7 +8,7 @@ import { parseSpeed } from './rehearse.ts';
 
 /** Examples for `--control`. They are duplicated here, so that printing help does not load the simulator. */
 const CONTROL_EXAMPLES = [
-  '{"machine":"cp-1","fault":{"kind":"silent"}}   also dead, heal, restart, wrong-certificate, clock-skew, disk-missing, install-fails, boot-fails, kernel-log, boot-entry, address, images, file',
+  '{"machine":"cp-1","fault":{"kind":"silent"}}   also dead, heal, restart, wrong-certificate, clock-skew, time-server-silent, disk-missing, install-fails, boot-fails, kernel-log, boot-entry, address, images, file',
   '{"machine":"cp-1","power":"off"}               or on',
   '{"rule":{"machine":"cp-1","method":"Bootstrap","fault":{"kind":"broken"}}}   adds a rule, written as in a fault script',
   '{"do":"inspect"}                               or release (replies that are held), clear (all rules), install-cni',
@@ -73,7 +73,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
         kind: 'parsed',
         parse: String,
         brief:
-          'Existing data on a disk: NODE=KIND or NODE/DISK=KIND, where KIND is talos, lvm, lvm-active, ceph, zfs, windows, linux or mbr',
+          'Existing data on a disk: NODE=KIND or NODE/DISK=KIND, where KIND is talos, lvm, lvm-active, ceph, zfs, windows, linux or mbr. NODE=boot-stick adds a USB drive with Talos that stays plugged in',
         optional: true,
         variadic: ',',
         placeholder: 'NODE=KIND',
