@@ -60,7 +60,7 @@ export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
       {
         ...byRule('talosconfig-missing'),
         message: `${what}: talosctl is not set up for this cluster`,
-        hint: 'Once the cluster has secrets, run `ichor talosconfig` to create its talosctl context.',
+        hint: `${check.authority === undefined ? 'Once the cluster has secrets, run' : 'Run'} \`ichor talosconfig\` to create its talosctl context.`,
       },
     ];
   }
