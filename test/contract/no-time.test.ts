@@ -53,7 +53,9 @@ test.each([
 
   edit(({ network }) => Object.assign(network, settings));
 
-  expect(await ichor('apply --yes', 4)).toMatch(/gets no time[^]*Nothing was sent/);
+  const said = await ichor('apply --yes', 4);
+  expect(said).toMatch(/gets no time[^]*Nothing was sent/);
+  expect(said).not.toMatch(/Talos API|checks cannot run/);
 });
 
 test('a machine that has just booted gets a minute', async () => {

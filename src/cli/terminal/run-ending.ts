@@ -24,8 +24,10 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   // List causes only if the run did not fail. After a failure, the doctor has already printed them.
   const isEnded = exit === 0 || exit === 2;
   const state = nodes === undefined || !isEnded ? undefined : clusterStateText(nodes);
+  // A step that refuses gives the whole reason. The health of the unfinished cluster would be a false lead.
+  const isRefusedByStep = exit === 4 && result.outcomes.some(({ kind }) => kind === 'failed');
   return [
-    ...renderConditions(others, colours, isEnded ? result.causes : []),
+    ...(isRefusedByStep ? [] : renderConditions(others, colours, isEnded ? result.causes : [])),
     `${word}: ${message}`,
     ...(state === undefined ? [] : [`  ${state}`]),
     ...(hint === undefined ? [] : [`  hint: ${hint}`]),

@@ -35,7 +35,8 @@ export function renderHeartbeat(progress: Progress, now: number): string | undef
 
 /** True for events that stay printed above the live progress board: failures, hints and manual actions. */
 export function staysAboveBoard(event: RunEvent): boolean {
-  if (event.kind !== 'step-progress') return event.kind === 'step-failed';
+  // The board and the run's result both give the reason for a refusal.
+  if (event.kind !== 'step-progress') return event.kind === 'step-failed' && event.code !== 'refused';
   // A message without a step, such as waiting for the Lease, has no row on the board.
   if (event.step === undefined) return true;
   return event.manual !== undefined || event.isNotice === true;
