@@ -391,7 +391,7 @@ describe('disks that were used before', () => {
     ['ceph', 'Ceph OSD on /dev/sda'],
     ['zfs', 'ZFS pool on /dev/sda1'],
     ['lvm', 'LVM on /dev/sda'],
-    ['windows', 'Windows on /dev/sda2'],
+    ['windows', 'Windows and all its files on /dev/sda'],
   ] as const)('an install over %s takes the name of the disk, that of the node is not enough', async (kind, what) => {
     const options: WorldOptions = { machine: (made) => ({ ...made, disks: holding('sda', kind) }) };
     const refused = await simulated('', options);

@@ -82,6 +82,19 @@ describe('the plan', () => {
     expect((await expectPlan('plan-create', world)).length).toBeLessThanOrEqual(22);
   });
 
+  test('A --confirm flag that does not fit beside its list follows it', async () => {
+    const world = await booted(FILE, {
+      machine(machine) {
+        const kind = machine.name.startsWith('cp') ? 'windows' : 'lvm';
+        return { ...machine, disks: machine.disks.map((disk) => ({ ...disk, holds: { kind } })) };
+      },
+    });
+
+    expect((await expectPlan('plan-used-disks', world)).join('\n')).toMatch(
+      /files on .dev.sda\n +--confirm erase:cp-1/,
+    );
+  });
+
   test('A hundred nodes of three classes take at most 30 lines', async () => {
     const classes = { cp: 3, gpu: 17, worker: 80 };
     const nodes = Object.entries(classes)

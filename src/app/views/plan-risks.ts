@@ -22,6 +22,7 @@ import { shownArgument } from '../../observe/machine-config/redact.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { type ObjectGate, controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
+import { summarizeContents } from '../../images/disks/foreign.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
@@ -78,7 +79,9 @@ function risksDeclaredBySteps(
 function erasedRows(input: PlanViewInput): readonly RiskRow[] {
   const ofSteps = input.plan.steps.flatMap((step) => {
     const { erases = [] } = outcomeOf(step);
-    const text = erases.map((loss) => withoutNodeName(loss, step.node)).join('\n');
+    const text = summarizeContents(erases)
+      .map((loss) => withoutNodeName(loss, step.node))
+      .join('\n');
     return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(input, step) };
   });
   const further = erasuresWithoutStep(input).map((consent) => {

@@ -5,6 +5,7 @@ import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   consentToken,
+  lossSentences,
   type Consent,
   type NodeDrill,
   type Operation,
@@ -144,7 +145,8 @@ function createPrompts(
 }
 
 function askConsent(context: IchorContext, consents: readonly Consent[]): Promise<boolean> {
-  for (const text of new Set(consents.flatMap(({ loss, hint }) => [`${loss}.`, hint ?? []].flat()))) say(context, text);
+  for (const loss of lossSentences(consents)) say(context, `${loss}.`);
+  for (const text of new Set(consents.flatMap(({ hint }) => hint ?? []))) say(context, text);
   return askYesOrNo(context, `Allow ${[...new Set(consents.map(consentToken))].join(', ')}?`);
 }
 

@@ -47,12 +47,31 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
     ...factLines('Before:', risks.before),
   ];
   return [
-    ...section(colours.red('Data that will be erased'), risks.erased),
+    ...section(colours.red('Data that will be erased'), withFittingNotes(risks.erased, columns)),
     ...(facts.length === 0 ? [] : [facts.join('\n')]),
     ...section('Gates, for each node that goes down', risks.gates),
     ...section('Needs your consent', risks.missingConsents),
     ...section('Confirmed', risks.givenConsents),
   ];
+}
+
+/** The indentation of a row, and the gaps between its three columns. */
+const ROW_SPACING = 6;
+
+/** If the notes do not fit beside the texts, moves each below its list, so that it does not interrupt the list. */
+function withFittingNotes(rows: readonly RiskRow[], columns = Infinity): readonly RiskRow[] {
+  const noted = rows.filter(({ note }) => note !== undefined);
+  const widest = (part: keyof RiskRow): number => Math.max(0, ...noted.map((row) => row[part]?.length ?? 0));
+  if (widest('label') + widest('text') + widest('note') + ROW_SPACING <= columns) return rows;
+  const moved: RiskRow[] = [];
+  let listNote: string | undefined;
+  for (const [index, { label, text, note }] of rows.entries()) {
+    if (label !== '') listNote = note;
+    moved.push({ label, text });
+    const endsList = rows[index + 1]?.label !== '';
+    if (endsList && listNote !== undefined) moved.push({ label: '', text: listNote });
+  }
+  return moved;
 }
 
 function factLines(label: string, texts: readonly string[]): readonly string[] {

@@ -5,7 +5,7 @@ import { renderDiskBar } from './bar.ts';
 import { planDiskBudget, type BudgetVolume } from './budget.ts';
 import type { DiskFacts } from './disk.ts';
 import { matchesGlob } from './expression.ts';
-import { foreignContent } from './foreign.ts';
+import { foreignContent, summarizeContents } from './foreign.ts';
 import { lintInstallDiskSize } from './install-disk.ts';
 import { describeResolvedDisk, resolveDiskSelector } from './selector.ts';
 
@@ -323,4 +323,22 @@ test('a disk that is small for its role is a warning, and a disk below the insta
     'install-disk-tight',
     undefined,
   ]);
+});
+
+test.each([
+  ['sda', ''],
+  ['sdp', ''],
+  ['nvme0n1', 'p'],
+  ['mmcblk0', 'p'],
+])('the Windows partitions of %s are shown as one entry, which hides no other data', (name, separator) => {
+  const on = `on /dev/${name}${separator}`;
+  const unknown = 'a partition of unknown content';
+  const windows = [
+    `Windows ${on}2 (Microsoft reserved partition)`,
+    `${unknown} ${on}3 (Basic data partition)`,
+    `Windows ${on}10`,
+  ];
+  const others = [`LVM ${on}5`, `${unknown} ${on}6`, `${unknown} on /dev/sdx1 (Basic data partition)`];
+
+  expect(summarizeContents([...windows, ...others])).toEqual([`Windows and all its files on /dev/${name}`, ...others]);
 });

@@ -47,6 +47,28 @@ export const CONTENT_NAMES: Readonly<Record<ForeignKind, string>> = {
   unknown: 'a partition of unknown content',
 };
 
+/**
+ * Joins the Windows partitions of each disk into one entry, for display. Talos cannot read NTFS, so it recognizes only Windows' small helper
+ * partitions, and not the one with the files. Saved plans are compared by the original texts.
+ */
+export function summarizeContents(texts: readonly string[]): readonly string[] {
+  const diskOf = (text: string): string | undefined => PARTITION_OF_DISK.exec(text)?.[1];
+  const isWindows = (text: string): boolean => text.startsWith(`${CONTENT_NAMES.windows} on `);
+  const isData = (text: string): boolean =>
+    text.startsWith(CONTENT_NAMES.unknown) && text.endsWith('(Basic data partition)');
+  const disks = new Set(texts.filter(isWindows).map(diskOf));
+  const listed = new Set<string>();
+  return texts.flatMap((text) => {
+    const disk = diskOf(text);
+    if (disk === undefined || !disks.has(disk) || !(isWindows(text) || isData(text))) return text;
+    if (listed.has(disk)) return [];
+    listed.add(disk);
+    return `Windows and all its files on ${disk}`;
+  });
+}
+
+const PARTITION_OF_DISK = / on (\/dev\/(?:\w+\d(?=p)|(?:s|v|xv|h)d[a-z]+))p?\d+(?: \(.*\))?$/;
+
 const TALOS_LABELS = new Set(['META', 'STATE', 'EPHEMERAL', 'BOOT', 'BIOS', 'IMAGECACHE']);
 
 /** Partition type GUIDs (UEFI specification and the Discoverable Partitions list). */

@@ -16,6 +16,7 @@ export {
   consentToken,
   consentTokens,
   erasedBy,
+  lossSentences,
   withoutCover,
   type Consent,
   type PlannedConsent,

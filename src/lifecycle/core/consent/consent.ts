@@ -1,5 +1,7 @@
 /** A consent: a person accepts one loss. It is given as `--confirm ACTION:SUBJECT`, or as the answer to a question. */
 import { shellWord } from '../../../base/shell-word.ts';
+import { groupBy } from '../../../base/node-names.ts';
+import { summarizeContents } from '../../../images/disks/foreign.ts';
 
 export const CONSENT_ACTIONS = [
   'erase',
@@ -109,4 +111,15 @@ export function dataLoss(node: string, erases: string): Pick<Consent, 'node' | '
 export function erasedBy({ erases, node, loss }: Consent): string | undefined {
   const olderPrefix = `${node} would lose `;
   return erases ?? (loss.startsWith(olderPrefix) ? loss.slice(olderPrefix.length) : undefined);
+}
+
+/** The consents' losses, for display. Nodes that lose the same data share a sentence. */
+export function lossSentences(consents: readonly Consent[]): readonly string[] {
+  return [...groupBy(consents, (one) => erasedBy(one) ?? one.loss)].flatMap(([data, alike]) => {
+    const isPlain = alike.every(({ node = '', loss }) => loss === dataLoss(node, data).loss);
+    if (!isPlain) return [...new Set(alike.map(({ loss }) => loss))];
+    const nodes = [...new Set(alike.map(({ node }) => node))];
+    const who = `${nodes.length > 1 ? 'each of ' : ''}${nodes.join(', ')}`;
+    return dataLoss(who, summarizeContents(data.split(', ')).join(', ')).loss;
+  });
 }

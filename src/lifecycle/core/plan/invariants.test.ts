@@ -138,7 +138,7 @@ test('one refusal lists all data losses and all the consents that they need', ()
   const steps = [step('apply-config', 'w-1', 'destroys'), step('apply-config', 'w-2', 'destroys')];
 
   expect(firstRefusal(violationsOf(steps, { cluster: three, observation, confirmed: new Set() }))).toEqual({
-    message: expect.stringMatching(/w-1 would lose .*; w-2 would lose /),
+    message: 'each of w-1, w-2 would lose its data',
     hint: expect.stringContaining('`--confirm erase:w-1,erase:w-2`'),
   });
 });

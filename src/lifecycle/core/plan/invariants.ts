@@ -16,6 +16,7 @@ import {
   type Consent,
   withoutCover,
   dataLoss,
+  lossSentences,
 } from '../consent/consent.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -203,10 +204,10 @@ function missingConsentViolations(consent: Consent, step: string, { confirmed }:
 export function firstRefusal(violations: readonly Violation[]): Pick<Violation, 'message' | 'hint'> | undefined {
   const permanent = violations.find(({ consent }) => consent === undefined);
   if (permanent !== undefined || violations.length === 0) return permanent;
-  return {
-    message: [...new Set(violations.map(({ message }) => message))].join('; '),
-    hint: confirmHint(violations.flatMap(({ consent }) => consent ?? [])),
-  };
+  const consents = violations.flatMap(({ consent, message }) =>
+    consent === undefined ? [] : { ...consent, loss: message },
+  );
+  return { message: lossSentences(consents).join('; '), hint: confirmHint(consents) };
 }
 
 function confirmHint(consents: readonly Consent[]): string {
