@@ -39,7 +39,9 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
     nodes: { 'cp-3': { address: '10.0.4.53', install: { disk: { serial: 'S53' } } } },
   });
   await ichor('check --live --strict');
-  expect(await ichor('apply --yes', 4)).toContain('erase:cp-1/sda');
+  expect(await ichor('apply --yes', 4)).toMatch(
+    /: each of cp-1, cp-2, cp-3 would lose Windows and all its files on .dev.sda\n.*erase:cp-1.sda/,
+  );
 });
 
 test('own addresses, Cilium, a second disk and a closed NTS port take ten questions, and the cluster comes up', async () => {
@@ -79,11 +81,11 @@ test.each([
   ['', 'Gateway', '10.0.4.52', 'address of cp-2'],
   ['', 'Name servers', '1.1.1.1, 9.9.9', 'not an IPv4 address'],
   ['', 'First static', '10.0.5.11', 'outside the subnet'],
-  ['', 'First static', '10.0.4.49', '10.0.4.51 is the address of cp-1'],
+  ['', 'First static', '10.0.4.49', '10.0.4.51 is the address of the machine that becomes cp-1'],
   ['', 'First static', '10.0.4.252', 'address of the gateway'],
   ['', 'First static', '10.0.4.0', 'network or broadcast'],
   ['', 'VIP', '10.0.4.255', 'network or broadcast'],
-  ['', 'VIP', '10.0.4.53', 'address of cp-3'],
+  ['', 'VIP', '10.0.4.53', 'becomes cp-3'],
 ])('a wrong answer is refused at once: %s %s %s', async (change, question, answer, problem) => {
   const { ichor } = await site(machine(51), machine(52), machine(53));
   const user = change === '' ? person([question, answer]) : person(['cp-2', change], [question, answer]);
@@ -123,4 +125,56 @@ test('neither Enter nor --used-disks takes a USB drive, or a hard disk that look
   await ichor(INIT, 0, person());
 
   expect(Object.values(file().nodes)).toMatchObject([{ address: '10.0.4.51', install: { disk: { serial: 'S-sda' } } }]);
+});
+
+test.each([
+  ['windows', undefined, 'S-sda'],
+  ['windows', 'zfs', 'S-sda'],
+  ['linux', 'mbr', 'S-sda'],
+  [undefined, 'windows', 'S-sdb'],
+  ['windows', 'linux', undefined],
+  ['zfs', undefined, undefined],
+  ['mbr', undefined, undefined],
+  ['lvm', 'ceph', undefined],
+] as const)('of two SSDs with %s and %s, Enter and --used-disks take %s', async (first, second, serial) => {
+  const disks = [
+    disk('sda', 512, first && { holds: { kind: first } }),
+    disk('sdb', 128, second && { holds: { kind: second } }),
+  ];
+  const { ichor } = await site(machine(51, { disks }));
+
+  for (const flags of ['', ' --used-disks', ' --used-disks --yes --machines 1']) {
+    const said = await ichor(`${INIT} --print${flags}`, serial === undefined ? 4 : 0, person());
+    expect(/serial: (\S+)/.exec(said)?.[1]).toBe(serial);
+    expect(said).not.toContain('Another system');
+  }
+});
+
+test('a system that stays on another disk is named', async () => {
+  const { ichor } = await site(usedPc(51, disk('sdb', 128)));
+
+  expect(await ichor(INIT, 0, person(['cp-1', '/dev/sdb']))).toContain('Another system stays on /dev/sda of cp-1');
+});
+
+test('a new gateway at which nothing answers is questioned, and the user can insist', async () => {
+  const { ichor } = await site(machine(51));
+  const typed: Turn = ['Gateway', '10.0.4.11'];
+  const init = `${INIT} --print`;
+
+  expect(await ichor(init, 0, person(typed))).toContain('gateway: 10.0.4.254');
+  expect(await ichor(init, 0, person(typed, ['nothing answers', 'anyway']))).toContain('gateway: 10.0.4.11');
+  expect(await ichor(`${init} --yes --machines 1 --gateway 10.0.4.11`)).toMatch(/warning: .*nothing answers/);
+});
+
+test.each([
+  ['--first-address 10.0.4.21', '10.0.4.23'],
+  ['--first-address 10.0.4.21 --vip 10.0.4.23', '10.0.4.24'],
+  ['--vip 10.0.4.10', '10.0.4.56'],
+])('after init %s, add proposes %s, but not to a script', async (flags, address) => {
+  const { ichor, boot } = await site(machine(51), machine(52));
+  await ichor(`${INIT} --yes --machines 2 ${flags}`);
+  await boot(machine(56));
+
+  expect(await ichor('add w-1 --dry-run', 0, person())).toContain(`address: ${address}`);
+  expect(await ichor('add w-1 --dry-run --yes')).toContain('address: 10.0.4.56');
 });

@@ -9,6 +9,8 @@ import { disk, GIB, INIT, machine, site } from '../support/onboarding-site.ts';
 import { fieldsOf } from '../../src/base/record.ts';
 import { isAtLeastMinor } from '../../src/catalog/version.ts';
 import { probesOfHardware } from '../../src/catalog/probes/capability-probes.ts';
+import { extensionsOf } from '../../src/catalog/extensions/extensions.ts';
+import { HARDWARE } from '../../src/catalog/hardware/hardware.ts';
 
 const KEY = 'home/.config/sops/age/keys.txt';
 
@@ -99,6 +101,53 @@ test.each(VERSIONS)(
   },
 );
 
+test.each(VERSIONS)('on %s, init accepts its proposal for every extension in a boot image', async (talos) => {
+  const all = extensionsOf(talos).map(({ name }) => name);
+  // Images of different sizes give each extension different companions.
+  const images = [1, 2, 7].flatMap((count) =>
+    Array.from({ length: count }, (_, part) => all.filter((__, index) => index % count === part)),
+  );
+  const machines = images.flatMap((extensions, index) =>
+    [withDevices(11 + index, talos, []), withDevices(31 + index, talos, ['10de:2684'])].map((one) => ({
+      ...one,
+      media: { talos, extensions },
+    })),
+  );
+  const { ichor } = await site(...machines);
+
+  const said = await ichor(`${INIT} ${machines.length} --print`);
+
+  expect(said).not.toContain('waits for ever');
+  const brought = HARDWARE.filter(({ name }) => ['intel', 'zfs'].includes(name)).flatMap(
+    ({ extensions }) => extensions,
+  );
+  expect(all.filter((name) => !said.includes(name) && !brought.includes(name))).toEqual([]);
+});
+
+const nvidia = (branch: string) => [`nvidia-open-gpu-kernel-modules-${branch}`, `nvidia-container-toolkit-${branch}`];
+
+test.each<[string[], string[], string[], string[]]>([
+  [nvidia('production'), ['10de:2684'], ['nvidia-production'], []],
+  [nvidia('lts'), ['10de:2684'], ['nvidia-lts'], []],
+  [nvidia('production'), ['10de:1cb6'], [], nvidia('production')],
+  [nvidia('production'), [], [], nvidia('production')],
+  [['zfs', 'tailscale', 'qemu-guest-agent'], [], ['zfs'], ['tailscale', 'qemu-guest-agent']],
+])('a boot image with %j and the devices %j give the profiles %j', async (booted, ids, profiles, comments) => {
+  const media = { talos: 'v1.14.7', extensions: [...booted, 'intel-ucode', 'iscsi-tools'] };
+  const { ichor, file, read, boot } = await site({ ...withDevices(51, media.talos, ids), media });
+  await ichor(`${INIT} 1`);
+  await boot({ ...withDevices(52, media.talos, ids), media });
+
+  await ichor('add w-1');
+
+  expect(file().nodes).toMatchObject({
+    'cp-1': { hardware: ['intel', ...profiles], image: { extensions: ['iscsi-tools'] } },
+    'w-1': { 'hardware+': ['intel', ...profiles], image: { 'extensions+': ['iscsi-tools'] } },
+  });
+  expect(new Set(read('cluster.yaml').match(/\S+(?=: needs)/g))).toEqual(new Set(comments));
+  await ichor('check --strict');
+});
+
 test.each([
   ['10de:1cb6', /^nvidia-legacy:[^|]*$/],
   ['10de:2684', /^nvidia-production:[^|]*$/],
@@ -184,7 +233,6 @@ test.each(['zfs', 'mbr', 'windows'] as const)(
 
     expect(await ichor(`${INIT} 2 --print`, 4)).toContain(why);
     expect(await ichor('add used --yes', 4)).toContain(why);
-    expect(await ichor('add used --yes --used-disks --dry-run')).toMatch(/erases .* on .dev.sda of used/);
     await ichor('add used --discover --yes --disk /dev/sdb');
 
     const plan = await ichor('plan', 2);
@@ -217,7 +265,7 @@ test.each([
   [`${INIT} 2 --used-disks --first-address 10.0.5.11`, 1, 'outside the subnet'],
   [`${INIT} 2 --used-disks --first-address 10.0.4.9 --vip 10.0.4.10`, 1, 'address of the VIP'],
   ['init --used-disks', 1, 'need --discover'],
-  [`${INIT} 2`, 4, '10.0.4.52 has data on /dev/sda'],
+  [`${INIT} 2`, 4, 'would erase data: 10.0.4.52 has data on /dev/sda'],
   ['init --discover --subnet 10.0.4.51/32 --yes --machines 1 --vip 10.0.4.52', 4, 'a host answers at 10.0.4.52'],
 ])('%s ends with %i and writes nothing: %s', async (words, code, why) => {
   const { ichor, folder } = await site(

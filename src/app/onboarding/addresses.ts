@@ -23,7 +23,10 @@ export function networkOwners({ gateway, vip, nameservers }: KnownNetwork): Addr
 }
 
 export function addressSpace(proposal: ClusterProposal, isInUse: IsInUse): AddressSpace {
-  const ofNodes = proposal.nodes.map(({ address, name }) => [address, name] as const);
+  const ofNodes = proposal.nodes.map(
+    ({ address, name, machine }) =>
+      [address, address === machine.address ? `the machine that becomes ${name}` : name] as const,
+  );
   return { subnet: proposal.subnet, owners: [...networkOwners(proposal), ...ofNodes], isInUse };
 }
 
@@ -50,6 +53,34 @@ export async function addressProblem(
   const [, owner] = owners.find(([known]) => known === ip) ?? [];
   if (owner !== undefined) return `${ip} is the address of ${owner}.`;
   return (await isInUse(ip)) ? `A host answers at ${ip}.` : undefined;
+}
+
+/** Why the gateway may be mistyped. That is no proof, since a router may drop every probe. */
+export async function gatewayDoubt({ gateway, nodes }: ClusterProposal, isInUse: IsInUse): Promise<string | undefined> {
+  const current = new Set(nodes.flatMap(({ machine }) => machine.gateway ?? []));
+  if (gateway === undefined || current.has(gateway) || (await isInUse(gateway))) return undefined;
+  return `the machines use ${[...current].join(' and ') || 'no gateway'}, and nothing answers at the gateway ${gateway}`;
+}
+
+/** Addresses this close to each other count as one range. */
+const NEARBY = 10;
+
+/**
+ * The next free address after nodes that are numbered consecutively. Undefined if they are not, or if the lease is near them: their
+ * addresses are then probably leases too, and the next one belongs to the DHCP pool.
+ */
+export async function nextNodeAddress(
+  ofNodes: readonly string[],
+  lease: string,
+  space: AddressSpace,
+): Promise<string | undefined> {
+  const taken = ofNodes.filter((ip) => isIPv4(ip) && isInside(ip, space.subnet));
+  const last = taken.findLast((ip) => taken.some((other) => addressAfter(other, 1) === ip));
+  const following = (ip: string): readonly string[] =>
+    Array.from({ length: NEARBY }, (_, index) => addressAfter(ip, index + 1));
+  if (last === undefined || following(last).includes(lease) || following(lease).includes(last)) return undefined;
+  for (const ip of following(last)) if ((await addressProblem(ip, space)) === undefined) return ip;
+  return undefined;
 }
 
 /** The nodes that a first address numbers. A container cannot change its address, and one that the user has set stays. */

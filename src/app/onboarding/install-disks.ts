@@ -30,14 +30,14 @@ export function diskOptions(machine: Survey): readonly DiskOption[] {
       : disk.devPath === systemDisk;
   return disks
     .filter(isUsable)
-    .toSorted((left, right) => compareDisks(machine, left, right))
+    .toSorted((left, right) => compareDisks(left, right))
     .flatMap((disk) => {
       const selector = diskIdentity(disk, disks);
       return selector === undefined ? [] : { disk, selector };
     });
 }
 
-/** Which machines with data get a proposal: none, those with one internal disk, or all. */
+/** Which machines with data get a proposal: none, those with one internal disk, or also those with one bootable disk. */
 export type UsedDisks = 'none' | 'only-disk' | 'best-disk';
 
 /** `isAllowed` is the flag `--used-disks`. `isReviewed` means that a person sees the proposal before it is written. */
@@ -49,20 +49,33 @@ export function usedDisksFor({
   return isReviewed ? 'only-disk' : 'none';
 }
 
-/** The disk to propose, if there is one. A USB drive is never proposed: it may be a boot medium that Talos does not recognize. */
+/**
+ * The disk to propose, if there is one. A USB drive is never proposed: it may be a boot medium that Talos does not recognize. Nor is a disk
+ * that looks empty in a used machine: it may hold a format that Talos does not know, and `apply` would ask for no consent.
+ */
 export function proposedDisk(machine: Survey, used: UsedDisks): DiskOption | undefined {
   const options = diskOptions(machine);
   if (machine.systemDisk !== undefined) return options[0];
   const internal = options.filter(({ disk }) => disk.transport !== 'usb');
-  const best = internal.find(({ disk }) => disk.isUnread !== true);
-  if (best === undefined || usedDisks(machine).length === 0) return best;
-  if (used === 'best-disk') return mayBeDataDisk(machine, best.disk) ? undefined : best;
-  return used === 'only-disk' && internal.length === 1 && !hasNoKnownContent(best.disk) ? best : undefined;
+  const withData = usedDisks(machine);
+  if (withData.length === 0) return internal.find(({ disk }) => disk.isUnread !== true);
+  if (used === 'none') return undefined;
+  if (internal.length === 1 && withData.length === 1) return internal.find(({ disk }) => withData.includes(disk));
+  const bootable = bootableDisks(machine);
+  if (used === 'only-disk' || bootable.length > 1) return undefined;
+  return internal.find(({ disk }) => bootable.includes(disk));
 }
 
-/** In a used machine, a hard disk that looks empty probably holds a format that Talos does not know. `apply` would ask for no consent. */
-function mayBeDataDisk(machine: Survey, disk: ObservedDisk): boolean {
-  return disk.rotational === true && hasNoKnownContent(disk) && usedDisks(machine).length > 0;
+/** An EFI system partition, by its usual labels or by its file system if it has none; or Talos' STATE. */
+const SYSTEM_PARTITION = /^(EFI\b.*|ESP|vfat|STATE)$/i;
+
+/** True if the disk seems to hold an operating system. Windows' reserved partition is no sign of one, since its data disks have it too. */
+export function isBootable({ contents }: ObservedDisk): boolean {
+  return contents.length > 1 && contents.some((content) => SYSTEM_PARTITION.test(content));
+}
+
+export function bootableDisks(machine: Survey): readonly ObservedDisk[] {
+  return usedDisks(machine).filter(isBootable);
 }
 
 /** What Talos sees on a disk, each kind once: `Windows`, `LVM, a file system`. */
@@ -71,6 +84,13 @@ export function contentText({ foreign = [], contents }: ObservedDisk): string {
   // Talos cannot read NTFS, so Windows always comes with such a partition.
   if (kinds.has(CONTENT_NAMES.windows)) kinds.delete(CONTENT_NAMES.unknown);
   return (kinds.size > 0 ? [...kinds] : contents).join(', ');
+}
+
+/** The refusal for machines that got no install disk. */
+export function noDiskMessage(machines: readonly Survey[]): string {
+  const hasNoChoice = machines.every((machine) => proposedDisk(machine, 'only-disk') !== undefined);
+  const lead = hasNoChoice ? 'the install would erase data' : 'you must choose the install disk';
+  return `${lead}: ${machines.map(whyNoDisk).join('; ')}`;
 }
 
 /** Explains why `proposedDisk` has no result. */
@@ -89,12 +109,12 @@ function usedDisks({ disks }: Survey): readonly ObservedDisk[] {
   return internal.filter((disk) => disk.isUnread !== true && !hasNoKnownContent(disk));
 }
 
-/** Prefers internal disks that hide no data, then those of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
-function compareDisks(machine: Survey, left: ObservedDisk, right: ObservedDisk): number {
+/** Prefers internal disks, then bootable ones, then those of at least `PREFERRED_DISK_BYTES`, then SSDs, then the size closest to `PREFERRED_DISK_BYTES`. */
+function compareDisks(left: ObservedDisk, right: ObservedDisk): number {
   const rank = (disk: ObservedDisk): readonly number[] =>
     [
       disk.transport === 'usb',
-      mayBeDataDisk(machine, disk),
+      !isBootable(disk),
       disk.sizeBytes < PREFERRED_DISK_BYTES,
       disk.rotational === true,
       Math.abs(disk.sizeBytes - PREFERRED_DISK_BYTES),

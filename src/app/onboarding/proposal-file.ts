@@ -1,7 +1,5 @@
 /** Renders a proposal as a cluster file, and a proposed node as an entry under `nodes`. */
-import { IchorError } from '../../base/errors.ts';
 import type { Fields } from '../../base/record.ts';
-import { findExtension } from '../../catalog/extensions/extensions.ts';
 import { stallsWithIsolation } from '../../catalog/versions.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
@@ -10,7 +8,7 @@ import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
 import { LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
 import { isEmpty } from '../../talos/config-values.ts';
-import { parseSchematic, type Schematic } from '../../talos/schematic/schematic.ts';
+import { bootExtensions, bootSchematic } from './boot-image.ts';
 import type { ClusterProposal, NodeProposal } from './proposal.ts';
 import { versionLines } from '../../spec/renovate.ts';
 import { optionalProfiles } from './profiles.ts';
@@ -53,8 +51,15 @@ export function proposalText(proposal: ClusterProposal): string {
 }
 
 export function nodeComments({ machine, hardware }: NodeProposal, talos: string): readonly string[] {
-  const profiles = optionalProfiles(machine, hardware, talos).map((text) => `  ${text}`);
-  return profiles.length === 0 ? [] : ['Also found. To use one, add its name to `hardware`:', ...profiles];
+  const section = (title: string, lines: readonly string[]): readonly string[] =>
+    lines.length === 0 ? [] : [title, ...lines.map((line) => `  ${line}`)];
+  return [
+    ...section('Also found. To use one, add its name to `hardware`:', optionalProfiles(machine, hardware, talos)),
+    ...section(
+      'Extensions that were not copied from the boot image:',
+      bootExtensions(machine, hardware, talos).omitted,
+    ),
+  ];
 }
 
 /** Cluster-wide settings that every node inherits. */
@@ -78,7 +83,7 @@ export function nodeFields(
       mac: machine.link.mac,
       install: disk && { disk: disk.selector },
       hardware,
-      image: imageFields(machine, talos),
+      image: imageFields(machine, hardware, talos),
     }),
   });
 }
@@ -87,33 +92,18 @@ export function nodeFields(
 const BOOT_ONLY_ARGUMENTS = /^(ip=|talos\.(config|halt_if_installed|platform|hostname|experimental\.wipe|environment))/;
 
 /** Builds the node's `image` settings from the booted image, so that the install keeps its board overlay, drivers and kernel arguments. */
-function imageFields({ arch, isSecureBoot, image }: Survey, talos: string): Fields {
-  const schematic = readableSchematic(image.schematic);
-  const official = schematic?.customization?.systemExtensions?.officialExtensions;
+function imageFields(machine: Survey, hardware: readonly string[], talos: string): Fields {
+  const { arch, isSecureBoot } = machine;
+  const schematic = bootSchematic(machine);
   return withValues({
     arch: arch === 'arm64' ? arch : undefined,
     secureboot: isSecureBoot || undefined,
     overlay: schematic?.overlay,
-    extensions:
-      official?.map((name) => name.replace(/^siderolabs\//, '')) ??
-      image.extensions.filter((name) => findExtension(name, talos).kind === 'exact'),
+    extensions: bootExtensions(machine, hardware, talos).kept,
     kernelArgs: schematic?.customization?.extraKernelArgs?.filter(
       (one) => !BOOT_ONLY_ARGUMENTS.test(one) && shownArgument(one) === one,
     ),
   });
-}
-
-/**
- * Parses the schematic. Returns undefined if it is invalid, as when a newer factory adds unknown keys; the caller then uses the machine's
- * extension list.
- */
-function readableSchematic(text: string | undefined): Schematic | undefined {
-  try {
-    return text === undefined ? undefined : parseSchematic(text);
-  } catch (reason) {
-    if (reason instanceof IchorError) return undefined;
-    throw reason;
-  }
 }
 
 function withValues(fields: Fields): Fields {

@@ -8,6 +8,7 @@ import { fullVersion, kubernetesFor, type CniName } from '../../spec/template.ts
 import { proposedDisk, type DiskOption, type UsedDisks } from './install-disks.ts';
 import { harmlessProfiles } from './profiles.ts';
 import { DEFAULT_TIME_SERVER } from '../../catalog/time.ts';
+import { profilesForBootImage } from './boot-image.ts';
 
 export interface NodeProposal {
   readonly machine: Survey;
@@ -84,7 +85,8 @@ interface NodeOptions extends Pick<NodeProposal, 'name' | 'role'> {
 /** Keeps the machine's current address, the only one known to be conflict-free. */
 export function proposeNode(machine: Survey, { name, role, talos, usedDisks }: NodeOptions): NodeProposal {
   const disk = machine.platform === 'container' ? undefined : proposedDisk(machine, usedDisks);
-  return { machine, name, role, address: machine.address, disk, hardware: harmlessProfiles(machine, talos) };
+  const hardware = [...harmlessProfiles(machine, talos), ...profilesForBootImage(machine, talos)];
+  return { machine, name, role, address: machine.address, disk, hardware };
 }
 
 export function lacksDisk({ machine, disk }: NodeProposal): boolean {

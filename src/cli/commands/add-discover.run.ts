@@ -1,6 +1,6 @@
 /** `ichor add` for a machine in maintenance mode. */
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
-import { proposedDisk, usedDisksFor, whyNoDisk } from '../../app/onboarding/install-disks.ts';
+import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
 import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
@@ -12,13 +12,13 @@ import type { NewNode } from '../../spec/edit-nodes.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
-import { reviewNode, type NodeReview } from '../onboarding/review-node.ts';
-import { DHCP_NOTE, keepsAddress, overwriteNote, renderSurveys } from '../onboarding/machines.ts';
+import { reviewNode } from '../onboarding/review-node.ts';
+import { DHCP_NOTE, diskNotes, keepsAddress, renderSurveys } from '../onboarding/machines.ts';
 import { terminalPrompts, type Prompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { AddFlags } from './add.ts';
-import { networkOwners, type IsInUse } from '../../app/onboarding/addresses.ts';
+import { networkOwners, nextNodeAddress, type IsInUse } from '../../app/onboarding/addresses.ts';
 
 export async function listNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<void> {
   const machines = await newMachines(context, cluster, flags);
@@ -55,10 +55,11 @@ export async function nodeFromMachine(
     ...optional('address', flags.address),
   };
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
-  const node = needsReview ? await reviewNode(reviewIn(cluster, prompts, isInUse), proposed) : proposed;
+  const node = needsReview ? await reviewIn(cluster, proposed, { prompts, isInUse, address: flags.address }) : proposed;
   if (node === undefined) throw new IchorError('refused', 'the machine was skipped, so nothing was written');
   if (flags.disk === undefined) announceDisk(context, node);
   if (keepsAddress(node)) say(context, DHCP_NOTE);
+  else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
   const { role, ...found } = nodeFields(node, { subnet: network.subnet, talos });
   const fields = { ...(flags.class === undefined && { role }), ...markListsForAppend(found) };
   // The MAC only chooses among containers: it is no identity of theirs.
@@ -75,19 +76,34 @@ function promptsOf(context: IchorContext): Prompts | undefined {
   return context.prompts ?? (canAsk(context) ? terminalPrompts(context.signal) : undefined);
 }
 
-function reviewIn({ talos, nodes, network }: Cluster, prompts: Prompts, isInUse: IsInUse): NodeReview {
+interface Review {
+  readonly prompts: Prompts;
+  readonly isInUse: IsInUse;
+  /** The value of `--address`. */
+  readonly address: string | undefined;
+}
+
+/** Continues the numbering of the file's nodes, which only a person can confirm: a silent address may still be taken. */
+async function reviewIn(
+  { talos, nodes, network }: Cluster,
+  proposed: NodeProposal,
+  { prompts, isInUse, address }: Review,
+): Promise<NodeProposal | undefined> {
+  const { subnet, platform } = proposed.machine;
   const owners = [...networkOwners(network), ...nodes.map((node) => [wantedIp(node), node.name] as const)];
-  return { prompts, isInUse, talos, owners, others: nodes };
+  const ofNodes = nodes.flatMap((node) => wantedIp(node) ?? []);
+  const isOpen = address === undefined && platform !== 'container';
+  const next = isOpen ? await nextNodeAddress(ofNodes, proposed.address, { subnet, owners, isInUse }) : undefined;
+  return reviewNode({ prompts, isInUse, talos, owners, others: nodes }, { ...proposed, ...optional('address', next) });
 }
 
 /** Says what happens to the proposed disk. Throws if there is none. */
 function announceDisk(context: IchorContext, node: NodeProposal): void {
-  const note = overwriteNote(node);
-  if (note !== undefined) say(context, note);
+  for (const note of diskNotes(node)) say(context, note);
   if (!lacksDisk(node)) return;
   const best = proposedDisk(node.machine, 'best-disk');
   const flagHint = best === undefined ? '' : ` Or add --used-disks, which takes ${best.disk.devPath}.`;
-  throw new IchorError('refused', `you must choose the install disk: ${whyNoDisk(node.machine)}`, {
+  throw new IchorError('refused', noDiskMessage([node.machine]), {
     hint: `Nothing was written. Specify the disk with --disk; \`ichor discover\` shows the selectors.${flagHint}`,
   });
 }

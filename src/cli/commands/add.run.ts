@@ -22,11 +22,11 @@ import { shellWord } from '../../base/shell-word.ts';
 export async function runAdd(this: IchorContext, flags: AddFlags, name?: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const isScanRequested = flags.discover || flags.subnet !== undefined;
-  const waiting =
-    !isScanRequested && (name === undefined || flags.mac === undefined)
-      ? await waitingMachines(this, cluster, flags)
-      : [];
-  if (name === undefined) return isScanRequested ? listNewMachines(this, cluster, flags) : list(this, flags, waiting);
+  const needsMachines = isScanRequested || name === undefined || flags.mac === undefined;
+  const context = needsMachines ? { ...this, environment: openEnvironment(this, flags) } : this;
+  const waiting = needsMachines && !isScanRequested ? await waitingMachines(context, cluster, flags) : [];
+  if (name === undefined)
+    return isScanRequested ? listNewMachines(context, cluster, flags) : list(this, flags, waiting);
   if (cluster.nodes.some((node) => node.name === name))
     throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
       hint: 'Choose another name.',
@@ -34,7 +34,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
   const mac = chooseMac(flags, waiting);
   const node =
     mac === undefined || isScanRequested
-      ? await nodeFromMachine(this, cluster, { flags, name, mac, given: nodeFieldsFromFlags(flags) })
+      ? await nodeFromMachine(context, cluster, { flags, name, mac, given: nodeFieldsFromFlags(flags) })
       : { name, fields: nodeFieldsFromFlags(flags, mac) };
   const before = readTextFile(resolve(this.cwd, cluster.file), cluster.file);
   const after = addNode(before, node);

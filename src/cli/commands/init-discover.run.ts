@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { defaultFile } from '../../app/project/default-file.ts';
 import { findMachines, isAddressInUse } from '../../app/onboarding/find-machines.ts';
-import { proposedDisk, usedDisksFor, whyNoDisk } from '../../app/onboarding/install-disks.ts';
+import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
 import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
 import { ownKeyProtection } from '../../app/credentials/own-key.ts';
@@ -23,7 +23,7 @@ import { terminalPrompts } from '../onboarding/prompts.ts';
 import { print, printJson, say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
 import type { InitFlags } from './init.ts';
-import { numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
+import { gatewayDoubt, numberedFrom, numberingProblem } from '../../app/onboarding/addresses.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
@@ -124,6 +124,8 @@ async function acceptProposal(
     throw new IchorError('refused', `a host answers at ${vip}, so it cannot be the VIP`, {
       hint: 'Nothing was written. Set --vip to a free address.',
     });
+  const doubt = await gatewayDoubt(proposal, isInUse);
+  if (doubt !== undefined) say(context, `warning: ${doubt}`);
   if (vip === undefined && nodes[1]?.role === 'controlplane')
     say(context, `Without --vip, the Kubernetes endpoint points only to ${nodes[0]?.name}.`);
   return proposal;
@@ -134,8 +136,8 @@ function refuseDiskless({ nodes }: ClusterProposal): void {
   if (machines.length === 0) return;
   const isFlagEnough = machines.every((machine) => proposedDisk(machine, 'best-disk') !== undefined);
   const flagHint = isFlagEnough ? ' Or add --used-disks; `ichor apply` still asks before it erases known data.' : '';
-  throw new IchorError('refused', `you must choose the install disk: ${machines.map(whyNoDisk).join('; ')}`, {
-    hint: `Nothing was written. Run this in a terminal without --yes to choose a disk, or to skip the machine.${flagHint}`,
+  throw new IchorError('refused', noDiskMessage(machines), {
+    hint: `Nothing was written. Run this in a terminal without --yes to decide for each machine.${flagHint}`,
   });
 }
 

@@ -3,6 +3,7 @@ import { isIP } from 'node:net';
 import {
   addressProblem,
   addressSpace,
+  gatewayDoubt,
   ipProblem,
   nodesToNumber,
   numberedFrom,
@@ -67,13 +68,22 @@ async function askNodes({ prompts, isInUse }: Interview, proposal: ClusterPropos
   return { nodes: [withRole(plane, 'controlplane', others), ...others] };
 }
 
-async function askGateway({ prompts }: Interview, { gateway = NONE, subnet, nodes }: ClusterProposal): Answer {
+async function askGateway(interview: Interview, proposal: ClusterProposal): Answer {
+  const { prompts, isInUse } = interview;
+  const { gateway = NONE, subnet, nodes } = proposal;
   const answer = await ask(prompts, 'Gateway', gateway, (ip) => {
     const owner = nodes.find(({ address, machine }) => address === ip || machine.address === ip);
     if (owner !== undefined) return `${ip} is the address of ${owner.name}.`;
     return ip === NONE ? undefined : subnetProblem(ip, subnet);
   });
-  return { gateway: answer === NONE ? undefined : answer };
+  if (answer === NONE) return { gateway: undefined };
+  const doubt = await gatewayDoubt({ ...proposal, gateway: answer }, isInUse);
+  if (doubt === undefined) return { gateway: answer };
+  const insists = await prompts.select(`This may be a mistake: ${doubt}`, [
+    ['Change the gateway', false],
+    [`Use ${answer} anyway`, true],
+  ]);
+  return insists ? { gateway: answer } : askGateway(interview, { ...proposal, gateway: nodes[0]?.machine.gateway });
 }
 
 async function askNameservers({ prompts }: Interview, { nameservers }: ClusterProposal): Answer {

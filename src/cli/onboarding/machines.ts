@@ -1,5 +1,5 @@
 /** Shows machines in maintenance mode, and the nodes that are proposed for them. */
-import { contentText, isBootMedium } from '../../app/onboarding/install-disks.ts';
+import { bootableDisks, contentText, isBootable, isBootMedium } from '../../app/onboarding/install-disks.ts';
 import type { NodeProposal } from '../../app/onboarding/proposal.ts';
 import { binarySize, decimalSize } from '../../base/byte-size.ts';
 import { counted } from '../../base/plural.ts';
@@ -40,7 +40,8 @@ export function diskSummary(disk: ObservedDisk): string {
 function contentSummary(disk: ObservedDisk): string {
   if (isBootMedium(disk)) return 'boot medium';
   if (disk.isUnread === true) return 'content unknown';
-  return hasNoKnownContent(disk) ? 'no known content' : `holds ${contentText(disk)}`;
+  if (hasNoKnownContent(disk)) return 'no known content';
+  return `holds ${contentText(disk)}${isBootable(disk) ? ' (bootable)' : ''}`;
 }
 
 export const ROLE_NAMES = { controlplane: 'control plane', worker: 'worker' } as const;
@@ -54,7 +55,7 @@ export function renderProposals(nodes: readonly NodeProposal[]): string {
     hardware.join(', ') || '-',
   ]);
   const table = renderTable(['NODE', 'ROLE', 'ADDRESS', 'INSTALL DISK', 'HARDWARE'], rows);
-  return [table, ...nodes.flatMap((node) => overwriteNote(node) ?? [])].join('\n');
+  return [table, ...nodes.flatMap(diskNotes)].join('\n');
 }
 
 /** `install on /dev/sda (256 GB), which erases Windows` */
@@ -67,10 +68,21 @@ export function installText({ systemDisk }: Survey, disk: ObservedDisk): string 
     : `install on ${place}, which erases ${content}`;
 }
 
-/** Says what the install does to the node's disk. Undefined if nothing is installed. */
-export function overwriteNote({ name, machine, disk }: NodeProposal): string | undefined {
-  if (disk === undefined || machine.systemDisk !== undefined) return undefined;
-  const [place, content] = [`${disk.disk.devPath} of ${name}`, contentText(disk.disk)];
+/** Says what the install overwrites, and which other systems it leaves. */
+export function diskNotes({ name, machine, disk }: NodeProposal): readonly string[] {
+  if (disk === undefined || machine.systemDisk !== undefined) return [];
+  const others = bootableDisks(machine).filter((other) => other !== disk.disk);
+  return [
+    overwriteNote(name, disk.disk),
+    ...others.map(
+      ({ devPath }) =>
+        `Another system stays on ${devPath} of ${name}, and the firmware may boot it. Put ${disk.disk.devPath} first in the boot order.`,
+    ),
+  ];
+}
+
+function overwriteNote(name: string, disk: ObservedDisk): string {
+  const [place, content] = [`${disk.devPath} of ${name}`, contentText(disk)];
   if (content === '') return `${place} has no known content; it will be overwritten by \`ichor apply\`.`;
   return `The install erases ${content} on ${place}; \`ichor apply\` asks first.`;
 }

@@ -12,7 +12,7 @@ export interface Prompts {
 
 type AnswerCheck = (answer: string) => string | undefined | Promise<string | undefined>;
 
-/** Repeats the question, with the problem before it, until the answer has none. */
+/** Repeats the question, with the problem on a line above it, until the answer has none. */
 export async function ask(
   prompts: Prompts,
   question: string,
@@ -24,7 +24,7 @@ export async function ask(
     const answer = await prompts.text(preface + question, proposal);
     const problem = await problemOf(answer);
     if (problem === undefined) return answer;
-    preface = `${problem} `;
+    preface = `${problem}\n   `;
   }
 }
 
