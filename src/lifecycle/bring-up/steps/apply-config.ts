@@ -32,6 +32,7 @@ import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
 import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 import { assertTime } from '../no-time.ts';
+import { summarizeContents } from '../../../images/disks/foreign.ts';
 
 /**
  * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
@@ -222,7 +223,7 @@ async function assertDisks(
   const { losses, names, unread } = installLosses(node, observed, config);
   const missing = names.map((lost): ConsentToken => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
   if (losses.length > 0 && missing.length > 0)
-    throw new IchorError('refused', `${name} would lose ${losses.join(', ')}`, {
+    throw new IchorError('refused', `${name} would lose ${summarizeContents(losses).join(', ')}`, {
       hint: `If you want that, run it again with ${confirmText(missing)}.`,
     });
   const [first] = unread;
