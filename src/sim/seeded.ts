@@ -10,7 +10,7 @@ export type Seed = string;
 /** Memoized, since every response about Nodes and pods needs the same ids. */
 const seededValueCache = createMemo<string>(16_384);
 
-export function seededBytes(seed: Seed, purpose: string, length: number): Uint8Array {
+function seededBytes(seed: Seed, purpose: string, length: number): Uint8Array {
   const out = new Uint8Array(length);
   for (let offset = 0; offset < length; offset += 32) {
     const block = createHash('sha256').update(`${seed}\n${purpose}\n${offset}`).digest();

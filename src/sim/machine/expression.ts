@@ -56,7 +56,7 @@ function inputOf(value: FieldValue): CelInput {
 }
 
 /** Matches a glob pattern. Only `*` is supported, as in Talos' library github.com/ryanuber/go-glob. */
-export function glob(pattern: string, text: string): boolean {
+function glob(pattern: string, text: string): boolean {
   const expression = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '.*');
   return new RegExp(`^${expression}$`).test(text);
 }
