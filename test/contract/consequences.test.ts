@@ -247,6 +247,18 @@ test('a warning about an install is a notice in check, and a warning only for th
   expect(await warned(world)).toEqual(['warning w']);
   await world.apply();
   expect(await warned(world)).toEqual([]);
+  for (const [operation, nodes] of [
+    [operations.reset({ node: 'w' }), ['w']],
+    [operations.rebuild({ node: 'w' }), ['w']],
+    [operations.reset({ node: 'w', what: ['EPHEMERAL'] }), []],
+    [operations.remove({ node: 'w' }), []],
+  ] as const) {
+    const { plan } = await world.using((opened) => opened.preview(operation, signal));
+    expect(
+      plan.findings.filter(({ rule }) => rule === 'install-disk-by-name').map(({ node }) => node),
+      operation.command,
+    ).toEqual(nodes);
+  }
 });
 
 test('a rule that only matters to a step can be a notice', () => {

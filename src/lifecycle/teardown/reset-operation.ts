@@ -6,6 +6,7 @@ import { RUN_AGAIN } from '../power/index.ts';
 import { externalCleanupHint, planRemove } from './plan-remove.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode } from './steps/reset-node.ts';
+import { installAdvice } from '../core/plan/consequences.ts';
 
 export function reset(
   work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,
@@ -18,7 +19,12 @@ export function reset(
     withoutLease: 'runs',
     idle: `${node} waits in maintenance: there is nothing to wipe`,
     stoppedHint: RUN_AGAIN,
-    plan: (input) => planOnNode(input, node, (draft) => planReset(draft, { node, what, graceful, off })),
+    plan: (input) =>
+      planOnNode(input, node, (draft) => {
+        const findings = planReset(draft, { node, what, graceful, off });
+        const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
+        return [...findings, ...(needsInstall ? installAdvice(input, node) : [])];
+      }),
     end({ plan }) {
       const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;
       const [step] = resetNode.among(plan.steps);

@@ -74,6 +74,16 @@ export function findingsAboutSteps({ steps, path = [] }: Plan, { cluster, observ
   });
 }
 
+/** The file's advice for the node's next install, as warnings. A plan that wipes the node prints it while the node can still be asked. */
+export function installAdvice({ cluster }: Input, node: string): readonly Finding[] {
+  return fileFindings(cluster).flatMap((finding): readonly Finding[] => {
+    const consequence = RULES.get(finding.rule)?.consequence;
+    const isAdvice =
+      typeof consequence === 'object' && 'mattersTo' in consequence && consequence.mattersTo.includes('install');
+    return isAdvice && finding.node === node ? [{ ...finding, severity: 'warning' }] : [];
+  });
+}
+
 /** Only a configured node fails for its clock. Its install is planned because it could not be read, and will be skipped. */
 function isOnSkewedNode({ node = '' }: Step, observation: Observation): boolean {
   const reached = nodeIn(observation, node)?.reached;
