@@ -1,4 +1,4 @@
-/** What was approved in a run, and which steps of a later plan go beyond it (docs/design/36-approval-bounds-the-run.md). */
+/** What was approved in a run, and which steps of a later plan go beyond it (docs/design/33-approval-bounds-the-run.md). */
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import { onlyWaits, outcomeOf, traitsOf } from '../step/step-kind.ts';
