@@ -99,3 +99,15 @@ test('an upgraded node is compared in the config format of its original Talos ve
     'removed machine.time.servers[0]',
   ]);
 });
+
+test.each(['api.lan', 'talos-production-k8s-api-0123456789abcdef.elb.eu-west-1.amazonaws.com'])(
+  'a repeat of the certificate name %s is no difference, but another name is',
+  async (name) => {
+    const withNames = (...names: string[]): string =>
+      `version: v1alpha1\ncluster:\n  apiServer:\n    certSANs: [${names.join(', ')}]\n`;
+    const wanted = { config: withNames(name) };
+
+    expect((await observed(withNames(name, name), wanted)).differences).toEqual([]);
+    expect((await observed(withNames(name, name, `x${name}`), wanted)).differences).toHaveLength(1);
+  },
+);

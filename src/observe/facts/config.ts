@@ -4,7 +4,7 @@ import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { isNameList, sameSet } from '../../spec/import/difference-reasons.ts';
 import { configDifferences, type NamedDocument } from '../../spec/import/differences.ts';
-import { isRecord } from '../../spec/patch-facts.ts';
+import { isRecord, valueAt } from '../../spec/patch-facts.ts';
 import { configValues } from '../../talos/config-values.ts';
 import {
   isInTryMode,
@@ -15,7 +15,7 @@ import {
 import { effectOf, type ChangeEffect } from '../../talos/change-effects.ts';
 import { certifiedNames } from '../machine-config/certified-names.ts';
 import { rebuildScopeIn, withoutRebuildMark } from '../machine-config/rebuild-mark.ts';
-import { canonicalConfig } from '../machine-config/canonical.ts';
+import { canonicalConfig, parseConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
   isWithinPath,
@@ -354,7 +354,7 @@ function withoutSameMeaning(
     ({ isSameMeaning, path, is = '[]' }) => isSameMeaning && !(isNameList(path) && hasNewName(is, running)),
   );
   return differences
-    .filter((difference) => !isOrderOfNames(difference))
+    .filter((difference) => !hasSameNames(difference, [running, wanted]))
     .filter(({ document }) => document !== ENCRYPTION || encryptionIn(running) !== encryptionIn(wanted))
     .filter(
       ({ document, path }) => !same.some((other) => other.document === document && isWithinPath(path, other.path)),
@@ -372,10 +372,11 @@ function encryptionIn(config: string): string {
   return canonicalConfig(JSON.stringify(document?.value ?? {}).replaceAll(',{"identity":{}}]', ']'));
 }
 
-function isOrderOfNames({ path, from = '', to = '' }: SettingDifference): boolean {
-  return (
-    isNameList(path) && [from, to].every((list) => list.startsWith('[')) && sameSet(JSON.parse(from), JSON.parse(to))
-  );
+/** True if a list of certificate names differs only in order or repeats. The lists come from the configs, since a difference may hide them. */
+function hasSameNames({ document, path }: SettingDifference, configs: readonly string[]): boolean {
+  if (!isNameList(path)) return false;
+  const [from, to] = configs.map((config) => valueAt(parseConfig(config).get(document), ...path.split('.')));
+  return Array.isArray(from) && Array.isArray(to) && sameSet(from, to);
 }
 
 /**
