@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { loadSound } from '../../../test/support/cluster-file.ts';
 import { macOf, smallCluster } from '../../../test/support/small-cluster.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { checkLinks } from './link-checks.ts';
@@ -88,4 +89,38 @@ describe('checkLinks', () => {
     expect(rules(spec, [link('enp1s0', macOf(101)), link('enp2s0', macOf(102))])).toEqual(['warning link-ambiguous']);
     expect(rules(spec, [])).toEqual(['error link-missing']);
   });
+});
+
+const OWN = 'mac(link.permanent_addr)';
+
+test.each([
+  ['net0', 'net0', `${OWN} == "${macOf(9)}" && link.driver != "r8152"`, true],
+  ['net0', 'net0', `link.driver != "r8152" && ${OWN} == "${macOf(9)}"`, true],
+  ['net0', 'net0', `${OWN} == "${macOf(1)}" && link.driver != "r8152"`, false],
+  ['net0', 'net0', `${OWN} == "${macOf(9)}" || link.driver == "igc"`, false],
+  ['net0', 'net0', `${OWN} in ["${macOf(8)}", "${macOf(9)}"]`, true],
+  ['net0', 'net0', `${OWN} in ["${macOf(9)}", "${macOf(2)}"]`, false],
+  ['net0', 'net0', `${OWN} != "${macOf(9)}"`, false],
+  ['net0', 'net0', `glob("00:23:*", ${OWN})`, false],
+  ['net0', 'net0', `glob("00:99:*", ${OWN})`, true],
+  ['net0', 'net0', 'has(link.driver)', false],
+  ['net%d', 'net1', 'link.driver == "igc"', false],
+  ['net%d', 'net2', 'link.driver == "igc"', true],
+  ['net%d', 'net1', `${OWN} == "${macOf(1)}"`, true],
+])('on two cards, the alias %s leaves %s missing with %s: %s', async (alias, name, match, isMissing) => {
+  const cluster = await loadSound(`ichor: 1
+name: a
+endpoint: https://10.0.4.11:6443
+talos: v1.13.9
+kubernetes: v1.36.3
+nodes: { a: { role: controlplane, address: { unmanaged: 10.0.4.11 }, install: { disk: /dev/sda } } }
+patches:
+  - { apiVersion: v1alpha1, kind: LinkAliasConfig, name: "${alias}", selector: { match: '${match}' } }
+  - { apiVersion: v1alpha1, kind: LinkConfig, name: ${name}, addresses: [{ address: 10.0.4.11/24 }], routes: [{ gateway: 10.0.4.1 }] }
+`);
+  const cards = [link('enp1s0', macOf(1)), link('enp2s0', macOf(2))];
+
+  const findings = cluster.nodes.flatMap((node) => checkLinks(cluster, node, cards));
+
+  expect(findings).toMatchObject(isMissing ? [{ severity: 'error', rule: 'link-missing' }] : []);
 });

@@ -14,6 +14,7 @@ import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
 import { matchesGlob } from '../../images/disks/expression.ts';
+import { isAliasMissing } from './missing-alias.ts';
 
 export type LinkFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -47,7 +48,31 @@ export function checkLinks(
           physical,
         ),
   );
-  return [...findings, ...missingPorts(node, links, physical)];
+  return [...findings, ...missingAliases(cluster, node, physical), ...missingPorts(node, links, physical)];
+}
+
+/** A shared config may have aliases for cards that only some machines have, so only the loss of the node's address or endpoint is an error. */
+function missingAliases(cluster: Cluster, node: NodeSpec, physical: readonly ObservedLink[]): readonly LinkFinding[] {
+  const { links = [], documents } = configOf(cluster, node) ?? {};
+  const all = documents?.() ?? [];
+  const isMissing = (name: string): boolean =>
+    !physical.some((card) => namesOf(card).includes(name)) && isAliasMissing(name, all, physical);
+  const missing = links.filter(
+    ({ selector, isVirtual, names }) =>
+      selector.kind === 'selector' && !isVirtual && names.length > 0 && names.every(isMissing),
+  );
+  const primary = primaryLink(node, links);
+  const mayLeaseElsewhere =
+    primary?.addresses.length === 0 && links.some((link) => link.dhcp && !link.isVirtual && !missing.includes(link));
+  return missing.map((link) => {
+    const [name = ''] = link.names;
+    const hasAddress = (link === primary || primary?.parent === name) && !mayLeaseElsewhere;
+    const severity = hasAddress || link.vips.includes(cluster.endpoint.host) ? 'error' : 'warning';
+    return {
+      ...missingLinkFinding(node, { ...link, selector: { kind: 'name', name } }, physical, severity),
+      hint: `No card would get the alias ${name}. Correct its selector, or use another link.`,
+    };
+  });
 }
 
 /** Talos builds a bond or bridge from the ports that it finds, and silently ignores missing ones. */
