@@ -1,6 +1,7 @@
 /** The questions of `init --discover` and `add`, for machines as they are bought. */
 import { expect, test } from 'vitest';
 import type { Prompts } from '../../src/cli/onboarding/prompts.ts';
+import { EFI_SYSTEM, LINUX_FILESYSTEM } from '../../src/sim/machine/disk-content.ts';
 import { disk, machine, site, usedPc } from '../support/onboarding-site.ts';
 
 const INIT = 'init --discover --subnet 10.0.4.0/24';
@@ -130,7 +131,7 @@ test('neither Enter nor --used-disks takes a USB drive, or a hard disk that look
 test.each([
   ['windows', undefined, 'S-sda'],
   ['windows', 'zfs', 'S-sda'],
-  ['linux', 'mbr', 'S-sda'],
+  ['linux', 'mbr', undefined],
   [undefined, 'windows', 'S-sdb'],
   ['windows', 'linux', undefined],
   ['zfs', undefined, undefined],
@@ -149,6 +150,32 @@ test.each([
     expect(said).not.toContain('Another system');
   }
 });
+
+const APFS = '7c3457ef-0000-11aa-aa11-00306543ecac';
+
+test.each([
+  ['EFI', EFI_SYSTEM, LINUX_FILESYSTEM, 'zfs', 'S-sda'],
+  ['EFI', EFI_SYSTEM, LINUX_FILESYSTEM, 'windows', undefined],
+  ['', LINUX_FILESYSTEM, LINUX_FILESYSTEM, 'zfs', undefined],
+  ['EFI System Partition', EFI_SYSTEM, APFS, 'mbr', undefined],
+  ['EFI System Partition', EFI_SYSTEM, APFS, 'lvm', undefined],
+] as const)(
+  'with the FAT partition %j of type %s before %s, and a disk with %s, --used-disks takes %s',
+  async (...[label, type, dataType, kind, serial]) => {
+    const size = 2 ** 30;
+    const partitions = [
+      { index: 1, uuid: '1', offset: size, size, label, type, content: 'vfat' },
+      { index: 2, uuid: '2', offset: 2 * size, size, label: 'data', type: dataType, content: '' },
+    ];
+    const { ichor } = await site(
+      machine(51, { disks: [disk('sda', 512, { partitions }), disk('sdb', 128, { holds: { kind } })] }),
+    );
+
+    const said = await ichor(`${INIT} --print --used-disks --yes --machines 1`, serial === undefined ? 4 : 0);
+
+    expect(/serial: (\S+)/.exec(said)?.[1]).toBe(serial);
+  },
+);
 
 test('a system that stays on another disk is named', async () => {
   const { ichor } = await site(usedPc(51, disk('sdb', 128)));

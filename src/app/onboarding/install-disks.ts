@@ -61,17 +61,13 @@ export function proposedDisk(machine: Survey, used: UsedDisks): DiskOption | und
   if (withData.length === 0) return internal.find(({ disk }) => disk.isUnread !== true);
   if (used === 'none') return undefined;
   if (internal.length === 1 && withData.length === 1) return internal.find(({ disk }) => withData.includes(disk));
-  const bootable = bootableDisks(machine);
-  if (used === 'only-disk' || bootable.length > 1) return undefined;
-  return internal.find(({ disk }) => bootable.includes(disk));
+  const mayBoot = withData.filter(({ operatingSystem }) => operatingSystem !== undefined);
+  if (used === 'only-disk' || mayBoot.length > 1) return undefined;
+  return internal.find(({ disk }) => mayBoot.includes(disk) && isBootable(disk));
 }
 
-/** An EFI system partition, by its usual labels or by its file system if it has none; or Talos' STATE. */
-const SYSTEM_PARTITION = /^(EFI\b.*|ESP|vfat|STATE)$/i;
-
-/** True if the disk seems to hold an operating system. Windows' reserved partition is no sign of one, since its data disks have it too. */
-export function isBootable({ contents }: ObservedDisk): boolean {
-  return contents.length > 1 && contents.some((content) => SYSTEM_PARTITION.test(content));
+export function isBootable({ operatingSystem }: ObservedDisk): boolean {
+  return operatingSystem === 'likely';
 }
 
 export function bootableDisks(machine: Survey): readonly ObservedDisk[] {

@@ -89,6 +89,7 @@ function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: reado
     ...nonEmptyField('busPath', disk.busPath),
     ...nonEmptyField('transport', disk.transport),
     ...nonEmptyField('isoLabel', iso?.label),
+    ...optional('operatingSystem', unknown.length > 0 ? 'possible' : operatingSystemOn(name, volumes)),
     rotational: disk.isRotational,
     ...(symlinks.length === 0 ? {} : { symlinks }),
     ...(foreign.length === 0 ? {} : { foreign: foreign.map(({ text }) => text) }),
@@ -100,6 +101,17 @@ function diskOf(disk: Disk, volumes: readonly DiscoveredVolume[], unknown: reado
     ...(free === undefined ? {} : { freeBytes: free }),
     ...optional('partitions', extentsOn(devPath, volumes)),
   };
+}
+
+/** The type GUIDs of the EFI system partition and of GRUB's BIOS boot partition. */
+const LOADER_TYPES = new Set(['c12a7328-f81f-11d2-ba4b-00a0c93ec93b', '21686148-6449-6e6f-744e-656564454649']);
+/** Apple's types, and "basic data" for exFAT. macOS puts an EFI system partition before these on data disks, too. */
+const MAC_DATA_TYPE = /-11aa-aa11-00306543ecac$|^ebd0a0a2-b9e5-4433-87c0-68b6b72699c7$/;
+
+function operatingSystemOn(disk: string, volumes: readonly DiscoveredVolume[]): ObservedDisk['operatingSystem'] {
+  const types = volumes.filter(({ parent }) => parent === disk).map(({ partitionType }) => partitionType.toLowerCase());
+  if (!types.some((type) => LOADER_TYPES.has(type))) return undefined;
+  return types.every((type) => LOADER_TYPES.has(type) || MAC_DATA_TYPE.test(type)) ? 'possible' : 'likely';
 }
 
 function rowOf(volume: DiscoveredVolume): ContentRow {

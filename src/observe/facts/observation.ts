@@ -321,6 +321,8 @@ export interface ObservedDisk {
   readonly contents: readonly string[];
   /** The label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
   readonly isoLabel?: string;
+  /** Whether the partition table shows an operating system. `possible` means that a data disk can look the same. */
+  readonly operatingSystem?: 'likely' | 'possible';
   /** Talos has not probed the disk yet, or cannot read it, so an empty `contents` proves nothing. */
   readonly isUnread?: true;
   /** The largest contiguous free space. Absent if the node reports no partition offsets. */

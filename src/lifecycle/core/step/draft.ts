@@ -133,7 +133,7 @@ function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
   }
   if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));
   return valueOf(facts.disks)?.map((disk) => {
-    const { partitions: _, heldBy: __, isoLabel: ___, ...earlier } = disk;
+    const { partitions: _, heldBy: __, isoLabel: ___, operatingSystem: ____, ...earlier } = disk;
     return earlier;
   });
 }
