@@ -1,13 +1,29 @@
 /** Bounds the work of one run of a template: a few lines of nested loops could otherwise take hours, or all memory. */
 import { IchorError } from '../../../base/errors.ts';
+import { monotonic, wallClock } from '../../../base/system.ts';
 
-/** Both limits are stated in docs/reference/behaviour/files-and-plans.md. */
+/** These limits are stated in docs/reference/behaviour/files-and-plans.md. */
 const MAX_STEPS = 200_000;
 const MAX_CHARACTERS = 16 * 2 ** 20;
+const MAX_CALL_MS = 10_000;
 
 export class Budget {
   #steps = 0;
   #characters = 0;
+  #callMs = 0;
+
+  /** Adds up the time of function calls: a regular expression can be slow on a short text, which no count shows. */
+  timed(call: () => unknown): unknown {
+    const start = monotonic(wallClock);
+    const result = call();
+    this.#callMs += monotonic(wallClock) - start;
+    if (this.#callMs > MAX_CALL_MS)
+      throw new IchorError(
+        'invalid-input',
+        `the template takes more than ${MAX_CALL_MS / 1000} seconds, the limit for one file`,
+      );
+    return result;
+  }
 
   /** Counts a value and all values inside it. Throws as soon as a limit is passed. */
   spend(value: unknown): void {

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { runTemplate } from './run.ts';
 
 const data = {
@@ -64,4 +64,14 @@ it.each([
   [`{{ regexMatch "(a+)+b" "${'a'.repeat(60)}" }}`, 'invalid-input', /more than 2 seconds/],
 ])('%j is rejected with its position', (template, code, message) => {
   expect(() => run(template)).toThrow(expect.objectContaining({ code, message: expect.stringMatching(message) }));
+});
+
+it('limits the time of all function calls together', () => {
+  let now = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 1000));
+  onTestFinished(() => clock.mockRestore());
+  const loop = (count: number): string => `{{ range until ${count} }}{{ regexFind "a" "a" }}{{ end }}`;
+
+  expect(() => run(loop(100))).toThrow(/a.tpl.*more than 10 seconds/);
+  expect(run(loop(2)).text).toBe('aa');
 });

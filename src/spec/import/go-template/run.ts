@@ -172,7 +172,7 @@ class TemplateEvaluator {
     const call = this.#functions.get(name);
     if (call === undefined) throw new TemplateError(action, `the function \`${name}\` is not supported`, true);
     try {
-      return call(...values, ...piped);
+      return this.#budget.timed(() => call(...values, ...piped));
     } catch (reason) {
       throw reason instanceof IchorError
         ? new TemplateError(action, reason.message, reason.code === 'unsupported')
