@@ -21,7 +21,7 @@ export interface MachineAddressing {
   readonly gateway: string | undefined;
 }
 
-export function machineAddressing(config: MachineConfig): MachineAddressing {
+export function machineAddressing(config: Pick<MachineConfig, 'documents' | 'address' | 'facts'>): MachineAddressing {
   const { links } = effectiveConfigOf(config);
   const gatewayOf = ({ routes }: (typeof links)[number]): string | undefined =>
     routes.find(({ network, gateway }) => network === undefined && gateway !== undefined)?.gateway;

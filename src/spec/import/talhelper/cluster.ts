@@ -4,7 +4,7 @@ import type { SecretsBundle } from '../../../talos/secrets-bundle.ts';
 import { parseIp } from '../../ip.ts';
 import { isRecord, valueAt } from '../../patch-facts.ts';
 import { clusterNameOf } from '../cluster-name.ts';
-import type { DraftPatch } from '../draft.ts';
+import type { DraftNode, DraftPatch } from '../draft.ts';
 import { importedEndpoint, hasAddedPort } from '../endpoint-key.ts';
 import { asText, recordList, textList, type PlainMap } from '../plain-yaml.ts';
 import { document, withoutUnsetKeys } from './devices.ts';
@@ -72,12 +72,32 @@ function endpointOf(project: Project, { nodes, bundle }: ClusterFacts): unknown 
   return importedEndpoint(requiredText(project.values, 'endpoint', project.file), planes);
 }
 
-/** The cluster file adds a missing port, and drops a slash after it. A patch restores the exact URL, which is the service-account token issuer. */
-function endpointPatches(project: Project, imported: unknown): readonly DraftPatch[] {
+/** The project's endpoint, if the cluster file changes it: the file adds a missing port, and drops a slash after it. */
+function changedEndpoint(project: Project, imported: unknown): string | undefined {
   const endpoint = requiredText(project.values, 'endpoint', project.file);
-  if (!/:\d+\/$/.test(endpoint) && !hasAddedPort(endpoint, imported)) return [];
-  const comment = 'this exact URL is the issuer of service-account tokens';
-  return [{ text: patchYaml({ cluster: { controlPlane: { endpoint } } }), comment }];
+  return /:\d+\/$/.test(endpoint) || hasAddedPort(endpoint, imported) ? endpoint : undefined;
+}
+
+const ISSUER_COMMENT = 'this exact URL is the issuer of service-account tokens';
+
+function endpointPatches(project: Project, imported: unknown): readonly DraftPatch[] {
+  const endpoint = changedEndpoint(project, imported);
+  if (endpoint === undefined) return [];
+  return [{ text: patchYaml({ cluster: { controlPlane: { endpoint } } }), comment: ISSUER_COMMENT }];
+}
+
+/** Since Talos 1.14, control planes have the issuer as a setting of its own, which does not follow a patched endpoint. `keys` are the cluster's. */
+export function withIssuer(node: DraftNode, project: Project, keys: PlainMap): DraftNode {
+  const issuerURL = changedEndpoint(project, keys['endpoint']);
+  const talos = asText(node.values['talos'] ?? keys['talos']) ?? project.talos;
+  if (issuerURL === undefined || node.role !== 'controlplane' || !hasKubernetesDocuments(parseContract(talos)))
+    return node;
+  const patch = {
+    text: patchYaml(document('KubeServiceAccountConfig', { issuer: { issuerURL } })),
+    comment: ISSUER_COMMENT,
+  };
+  // It comes first, so that an issuer in the project's own patches wins.
+  return { ...node, sharedPatches: [patch, ...node.sharedPatches] };
 }
 
 /** Settings that talhelper writes for all nodes and for which the cluster level has no key. */

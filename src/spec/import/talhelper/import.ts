@@ -37,7 +37,7 @@ import type { PatchSource } from './patch-reader.ts';
 import { requiredText, type Project, type ProjectNode } from './project.ts';
 import { clusterRemarks, nodeRemarks } from './subjects.ts';
 import { withoutInstaller } from './without-installer.ts';
-import { clusterPatches, clusterValues } from './cluster.ts';
+import { clusterPatches, clusterValues, withIssuer } from './cluster.ts';
 import { identifyingMacs, withIdentity } from '../identity.ts';
 import { withoutKubeSpanDocument } from '../cluster-keys.ts';
 
@@ -86,13 +86,14 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
     ...(one.file !== undefined && { file: tools.relocated(one.file) }),
   }));
   const keys = clusterValues(project, { nodes, vip, subnet, bundle: tools.bundle, relocated: tools.relocated });
+  const complete = drafts.map((node) => withIssuer(node, project, { ...keys, talos }));
   const plain: SpecDraft = {
     header: [
       `Imported from ${project.file} of talhelper. ${plural(drafts.length, 'One node', `${drafts.length} nodes`)}; \`ichor check\` says what to fix,`,
       '`ichor render` shows the machine configs.',
     ],
     values: { ...keys, talos },
-    nodes: subnet === undefined ? drafts : drafts.map((node) => withoutPrefix(node, subnet)),
+    nodes: subnet === undefined ? complete : complete.map((node) => withoutPrefix(node, subnet)),
     patches: [...clusterPatches(project, keys['endpoint']), ...draftPatches(leading, tools)],
     remarks: clusterRemarks(project),
     comments: {
@@ -201,7 +202,10 @@ interface DraftContext {
 
 function nodeDrafts(context: DraftContext, nodes: readonly NamedNode[]): readonly DraftNode[] {
   const { project, tools } = context;
-  const configs = nodes.map(({ source }) => ({ documents: renderAsTalhelper(project, source, tools.bundle) }));
+  const configs = nodes.map(({ source, address }) => ({
+    address,
+    documents: renderAsTalhelper(project, source, tools.bundle),
+  }));
   const macs = identifyingMacs(configs, project.variables.secret);
   return nodes.map((node, index) => withIdentity(nodeDraft(context, node), macs[index]));
 }
