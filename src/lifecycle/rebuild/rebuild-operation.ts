@@ -82,7 +82,6 @@ export function rebuild({ node, ...work }: RebuildWork & { readonly node: string
       const before = draft.steps.length;
       planNodeTeardown(draft, specOf(input, node), teardown);
       if (draft.steps.length > before) draft.findings.push(...announceBuild(draft, node));
-      return draft.findings;
     }),
   );
 }

@@ -11,7 +11,7 @@ import { planOf } from './finish-plan.ts';
 import { countsTowardDisruptionLimit } from './invariants.ts';
 import type { Plan } from './plan.ts';
 
-/** `add` adds the command's own steps. `isForGood` means that the node leaves the cluster. */
+/** `add` adds the command's own steps, and returns its findings or adds them to the draft. `isForGood` means that the node leaves the cluster. */
 export function planOnNode(
   input: PlanInput,
   node: string,
@@ -22,7 +22,7 @@ export function planOnNode(
   const answers = isTarget(draft.inventory.binding(node));
   // Keep the cordon of a node that an interrupted removal drained and powered off: its Node is deleted next.
   planLeftovers(draft, isForGood && !answers ? [node] : []);
-  const findings = [...endpointFindings(input, node, { isForGood, answers }), ...(add(draft) ?? [])];
+  const findings = [...endpointFindings(input, node, { isForGood, answers }), ...(add(draft) ?? []), ...draft.findings];
   // Skip this node's overdue gates, since the command may be its repair. Skip all overdue gates if nothing is disrupted.
   const isGated = draft.steps.some((step) => countsTowardDisruptionLimit(step, input.observation));
   const needless = passGates.among(draft.steps).filter((step) => !isGated || step.node === node);
