@@ -106,7 +106,7 @@ const ZSTD_MAGIC = '(\u00B5/\u00FD';
 
 function binaryKind(file: string, content: string): FileKind | undefined {
   if (content.startsWith(BBOLT_MAGIC, 16)) return 'snapshot';
-  if (content.startsWith('ustar', 257) && content.startsWith('files/')) return 'backup';
+  if (content.startsWith('ustar', 257) && /^(files\/|etcd\.snapshot)/.test(content)) return 'backup';
   if (!content.startsWith('age-encryption.org/') && !content.startsWith(ZSTD_MAGIC)) return undefined;
   // Only the name tells what is inside.
   if (file.endsWith('.tar.age')) return 'backup';
@@ -129,7 +129,7 @@ function textKind(text: string): FileKind | undefined {
   const isTalosconfig = has('context', 'contexts');
   const isResource = has('metadata', 'spec') && text.includes('MachineConfigs.config.talos.dev');
   if (!isTalosconfig && !isResource && !has('version', 'machine')) return undefined;
-  if (has('sops')) return 'encrypted';
+  if (has('sops') && text.includes('ENC[')) return 'encrypted';
   if (isTalosconfig) return text.includes('siderov1') && !/\bcrt"?:/.test(text) ? 'omni' : 'talosconfig';
   if (/type"?: *["']?(controlplane|init)\b/.test(text)) return 'controlplane';
   return /type"?: *["']?(worker|join)\b/.test(text) ? 'worker' : undefined;

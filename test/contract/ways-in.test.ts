@@ -68,6 +68,36 @@ test.each([
   }
 });
 
+test.each([
+  ['nodes', { clusterName: 'a', nodes: [{ hostname: 'cp', role: 'controlplane', ip: '10.0.4.11' }] }],
+  [
+    'talhelper',
+    {
+      clusterName: 'a',
+      endpoint: 'https://10.0.4.11:6443',
+      talosVersion: 'v1.13.9',
+      kubernetesVersion: 'v1.36.3',
+      nodes: [
+        {
+          hostname: 'cp',
+          controlPlane: true,
+          ipAddress: '10.0.4.11',
+          installDisk: '/dev/sda',
+          nodeLabels: { ichor: 'a' },
+        },
+      ],
+    },
+  ],
+])('import %s takes its own input that looks like another kind of file', async (tool, content) => {
+  const folder = new CommandFolder();
+  onTestFinished(() => folder.remove());
+  writeFileSync(folder.path('old.json'), JSON.stringify(content));
+
+  const { stdout, stderr } = await folder.run(['import', tool, 'old.json']);
+
+  expect(stdout, stderr).toContain('ichor: 1');
+});
+
 test('the advice leads from each file to a cluster file with an empty plan', async () => {
   const { folder, ichor } = await operatorShell(
     variedFile('secrets: secrets.yaml, scheduling: true, nodes: { w: null }'),

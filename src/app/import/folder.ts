@@ -44,7 +44,9 @@ export function readConfigsFolder(
         `A complete config has \`machine.type\` and the cluster endpoint. ${FROM_NODES}`,
     });
   }
-  for (const { file } of configs)
+  // A config with encrypted values parses, but cannot be used.
+  const encrypted = configs.filter(({ file }) => files.some((one) => one.file === file && one.text.includes('ENC[')));
+  for (const { file } of encrypted)
     expectFile(cwd, isFolder ? join(named, file) : named, {
       what: 'a plain machine config',
       kinds: ['controlplane', 'worker'],

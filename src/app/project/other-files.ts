@@ -29,8 +29,22 @@ export function recogniseFile(cwd: string, file: string): OtherFile | undefined 
   }
 }
 
-export function expectFile(cwd: string, file: string | undefined, expected: Expected): void {
-  if (file !== undefined) refuseOtherFile(recogniseFile(cwd, file), expected);
+/** Only for a file that the command cannot use. Recognition is a guess, so it must not overrule a parser: see `readAs`. */
+export function expectFile(cwd: string, file: string, expected: Expected): void {
+  refuseOtherFile(recogniseFile(cwd, file), expected);
+}
+
+/** Runs the command's own reader. If that fails on a file of another kind, the error says what the file is. */
+export async function readAs<T>(cwd: string, file: string, expected: Expected, read: () => T | Promise<T>): Promise<T> {
+  const found = recogniseFile(cwd, file);
+  // Encrypted values parse as text, and would fail only where they are used.
+  if (found?.kind === 'encrypted') refuseOtherFile(found, expected);
+  try {
+    return await read();
+  } catch (reason) {
+    refuseOtherFile(found, expected);
+    throw reason;
+  }
 }
 
 /** Names the folder's most useful file of another tool, and the way in from it. */

@@ -22,7 +22,7 @@ import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs
 import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
 import { resolverOf } from '../../app/credentials/references.ts';
-import { expectFile, wayInFrom } from '../../app/project/other-files.ts';
+import { readAs, wayInFrom } from '../../app/project/other-files.ts';
 import { TALOSCONFIG_KIND } from '../../spec/other-file.ts';
 import { existsSync } from 'node:fs';
 
@@ -31,7 +31,7 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
   const secretsTo =
     given.secretsTo ?? relative(this.cwd, resolve(clusterFileFolder(this, { ...given, to }), DEFAULT_SECRETS));
   const flags = { ...given, to, secretsTo, reveal: false, offline: true };
-  const { ca, crt, key, endpoints, nodes = [], proxy } = readTalosContext(this, flags);
+  const { ca, crt, key, endpoints, nodes = [], proxy } = await readTalosContext(this, flags);
   await refuseUnwritable(this, flags);
   const environment = openEnvironment({ ...this, env: { ICHOR_PROXY: proxy, ...this.env } }, flags);
   if (proxy !== undefined && this.env['ICHOR_PROXY'] === undefined)
@@ -75,7 +75,7 @@ function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportC
   );
 }
 
-function readTalosContext(context: IchorContext, flags: ImportClusterFlags): TalosContext {
+function readTalosContext(context: IchorContext, flags: ImportClusterFlags): Promise<TalosContext> {
   const file = talosconfigPath(context.env, flags.talosconfig);
   if (!existsSync(resolve(context.cwd, file)))
     throw new IchorError('not-found', `there is no talosconfig ${file}`, {
@@ -83,7 +83,10 @@ function readTalosContext(context: IchorContext, flags: ImportClusterFlags): Tal
         wayInFrom(context.cwd, '.') ??
         'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` says how to go on with each.',
     });
-  expectFile(context.cwd, file, TALOSCONFIG_KIND);
+  return readAs(context.cwd, file, TALOSCONFIG_KIND, () => chosenContext(context, flags, file));
+}
+
+function chosenContext(context: IchorContext, flags: ImportClusterFlags, file: string): TalosContext {
   const talosconfig = parseTalosconfig(readTextFile(resolve(context.cwd, file), file), file);
   const name = flags.context ?? talosconfig.context;
   const found = talosconfig.contexts.get(name);

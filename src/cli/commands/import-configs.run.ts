@@ -9,15 +9,16 @@ import type { IchorContext } from '../context.ts';
 import { endImport, clusterFileFolder, importTools, refuseExisting, reportImport } from './import-output.ts';
 import { refuseUnprotected, variablesFile, writeSecretFiles } from './import-secret-files.ts';
 import type { ImportConfigsFlags } from './import.ts';
-import { expectFile } from '../../app/project/other-files.ts';
+import { readAs } from '../../app/project/other-files.ts';
 import { CONTROL_PLANE_KIND } from '../../spec/other-file.ts';
 import { mkdir } from 'node:fs/promises';
 
 export const DEFAULT_SECRETS = 'secrets.sops.yaml';
 
 export async function runImportConfigs(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
-  expectFile(this.cwd, path, CONTROL_PLANE_KIND);
-  const folder = readConfigsFolder(this.cwd, { named: path, home: clusterFileFolder(this, flags) });
+  const folder = await readAs(this.cwd, path, CONTROL_PLANE_KIND, () =>
+    readConfigsFolder(this.cwd, { named: path, home: clusterFileFolder(this, flags) }),
+  );
   endImport(
     await writeImport(this, flags, {
       ...folder,

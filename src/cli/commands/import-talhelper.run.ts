@@ -34,17 +34,18 @@ import type { IchorContext } from '../context.ts';
 import { endImport, clusterFileFolder, importTools, reportImport } from './import-output.ts';
 import type { ImportTalhelperFlags } from './import.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
-import { expectFile } from '../../app/project/other-files.ts';
+import { readAs } from '../../app/project/other-files.ts';
 
 export async function runImportTalhelper(
   this: IchorContext,
   flags: ImportTalhelperFlags,
   path: string = '.',
 ): Promise<void> {
-  expectFile(this.cwd, path, { what: 'a talconfig.yaml', kinds: ['talhelper'] });
   const file = findTalconfig(this, path);
   const folder = dirname(file);
-  const { project, sources } = await openProject(this, flags, file);
+  const { project, sources } = await readAs(this.cwd, path, { what: 'a talconfig.yaml', kinds: ['talhelper'] }, () =>
+    openProject(this, flags, file),
+  );
   const bundle = await bundleOf(this, { project, folder });
   const home = clusterFileFolder(this, flags, folder);
   const tools = importTools(this, flags, home);

@@ -6,14 +6,18 @@ import { VERSIONS_UNVERIFIED_NOTE, writeImport } from './import-configs.run.ts';
 import { endImport } from './import-output.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { ImportConfigsFlags } from './import.ts';
-import { expectFile } from '../../app/project/other-files.ts';
+import { readAs } from '../../app/project/other-files.ts';
 
 /** The size limit is high because a Terraform state repeats each rendered chart several times per node. */
 const MAX_STATE_BYTES = 256 * 2 ** 20;
 
 export async function runImportTerraform(this: IchorContext, flags: ImportConfigsFlags, file: string): Promise<void> {
-  expectFile(this.cwd, file, { what: 'what `terraform show -json` prints', kinds: ['terraform-json'] });
-  const state = readTerraform(await readInput(this, file, MAX_STATE_BYTES), file === '-' ? 'standard input' : file);
+  const state = await readAs(
+    this.cwd,
+    file,
+    { what: 'what `terraform show -json` prints', kinds: ['terraform-json'] },
+    async () => readTerraform(await readInput(this, file, MAX_STATE_BYTES), file === '-' ? 'standard input' : file),
+  );
   const { configs, notes } = terraformConfigs(state);
   const owned = state.owned.map((place): ImportNote => ({
     kind: 'check',

@@ -14,10 +14,9 @@ import {
 } from './import-output.ts';
 import { canEncrypt, VARIABLES_FILE, writeVariables } from './import-secret-files.ts';
 import type { ImportTopfFlags } from './import.ts';
-import { expectFile } from '../../app/project/other-files.ts';
+import { readAs } from '../../app/project/other-files.ts';
 
 export async function runImportTopf(this: IchorContext, flags: ImportTopfFlags, path: string = '.'): Promise<void> {
-  expectFile(this.cwd, path, { what: 'a topf.yaml', kinds: ['topf'] });
   const file = topfFileOf(this.cwd, path);
   refuseExisting(this, flags);
   const home = clusterFileFolder(this, flags, dirname(file));
@@ -26,7 +25,9 @@ export async function runImportTopf(this: IchorContext, flags: ImportTopfFlags, 
   const variables =
     namedFileOf(flags.to) !== undefined && (await canEncrypt(this, target)) ? VARIABLES_FILE : undefined;
   const { identities } = createSystemSources({ folder: dirname(file), env: this.env, signal: this.signal });
-  const input = await readTopf({ file, home, variables, identities, env: this.env, random: this.random });
+  const input = await readAs(this.cwd, path, { what: 'a topf.yaml', kinds: ['topf'] }, () =>
+    readTopf({ file, home, variables, identities, env: this.env, random: this.random }),
+  );
   const report = await importConfigs(input, importTools(this, flags, home));
   refuseSecrets(report.notes, flags);
   await writeVariables(

@@ -25,7 +25,7 @@ import { readInput } from '../../input.ts';
 import { printJson, say } from '../../output.ts';
 import { readNodeConfig } from './from-node.ts';
 import type { GenerateSecretsFlags, ImportSecretsFlags, WriteFlags } from './route.ts';
-import { expectFile } from '../../../app/project/other-files.ts';
+import { readAs } from '../../../app/project/other-files.ts';
 import { BUNDLE_KIND } from '../../../spec/other-file.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
@@ -89,15 +89,6 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
       },
     );
   }
-  expectFile(context.cwd, fromBundle, BUNDLE_KIND);
-  expectFile(context.cwd, fromControlplaneConfig, {
-    what: 'a control plane’s plain config',
-    kinds: ['controlplane', 'worker'],
-  });
-  expectFile(context.cwd, fromTerraform, {
-    what: 'the output of Terraform',
-    kinds: ['terraform-json', 'terraform-state', 'bundle'],
-  });
   if (fromKubernetesPki !== undefined) {
     return bundleFromKubernetesPki(resolve(context.cwd, fromKubernetesPki), {
       readFile: readOptionalFile,
@@ -106,14 +97,24 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
       random: context.random,
     });
   }
-  if (fromTerraform !== undefined) return bundleFromTerraform(await readInput(context, fromTerraform), fromTerraform);
+  if (fromTerraform !== undefined) {
+    const expected = {
+      what: 'the output of Terraform',
+      kinds: ['terraform-json', 'terraform-state', 'bundle'],
+    } as const;
+    return readAs(context.cwd, fromTerraform, expected, async () =>
+      bundleFromTerraform(await readInput(context, fromTerraform), fromTerraform),
+    );
+  }
   if (fromBundle !== undefined) {
     const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
-    return (await loadRequiredBundle({ path: resolve(context.cwd, fromBundle), identities, exec })).bundle;
+    const source = { path: resolve(context.cwd, fromBundle), identities, exec };
+    return (await readAs(context.cwd, fromBundle, BUNDLE_KIND, () => loadRequiredBundle(source))).bundle;
   }
   if (fromNode !== undefined) return extractCompleteBundle(await readNodeConfig(context, fromNode, flags), fromNode);
   const file = fromControlplaneConfig ?? '';
-  return extractCompleteBundle(await readInput(context, file), file);
+  const expected = { what: 'a control plane’s plain config', kinds: ['controlplane', 'worker'] } as const;
+  return readAs(context.cwd, file, expected, async () => extractCompleteBundle(await readInput(context, file), file));
 }
 
 /** Extracts a complete bundle, or throws an error that lists the missing secrets. */

@@ -16,7 +16,7 @@ import type { OutputFlags } from '../../flags.ts';
 import { readInput } from '../../input.ts';
 import { stdoutColours, printJson, printProse } from '../../output.ts';
 import { countFindings, renderFindings } from '../../terminal/findings.ts';
-import { expectFile } from '../../../app/project/other-files.ts';
+import { readAs } from '../../../app/project/other-files.ts';
 import { BUNDLE_KIND } from '../../../spec/other-file.ts';
 
 const run = promisify(execFile);
@@ -50,14 +50,15 @@ export async function runCheckSecrets(
 
 async function bundleFindings(context: IchorContext, file: string): Promise<readonly Finding[]> {
   if (basename(file) === '.sops.yaml') return checkCreationRules(await readInput(context, file), file);
-  expectFile(context.cwd, file, BUNDLE_KIND);
   const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
-  const { bundle, isEncrypted, warnings } = await loadRequiredBundle({
-    path: resolve(context.cwd, file),
-    env: context.env,
-    exec,
-    identities,
-  });
+  const { bundle, isEncrypted, warnings } = await readAs(context.cwd, file, BUNDLE_KIND, () =>
+    loadRequiredBundle({
+      path: resolve(context.cwd, file),
+      env: context.env,
+      exec,
+      identities,
+    }),
+  );
   const plain: readonly Finding[] = isEncrypted
     ? []
     : warnings.map((message) => ({ ...byRule('plaintext-bundle'), message }));

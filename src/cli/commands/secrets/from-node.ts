@@ -9,7 +9,7 @@ import { readActiveMachineConfig } from '../../../talos-api/resources/machine-co
 import { talosNetwork } from '../../../app/nodes/access.ts';
 import type { IchorContext } from '../../context.ts';
 import { openEnvironment } from '../../world.ts';
-import { expectFile } from '../../../app/project/other-files.ts';
+import { readAs } from '../../../app/project/other-files.ts';
 import { TALOSCONFIG_KIND } from '../../../spec/other-file.ts';
 
 export interface FromNodeFlags {
@@ -19,7 +19,8 @@ export interface FromNodeFlags {
 }
 
 export async function readNodeConfig(context: IchorContext, node: string, flags: FromNodeFlags): Promise<string> {
-  const { ca, crt, key } = await openContext(context, flags);
+  const file = talosconfigPath(context.env, flags.talosconfig);
+  const { ca, crt, key } = await readAs(context.cwd, file, TALOSCONFIG_KIND, () => openContext(context, flags, file));
   const credentials = { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) };
   const session = talosNetwork(openEnvironment(context, flags)).connector.secure(parseTarget(node), credentials);
   try {
@@ -33,9 +34,7 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
   });
 }
 
-async function openContext(context: IchorContext, flags: FromNodeFlags): Promise<TalosContext> {
-  const file = talosconfigPath(context.env, flags.talosconfig);
-  expectFile(context.cwd, file, TALOSCONFIG_KIND);
+async function openContext(context: IchorContext, flags: FromNodeFlags, file: string): Promise<TalosContext> {
   const text = await readOptionalFile(resolve(context.cwd, file));
   if (text === undefined) {
     throw new IchorError('not-found', `there is no talosconfig ${file}`, {
