@@ -56,11 +56,14 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
       patches: tunnels,
     };
   }
+  const ownVip = node.isControlPlane ? clusterVip : undefined;
+  if (isDocumented && !configuresLink(primary))
+    return unmanagedDraft(devices, isIp ? { unmanaged: address } : 'unmanaged', ownVip);
   const form: LinkContext = {
     isDocumented,
     address,
     primary,
-    clusterVip: node.isControlPlane ? clusterVip : undefined,
+    clusterVip: ownVip,
     isAlone: devices.length === 1,
   };
   const own = [primary.value, ...recordList(primary.value['vlans'])]
@@ -86,6 +89,30 @@ export function networkDraft(project: Project, node: ProjectNode, address: strin
     patches: form.isDocumented ? devices.flatMap(devicePatches) : [],
     ...(vip !== '' && { vip }),
   };
+}
+
+/** False if talhelper renders at most an alias and a VIP. An entry under `links` would add a LinkConfig, which turns default DHCP off. */
+function configuresLink(device: Device): boolean {
+  return linkDocuments([device]).some(({ kind }) => disablesDefaultDhcp(String(kind)));
+}
+
+/** For a node that gets its address from default DHCP, the platform or a patch. Only the cluster's VIP becomes a key. */
+function unmanagedDraft(devices: readonly Device[], address: unknown, clusterVip: string | undefined): NetworkDraft {
+  const documents = linkDocuments(devices);
+  const first = documents.find(({ kind }) => kind === 'Layer2VIPConfig');
+  const vip = asText(first?.['name']);
+  const shared = vip === clusterVip ? first : undefined;
+  const mac = devices.length === 1 ? exactMac(devices[0]?.selector) : undefined;
+  return {
+    values: withoutUnsetKeys({ address, mac, link: shared?.['link'] }),
+    patches: documents.filter((one) => one !== shared).map((one) => ({ text: patchYaml(one) })),
+    ...(vip !== undefined && { vip }),
+  };
+}
+
+/** The file has no key for a tunnel, or for a link that is only named. */
+function staysPatch(device: Device): boolean {
+  return device.value['wireguard'] !== undefined || !configuresLink(device);
 }
 
 /** Before Talos 1.12, a link chosen by selector needs no name. */
@@ -143,7 +170,7 @@ function interfacesPatch(node: ProjectNode, comment: string): readonly DraftPatc
 /** Returns no entry for a node's only link if address, gateway and VIP describe it fully. */
 function linkOf(device: Device, form: LinkContext): readonly PlainMap[] {
   const { value, name, selector } = device;
-  if (form.isDocumented && value['wireguard'] !== undefined) return [];
+  if (form.isDocumented && staysPatch(device)) return [];
   const isPrimary = device === form.primary;
   const body = withoutUnsetKeys({
     ...linkBody(device, form),
@@ -243,9 +270,7 @@ function legacyPassThroughKeys(value: PlainMap): PlainMap {
 
 function devicePatches(device: Device): readonly DraftPatch[] {
   const { name, value } = device;
-  // The file has no key for tunnels: the whole link is written as documents.
-  if (value['wireguard'] !== undefined)
-    return linkDocuments([device]).map((document) => ({ text: patchYaml(document) }));
+  if (staysPatch(device)) return linkDocuments([device]).map((document) => ({ text: patchYaml(document) }));
   const options = [
     ...(value['dhcp'] === true ? nonDefaultDhcpDocuments(name, value['dhcpOptions']) : []),
     ...recordList(value['vlans']).flatMap((vlan) =>
