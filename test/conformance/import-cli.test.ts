@@ -469,7 +469,7 @@ describe('ichor import talosctl --secrets-to', () => {
   it('writes nothing when there is nobody to encrypt for, and advises what this command can do', async () => {
     const said = await ichor('import talosctl configs --to cluster.yaml --secrets-to secrets.sops.yaml'.split(' '));
 
-    expect(said).toMatchObject({ code: 1, stderr: expect.stringContaining('Write a .sops.yaml') });
+    expect(said).toMatchObject({ code: 1, stderr: expect.stringContaining('write a .sops.yaml') });
     expect(said.stderr).not.toContain('--plaintext');
     expect(readdirSync(folder)).toEqual(['configs']);
   });

@@ -10,14 +10,18 @@ import { createPrivateFile } from '../../secrets/private-file.ts';
 import type { Host } from '../environment/host.ts';
 import { identitiesOf } from './secrets.ts';
 
-/** Never replaces a key. Throws if a key exists but cannot be read. */
 export async function ownKeyProtection(host: Host): Promise<BundleProtection> {
+  return { kind: 'recipients', recipients: [await ownRecipient(host)] };
+}
+
+/** Never replaces a key. Throws if a key exists but cannot be read. */
+export async function ownRecipient(host: Host): Promise<string> {
   const { env } = host;
   const {
     keys: [key],
     looked,
   } = await identitiesOf(host, undefined)();
-  if (key !== undefined) return { kind: 'recipients', recipients: [await recipientOf(key)] };
+  if (key !== undefined) return recipientOf(key);
   const file = keyFileOf({ env, platform: process.platform });
   const path = file && resolve(host.cwd, file);
   const unusable = new IchorError('secret-unavailable', `no usable age key was found in ${looked.join(', ')}`, {
@@ -28,5 +32,5 @@ export async function ownKeyProtection(host: Host): Promise<BundleProtection> {
   await makeFolder(dirname(path), { mode: 0o700, hint: 'Point SOPS_AGE_KEY_FILE to a writable path.' });
   if (!(await createPrivateFile(path, `# public key: ${recipient}\n${identity}\n`))) throw unusable;
   host.say(`Created an age key: ${path}. Back it up now: without it you lose access to the cluster.`);
-  return { kind: 'recipients', recipients: [recipient] };
+  return recipient;
 }

@@ -6,12 +6,14 @@ import type { ImportReport } from '../../app/import/report.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { ImportNote } from '../../spec/import/note.ts';
 import type { IchorContext } from '../context.ts';
-import { endImport, clusterFileFolder, importTools, refuseExisting, reportImport } from './import-output.ts';
+import { endImport, clusterFileFolder, importTools, reportImport } from './import-output.ts';
 import { refuseUnprotected, variablesFile, writeSecretFiles } from './import-secret-files.ts';
 import type { ImportConfigsFlags } from './import.ts';
 import { readAs } from '../../app/project/other-files.ts';
 import { CONTROL_PLANE_KIND } from '../../spec/other-file.ts';
 import { mkdir } from 'node:fs/promises';
+import { refuseExisting } from './import-target.ts';
+import { ownRecipient } from '../../app/credentials/own-key.ts';
 
 export const DEFAULT_SECRETS = 'secrets.sops.yaml';
 
@@ -44,7 +46,7 @@ export async function writeImport(
   input: Omit<ConfigsInput, 'paths'>,
 ): Promise<ImportReport> {
   const { secretsTo } = flags;
-  await refuseUnwritable(context, flags);
+  await refuseUnwritable(context, flags, input.sources);
   const home = clusterFileFolder(context, flags);
   const bundle = secretsTo === undefined ? DEFAULT_SECRETS : relative(home, resolve(context.cwd, secretsTo));
   const paths = { bundle, variables: secretsTo === undefined ? undefined : variablesFile(bundle) };
@@ -55,20 +57,34 @@ export async function writeImport(
       throw new IchorError('invalid-input', `no secrets bundle can be extracted from these configs: ${missing}`);
     const variables = made.variables.filter(({ file }) => file === paths.variables);
     await mkdir(dirname(resolve(context.cwd, secretsTo)), { recursive: true });
-    await writeSecretFiles(context, { file: secretsTo, age: flags.age }, { bundle: made.bundle, variables });
+    const age = flags.ownKey === true ? [await ownRecipient(context), ...(flags.age ?? [])] : flags.age;
+    await writeSecretFiles(context, { file: secretsTo, age }, { bundle: made.bundle, variables });
   }
   const report = { ...made, notes: [...made.notes, ...(secretsTo === undefined ? [bundleNote(missing)] : [])] };
   await reportImport(context, flags, report);
   return report;
 }
 
-export async function refuseUnwritable(context: IchorContext, flags: ImportConfigsFlags): Promise<void> {
-  refuseExisting(context, flags);
-  if (flags.secretsTo !== undefined) await refuseUnprotected(context, { file: flags.secretsTo, age: flags.age });
-  else if (flags.age !== undefined)
-    throw new IchorError('invalid-input', '--age has no effect without --secrets-to', {
+export async function refuseUnwritable(
+  context: IchorContext,
+  flags: ImportConfigsFlags,
+  inputs?: ConfigsInput['sources'],
+): Promise<void> {
+  const { to, secretsTo, age, ownKey = false } = flags;
+  refuseExisting(context, flags, inputs);
+  if (secretsTo === undefined) {
+    if (age === undefined && !ownKey) return;
+    throw new IchorError('invalid-input', `${ownKey ? '--own-key' : '--age'} has no effect without --secrets-to`, {
       hint: 'Add --secrets-to secrets.sops.yaml.',
     });
+  }
+  const secretFiles = [secretsTo, variablesFile(secretsTo)].map((file) => resolve(context.cwd, file));
+  if (to !== undefined && secretFiles.includes(resolve(context.cwd, to)))
+    throw new IchorError('refused', `${to} cannot hold both the cluster file and secrets`, {
+      hint: 'Choose another path for the new cluster file with --to.',
+    });
+  // The own key needs no rule, and is created only when there is something to encrypt.
+  await refuseUnprotected(context, { file: secretsTo, age: ownKey ? [] : age });
 }
 
 function bundleNote(missing: string | undefined): ImportNote {

@@ -19,6 +19,7 @@ import { endImport, reportDraft } from './import-output.ts';
 import type { ImportConfigsFlags } from './import.ts';
 import { FROM_NODES } from '../../spec/other-file.ts';
 import { expectFile } from '../../app/project/other-files.ts';
+import { refuseExisting } from './import-target.ts';
 
 export async function runImportMatchbox(this: IchorContext, flags: ImportConfigsFlags, path: string): Promise<void> {
   expectFile(this.cwd, path, { what: 'a matchbox data folder', kinds: [] });
@@ -27,7 +28,9 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
     throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
       hint: suggestImporter(this.cwd, path) ?? 'Specify the folder that matchbox uses as -data-path.',
     });
-  const read = readMatchbox(['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name)));
+  const files = ['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name));
+  refuseExisting(this, flags, files);
+  const read = readMatchbox(files);
   const found = new Map(read.machines.map((machine) => [machine, configOf(folder, machine)]));
   const configs = [...found.values()].filter((config) => config !== undefined);
   if (!configs.some(({ role }) => role === 'controlplane')) {

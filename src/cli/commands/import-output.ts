@@ -21,6 +21,7 @@ import { unredacted } from '../unredacted-output.ts';
 import { mkdir } from 'node:fs/promises';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import type { ConfigFile } from '../../spec/import/machine-configs.ts';
+import { refuseExisting } from './import-target.ts';
 
 /** The folder of the new cluster file, or `otherwise` if the file is only printed. */
 export function clusterFileFolder(
@@ -64,6 +65,7 @@ export async function reportDraft(
   draft: Required<Pick<ImportReport, 'text' | 'notes' | 'secrets' | 'notCompared'>>,
   sources: readonly ConfigFile[] = [],
 ): Promise<void> {
+  refuseExisting(context, flags, sources);
   const { text, findings } = await checkedFile(draft.text, {
     verify: (cluster) => verifyCluster(context, cluster),
     secrets: draft.secrets,
@@ -128,14 +130,6 @@ export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags):
   throw new IchorError('refused', `values from encrypted files would be unencrypted in the cluster file:${list}`, {
     hint: 'Run the command again with --reveal. Before you commit the file, replace each secret in a patch with `${NAME}` and an entry under `variables`. Keys such as `name`, `endpoint` and `address` take no reference: to hide those, keep the file private.',
   });
-}
-
-export function refuseExisting(context: IchorContext, flags: ImportFlags): void {
-  const file = namedFileOf(flags.to);
-  if (file !== undefined && !flags.force && existsSync(resolve(context.cwd, file)))
-    throw new IchorError('refused', `${file} already exists`, {
-      hint: 'Choose another path with --to, or overwrite with --force.',
-    });
 }
 
 const TITLES = {

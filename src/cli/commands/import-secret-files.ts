@@ -35,8 +35,8 @@ export interface SecretsTarget {
 
 /** Throws if the secrets file exists or cannot be encrypted. Call this before starting the import. */
 export async function refuseUnprotected(context: IchorContext, target: SecretsTarget): Promise<void> {
-  await ruleFor(context, target);
   if (existsSync(resolve(context.cwd, target.file))) throw alreadyExistsError(target.file);
+  await ruleFor(context, target);
 }
 
 /** Writes nothing if any of the files already exists or cannot be encrypted. */
@@ -106,7 +106,7 @@ async function ruleFor(context: IchorContext, { file, age }: SecretsTarget): Pro
   if (age !== undefined) return { ...rule, recipients: age };
   if (rule !== undefined) return rule;
   throw new IchorError('secret-unavailable', `${file} cannot be encrypted: no .sops.yaml rule matches its path`, {
-    hint: 'Write a .sops.yaml with a rule for *.sops.yaml first (docs/guide/secrets.md shows one), or give a public key with --age age1….',
+    hint: 'Run the command again with --own-key: it encrypts for your age key, and creates one if you have none. Or give a public key with --age age1…, or write a .sops.yaml (docs/guide/secrets.md).',
   });
 }
 

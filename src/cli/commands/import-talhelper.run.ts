@@ -35,6 +35,7 @@ import { endImport, clusterFileFolder, importTools, reportImport } from './impor
 import type { ImportTalhelperFlags } from './import.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { readAs } from '../../app/project/other-files.ts';
+import { refuseExisting } from './import-target.ts';
 
 export async function runImportTalhelper(
   this: IchorContext,
@@ -46,6 +47,7 @@ export async function runImportTalhelper(
   const { project, sources } = await readAs(this.cwd, path, { what: 'a talconfig.yaml', kinds: ['talhelper'] }, () =>
     openProject(this, flags, file),
   );
+  refuseExisting(this, flags, sources);
   const bundle = await bundleOf(this, { project, folder });
   const home = clusterFileFolder(this, flags, folder);
   const tools = importTools(this, flags, home);

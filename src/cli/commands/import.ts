@@ -26,6 +26,7 @@ export interface ImportTopfFlags extends ImportProjectFlags {
 
 export interface ImportConfigsFlags extends ImportProjectFlags {
   readonly secretsTo?: string;
+  readonly ownKey?: boolean;
   readonly age?: readonly string[];
 }
 
@@ -51,7 +52,11 @@ const importFlags = {
     optional: true,
     placeholder: 'cluster.yaml',
   },
-  force: { kind: 'boolean', brief: 'Overwrite a file that exists', default: false },
+  force: {
+    kind: 'boolean',
+    brief: 'Overwrite the file of --to, unless it is an input, a config or a credential',
+    default: false,
+  },
   reveal: {
     kind: 'boolean',
     brief: 'Allow decrypted values in the cluster file',
@@ -74,6 +79,13 @@ function listFlag(brief: string, placeholder: string = 'FILE') {
 }
 
 const age = listFlag('Encrypt the secrets for these public keys, not for those of .sops.yaml', 'age1…');
+
+const ownKey = {
+  kind: 'boolean',
+  brief: 'Encrypt for your own age key, created if you have none',
+  optional: true,
+  withNegated: false,
+} as const;
 
 const secretsTo = {
   kind: 'parsed',
@@ -104,6 +116,7 @@ const clusterCommand = buildCommand<ImportClusterFlags, [], IchorContext>({
       to: textFlag('Write the cluster file here; - prints it (default: cluster.yaml)', 'FILE'),
       secretsTo: textFlag('Write the secrets bundle here (default: secrets.sops.yaml beside the cluster file)', 'FILE'),
       age,
+      ownKey,
       force: importFlags.force,
       ...worldFlag,
       ...outputFlag,
@@ -180,6 +193,7 @@ const talosctlCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
       ...projectFlags,
       secretsTo,
       age,
+      ownKey,
     },
     aliases: { o: 'output' },
     positional: {
@@ -211,6 +225,7 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
       ...projectFlags,
       secretsTo,
       age,
+      ownKey,
     },
     aliases: { o: 'output' },
     positional: {
@@ -235,7 +250,7 @@ const matchboxCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>
 const terraformCommand = buildCommand<ImportConfigsFlags, [string], IchorContext>({
   loader: async () => (await import('./import-terraform.run.ts')).runImportTerraform,
   parameters: {
-    flags: { ...projectFlags, secretsTo, age },
+    flags: { ...projectFlags, secretsTo, age, ownKey },
     aliases: { o: 'output' },
     positional: {
       kind: 'tuple',

@@ -132,7 +132,7 @@ export class ProjectVariables {
       place,
       what,
       reason:
-        'the value comes from an encrypted file and cannot be referenced, so it would be written to the cluster file in the clear',
+        'the value comes from an encrypted file and cannot be referenced, so it is written to the cluster file in the clear',
     };
     if (!this.#notes.some((other) => other.place === place && other.what === what)) this.#notes.push(note);
   }
