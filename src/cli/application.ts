@@ -25,7 +25,10 @@ export async function runCommandLine(typed: readonly string[], context: IchorCon
  * Builds the application with only the invoked command loaded. The others are stubs, for completion and "did you mean". `context` enables JSON
  * error output.
  */
-export async function applicationFor(words: readonly string[], context?: Output): Promise<Application<IchorContext>> {
+export async function applicationFor(
+  words: readonly string[],
+  context?: Output & { readonly cwd?: string },
+): Promise<Application<IchorContext>> {
   const wanted = words.find((word) => !word.startsWith('-'));
   const routes: Record<string, Target> = Object.fromEntries(
     Object.entries(BRIEFS).map(([name, brief]) => [name, stubCommand(brief)]),

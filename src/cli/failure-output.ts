@@ -6,11 +6,12 @@ import { Exit, exitCodeOf, renderFailure } from './failure.ts';
 import { equivalentCommandHint } from './other-verbs.ts';
 import { safeText } from './terminal/safe-text.ts';
 import { printJsonLine, type Output } from './output.ts';
+import { wayInFromPath } from '../app/project/other-files.ts';
 
 export function failureTexts(
   words: readonly string[],
   hasFlag: (flag: string) => boolean,
-  context?: Output,
+  context?: Output & { readonly cwd?: string },
 ): ApplicationText {
   const emitJsonError = (error: ErrorOutput | undefined): void => {
     if (error === undefined || context === undefined || !wantsJson(words)) return;
@@ -34,6 +35,10 @@ export function failureTexts(
     exceptionWhileLoadingCommandFunction: reportFailure,
     exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0], hasFlag)),
     noCommandRegisteredForInput: (args) => {
+      const wayIn =
+        words[0] === 'import' && context?.cwd !== undefined ? wayInFromPath(context.cwd, args.input) : undefined;
+      if (wayIn !== undefined)
+        return wrongInput(`error: \`ichor import\` needs the kind of source before ${args.input}\n  hint: ${wayIn}`);
       const here = equivalentCommandHint(args.input, words[0]);
       if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);
       return wrongInput(

@@ -28,7 +28,7 @@ export async function loadFile(
     throw new IchorError('not-found', `there is no cluster file ${file}`, {
       hint:
         file === defaultFile(host.cwd)
-          ? `Create one with \`ichor init\`, or specify yours with --file. ${missingFileHint(host.cwd) ?? ''}`.trimEnd()
+          ? missingFileHint(host.cwd)
           : 'Check the path, or create the file with `ichor init`.',
     });
   }

@@ -56,18 +56,29 @@ export function wayInFrom(cwd: string, folder: string): string | undefined {
   return best && `${best.file} is ${best.what}. ${best.hint}`;
 }
 
-/** The hint for a folder without the default cluster file, if it has a cluster file of another name or another tool's files. */
-export function missingFileHint(cwd: string): string | undefined {
+/** The way in from a file or folder that was given in place of a command. */
+export function wayInFromPath(cwd: string, path: string): string | undefined {
+  const found = recogniseFile(cwd, path);
+  return found === undefined ? wayInFrom(cwd, path) : `${path} is ${found.what}. ${found.hint}`;
+}
+
+/** The hint for a folder without the default cluster file. What the folder has comes before `ichor init`. */
+export function missingFileHint(cwd: string): string {
   const own = USUAL_FOLDERS.flatMap((inner) => filesIn(cwd, inner)).find(
     (file) => recogniseFile(cwd, file)?.kind === 'cluster',
   );
-  return own === undefined ? wayInFrom(cwd, '.') : `${own} is a cluster file.`;
+  if (own !== undefined) return `${own} is a cluster file. Specify it with --file.`;
+  const wayIn = wayInFrom(cwd, '.');
+  return wayIn === undefined
+    ? 'Create one with `ichor init`, or specify yours with --file.'
+    : `${wayIn} For a new cluster, run \`ichor init\`.`;
 }
 
 function filesIn(cwd: string, folder: string): readonly string[] {
   try {
     return readdirSync(resolve(cwd, folder))
       .filter((name) => /config$|\.(ya?ml|json|tfstate|db|snap|snapshot|tar|age|zst)$/.test(name))
+      .filter((name) => !name.endsWith('.schema.json'))
       .toSorted()
       .slice(0, MAX_FILES)
       .map((name) => join(folder, name));

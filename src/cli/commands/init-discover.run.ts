@@ -83,7 +83,7 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
 function refuseExisting({ cwd }: IchorContext, { file, secrets }: Readonly<Record<'file' | 'secrets', string>>): void {
   if (!existsSync(resolve(cwd, dirname(file))))
     throw new IchorError('invalid-input', `the folder of ${file} does not exist`);
-  if (existsSync(resolve(cwd, file))) throw fileExists(file);
+  if (existsSync(resolve(cwd, file))) throw fileExists(cwd, file);
   if (existsSync(resolve(cwd, secrets)))
     throw new IchorError('refused', `${secrets} already exists, and may belong to another cluster`, {
       hint: 'Run this in another folder, or remove that file if no cluster uses it.',

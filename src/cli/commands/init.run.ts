@@ -6,6 +6,8 @@ import { refuseWrongValues, replaceSchema, writeNewFile } from '../onboarding/ne
 import { print, printJson, say } from '../output.ts';
 import type { InitFlags } from './init.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { wayInFrom } from '../../app/project/other-files.ts';
+import { dirname } from 'node:path';
 
 export async function runInit(
   this: IchorContext,
@@ -31,4 +33,10 @@ export async function runInit(
     this,
     `Wrote ${file}. Fill in the marked values, then: ichor check, ichor rehearse ${shellWord(file)}, ichor secrets generate --own-key, ichor plan, ichor apply`,
   );
+  const wayIn = wayInFrom(this.cwd, dirname(file));
+  if (wayIn !== undefined)
+    say(
+      this,
+      `That is a template for a new cluster. To take over an existing one, delete ${file} and import it: ${wayIn}`,
+    );
 }

@@ -7,9 +7,10 @@ import { clusterJsonSchema } from '../../spec/json-schema.ts';
 import { SCHEMA_FILE } from '../../spec/schema-url.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
+import { recogniseFile } from '../../app/project/other-files.ts';
 
 export async function writeNewFile(context: IchorContext, file: string, text: string): Promise<void> {
-  if (!(await createFile(resolve(context.cwd, file), text))) throw fileExists(file);
+  if (!(await createFile(resolve(context.cwd, file), text))) throw fileExists(context.cwd, file);
   await createSchema(context, file);
 }
 
@@ -18,7 +19,10 @@ export async function createSchema(context: IchorContext, file: string): Promise
   await createFile(schemaPath(context, file), schemaText());
 }
 
-export function fileExists(file: string): IchorError {
+export function fileExists(cwd: string, file: string): IchorError {
+  const found = recogniseFile(cwd, file);
+  if (found !== undefined && found.kind !== 'cluster')
+    return new IchorError('refused', `${file} already exists, and is ${found.what}`, { hint: found.hint });
   return new IchorError('refused', `${file} already exists`, { hint: 'Choose another file, or --print the template.' });
 }
 

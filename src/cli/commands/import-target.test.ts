@@ -1,0 +1,65 @@
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { CommandFolder } from '../../../test/support/cli-in-process.ts';
+
+const folder = new CommandFolder();
+const ichor = (line: string) => folder.run(line.split(' '));
+
+beforeAll(async () => {
+  await ichor('config generate t https://10.0.4.11:6443');
+  await ichor('secrets generate --plaintext -o secrets.yaml');
+  writeFileSync(folder.path('key.txt'), 'AGE-SECRET-KEY-1SAMPLE\n');
+  writeFileSync(folder.path('talenv.yaml'), 'NAME: t\n');
+  writeFileSync(
+    folder.path('talconfig.yaml'),
+    `clusterName: t\ntalosVersion: v1.13.9\nkubernetesVersion: v1.34.2\nendpoint: https://10.0.4.11:6443
+nodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda }]\n`,
+  );
+});
+afterAll(() => folder.remove());
+
+test.each([
+  ...['controlplane.yaml', 'worker.yaml', 'talosconfig', 'secrets.yaml', 'key.txt'].map((file) => [
+    'talosctl controlplane.yaml --to',
+    file,
+  ]),
+  ['talosctl controlplane.yaml --secrets-to', 'controlplane.yaml'],
+  ['talhelper --to', 'talconfig.yaml'],
+  ['talhelper --to', 'talenv.yaml'],
+])('import %s %s keeps that file', async (command, file) => {
+  const before = readFileSync(folder.path(file), 'utf8');
+  for (const force of ['', ' --force']) {
+    const { code, stderr } = await ichor(`import ${command} ${file} --offline${force}`);
+    expect(code).toBe(4);
+    expect(stderr).not.toContain('--force');
+  }
+  expect(readFileSync(folder.path(file), 'utf8')).toBe(before);
+});
+
+test.each(['', 'draft\n', 'ichor: 1\n'])('--force replaces a file with %j', async (text) => {
+  writeFileSync(folder.path('old.txt'), text);
+  await ichor('import talhelper --offline --to old.txt --force');
+  expect(readFileSync(folder.path('old.txt'), 'utf8')).toContain('name: t');
+});
+
+test('the two outputs cannot be one file', async () => {
+  const { code } = await ichor('import talosctl controlplane.yaml --to x --secrets-to ./x --own-key --force');
+  expect([code, existsSync(folder.path('x'))]).toEqual([4, false]);
+});
+
+test('the hint leads to an encrypted bundle without a key or .sops.yaml', async () => {
+  const command = 'import talosctl controlplane.yaml --offline --to new/cluster.yaml --secrets-to new/s.sops.yaml';
+  expect((await ichor(command)).stderr).toContain('again with --own-key');
+  expect((await ichor(`${command} --own-key`)).stderr).toContain('Created an age key');
+  expect(await ichor('secrets check new/s.sops.yaml')).toMatchObject({ code: 0 });
+});
+
+test.each([
+  ['import controlplane.yaml', 'ichor import talosctl controlplane.yaml'],
+  ['import .', 'ichor import talhelper'],
+  ['init secrets.yaml', '--with-secrets secrets.yaml'],
+  ['plan', 'hint: talconfig.yaml is'],
+  ['init fresh.txt', 'ichor import talhelper'],
+])('ichor %s names the way in', async (command, text) => {
+  expect((await ichor(command)).stderr).toContain(text);
+});
