@@ -25,7 +25,10 @@ export function fitAddresses(request: AddressRequest): readonly InitialAddress[]
   const { links } = resolveLinks(network, cards);
   const uplink = uplinkOf(node, { ...network, links });
   const entriesOf = (name: string | undefined): readonly DesiredLink[] => links.filter((link) => link.name === name);
-  const addresses = [firstAddress(request, entriesOf(uplink?.name))];
+  const first = firstAddress(request, entriesOf(uplink?.name));
+  const addresses: InitialAddress[] = [
+    reliesOnPlatform(request, links) ? { ...first, kind: 'static', isOfPlatform: true } : first,
+  ];
   for (const link of new Set(links.flatMap(({ name, dhcp }) => (dhcp === true && name !== uplink?.name ? name : [])))) {
     const held = [...addresses.map(({ ip }) => ip), ...links.flatMap((one) => one.addresses.map(ipOf))];
     const unmet = filters.filter((filter) => !held.some((ip) => passesSubnetFilter(ip, filter)));
@@ -34,6 +37,15 @@ export function fitAddresses(request: AddressRequest): readonly InitialAddress[]
     addresses.push({ kind: 'dhcp', link, ip: freeAddress(request, subnet), prefix: prefixOf(subnet) });
   }
   return [...addresses, ...autoconfiguredAddresses(links, cards)];
+}
+
+/** True if the config turns DHCP off without giving the node its address, on a platform that can supply one, as cloud-init does. */
+function reliesOnPlatform({ node, network, cards }: AddressRequest, links: readonly ResolvedLink[]): boolean {
+  const { platform, address } = node;
+  if (platform === 'metal' || address.kind === 'static') return false;
+  const isOwn = (cidr: string): boolean => address.kind === 'dhcp' || ipOf(cidr) === address.ip;
+  if (links.some(({ dhcp, addresses }) => dhcp === true || addresses.some(isOwn))) return false;
+  return network.turnsDefaultDhcpOff || links.some(({ name }) => name === cards[0]?.name);
 }
 
 /** An IPv6 gateway on a link with DHCP and without an IPv6 address implies a router that advertises its prefix. */

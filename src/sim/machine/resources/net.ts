@@ -7,6 +7,7 @@ import { hasKubeSpan } from './kubespan.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { DEFAULT_METRIC, type DefaultRoute } from '../default-routes.ts';
 import { usesNts } from '../time-sync.ts';
+import { isOfKubernetes } from './address-filter.ts';
 
 export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'LinkStatuses.net.talos.dev': ({ network, run, machine }) => [
@@ -264,7 +265,8 @@ function networkCidr(address: EffectiveAddress): string {
 }
 
 /** The NodeAddress resources. All include the VIP, except those used for the cluster's certificates and for etcd. */
-function nodeAddresses({ network }: RunningView): readonly ResourceDraft[] {
+function nodeAddresses({ network, run }: RunningView): readonly ResourceDraft[] {
+  const ofKubernetes = network.addresses.filter(({ ip }) => isOfKubernetes(run, ip)).map(toCidr);
   const all = network.addresses.map(toCidr);
   const own = network.addresses.filter((address) => address.source !== 'vip').map(toCidr);
   const draft = (id: string, addresses: readonly string[]): ResourceDraft => ({
@@ -275,8 +277,11 @@ function nodeAddresses({ network }: RunningView): readonly ResourceDraft[] {
   return [
     ...['accumulative', 'current', 'routed'].flatMap((id) => [
       draft(id, id === 'routed' ? own : all),
-      draft(`${id}-no-k8s`, id === 'routed' ? own : all),
-      draft(`${id}-only-k8s`, []),
+      draft(
+        `${id}-no-k8s`,
+        (id === 'routed' ? own : all).filter((cidr) => !ofKubernetes.includes(cidr)),
+      ),
+      draft(`${id}-only-k8s`, ofKubernetes),
     ]),
     draft('default', own.slice(0, 1)),
   ];

@@ -18,6 +18,8 @@ import { protoField } from './proto-field.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { entryOf } from '../boot-loader.ts';
 import { getsNoTime } from '../time-sync.ts';
+import { isLinkLocal } from '../../../spec/ip.ts';
+import { isOfKubernetes } from './address-filter.ts';
 
 export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'MachineStatuses.runtime.talos.dev': ({ run }) => [
@@ -308,14 +310,11 @@ interface InstallPhase {
   readonly error?: string;
 }
 
-/** Talos' own diagnostics. Only one is simulated: the kubelet's address overlaps the pod or Service CIDR. */
+/** Only `AddressOverlapCheck` is simulated. Talos raises it if the pod and Service CIDRs leave the host no address at all. */
 function diagnostics({ run, network }: RunningView): readonly ResourceDraft[] {
   if (run.config?.facts.isComplete !== true) return [];
-  const ranges = [...run.config.facts.podCidrs, ...run.config.facts.serviceCidrs];
-  const hits = network.addresses.filter(
-    (address) => address.source !== 'vip' && ranges.some((range) => contains(range, address.ip)),
-  );
-  if (hits.length === 0) return [];
+  const routed = network.addresses.filter(({ source, ip }) => source !== 'vip' && !isLinkLocal(ip));
+  if (routed.length === 0 || !routed.every(({ ip }) => isOfKubernetes(run, ip))) return [];
   return singleResource('address-overlap', 'runtime.DiagnosticsController', {
     message: 'host and Kubernetes pod/service CIDR addresses overlap',
     details: [
@@ -324,18 +323,6 @@ function diagnostics({ run, network }: RunningView): readonly ResourceDraft[] {
       `Kubernetes service CIDRs: ${JSON.stringify(run.config.facts.serviceCidrs)}`,
     ],
   });
-}
-
-function contains(cidr: string, ip: string): boolean {
-  const [base = '', bits = '32'] = cidr.split('/');
-  const number = (text: string): number =>
-    text
-      .split('.')
-      .map(Number)
-      .reduce((sum, part) => sum * 256 + part, 0);
-  if (base.includes(':') || ip.includes(':')) return false;
-  const size = 2 ** (32 - Number(bits));
-  return Math.floor(number(base) / size) === Math.floor(number(ip) / size);
 }
 
 export function nodeIdentity(view: RunningView): string {
