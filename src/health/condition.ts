@@ -40,3 +40,8 @@ export interface Condition {
  * with an error.
  */
 export type ClientFailure = 'refused' | 'silent' | 'unresolved' | 'certificate' | 'name' | 'answer';
+
+/** A title states the wanted condition, so on its own it would read as the opposite of the failure. */
+export function unmetText({ title, message }: Pick<Condition, 'title' | 'message'>): string {
+  return `the check "${title}" is not met: ${message}`;
+}

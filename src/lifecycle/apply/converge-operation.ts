@@ -1,7 +1,7 @@
 /** `ichor apply`: plans and runs rounds of steps until the cluster matches the file, and then checks the cluster's health. */
 import { ERROR_CODES } from '../../base/errors.ts';
 import { plural } from '../../base/plural.ts';
-import type { Condition } from '../../health/condition.ts';
+import { unmetText, type Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import { hasSecondNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -199,7 +199,7 @@ function healthWaitPolicy({ progress }: Run, checksMs: number): AssessTimeouts {
 
 function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[]): Ending | undefined {
   const cause = causes.find(({ fails }) => fails === 'run');
-  const message = check === undefined ? cause?.summary : `${check.title}: ${check.message}`;
+  const message = check === undefined ? cause?.summary : unmetText(check);
   const hint = 'Every step is done, but the cluster is not healthy; `ichor status --watch` follows it.';
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
@@ -252,7 +252,5 @@ function pendingEnding(plan: Plan): Ending | undefined {
 function partialRunText(cluster: Cluster, names: ReadonlySet<string>, failing: Condition | undefined): string {
   const chosen = cluster.nodes.filter(({ name }) => names.has(name)).map(({ name }) => name);
   const done = `nothing is left to do on ${chosen.join(', ')}`;
-  return failing === undefined
-    ? done
-    : `${done}; the cluster as a whole is not healthy: ${failing.title}: ${failing.message}`;
+  return failing === undefined ? done : `${done}; the cluster as a whole is not healthy: ${unmetText(failing)}`;
 }

@@ -14,6 +14,13 @@ export const etcdTwoMembers: Rule = {
   texts: { talos: ['is insufficient to maintain quorum'] },
   find: onCluster((evidence) => {
     const voters = membersOf(evidence).filter(({ learner }) => !learner);
-    return voters.length === 2 && { evidence: [`members: ${voters.map(({ hostname }) => hostname).join(', ')}`] };
+    if (voters.length !== 2) return false;
+    const planes = evidence.nodes.filter(({ isControlPlane }) => isControlPlane).length;
+    return {
+      evidence: [`members: ${voters.map(({ hostname }) => hostname).join(', ')}`],
+      ...(planes > 2 && {
+        remedy: `Only two of the file's ${planes} control planes have joined. \`ichor plan\` shows what is left to do.`,
+      }),
+    };
   }),
 };

@@ -8,7 +8,8 @@ export const addressOverlap: Rule = {
   restates: ['no-diagnostics'],
   title: "The node's network overlaps the pod or service range",
   why: 'Talos treats such addresses as pod or Service addresses, and leaves them out of certificates and of the Node.',
-  remedy: 'Choose other ranges for `network.pods` and `network.services`. A running cluster must be rebuilt for that.',
+  remedy:
+    'Give the node an address outside both ranges. Or change `network.pods` and `network.services`, for which a running cluster must be rebuilt.',
   texts: { talos: ['CIDR addresses overlap'] },
   find: inDiagnostics('address-overlap'),
 };
