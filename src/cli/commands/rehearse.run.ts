@@ -42,11 +42,12 @@ import { installOwnDns } from '../../sim/cluster/own-dns.ts';
 import type { Simulation } from '../../sim/simulation.ts';
 import { seededUuid } from '../../sim/seeded.ts';
 import { counted } from '../../base/plural.ts';
+import { withSimulatedInstallDisks } from './rehearse-disks.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags);
   const written = await requireClusterAndWarn(context, namedFile(flags, argument) ?? defaultFile(context.cwd));
-  const cluster = withSimulatedIdentities(context, written);
+  const cluster = withSimulatedInstallDisks(context, withSimulatedIdentities(context, written));
   const contents = imageContents(cluster);
   const factories = createSimFactories(wallClock);
   registerPinnedSchematics(cluster, factories);

@@ -14,6 +14,12 @@ export const DISK_RULES = {
     'Correct one.',
     { mattersTo: ['install'] },
   ],
+  'install-disk-any': [
+    'notice',
+    'The selector of the install disk matches any disk.',
+    'Use the selector that `ichor discover` shows for the disk.',
+    { mattersTo: ['install'] },
+  ],
   'install-disk-by-label': [
     'notice',
     'The install disk is selected by its content, which the install wipes.',

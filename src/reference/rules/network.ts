@@ -2,6 +2,12 @@
 import type { RuleEntries } from './rule-entry.ts';
 
 export const NETWORK_RULES = {
+  'address-from-platform': [
+    'notice',
+    'A configured link has an address only if the platform supplies one.',
+    'Add an address or DHCP, unless cloud-init covers the link.',
+    { mattersTo: ['network'] },
+  ],
   'address-in-range': [
     'error',
     "A node's address lies in the pod or Service CIDR, so its kubelet never starts.",

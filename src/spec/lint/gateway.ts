@@ -1,7 +1,7 @@
 /** Checks default routes. A fully static node needs one in its config, and the kernel rejects a gateway that the link cannot reach. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { describeSelector, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
+import { describeLink, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { canonicalIp, isInside, isLinkLocal, parseIp } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
@@ -109,7 +109,7 @@ function checkGatewayReachable(cluster: ConfiguredCluster, node: NodeSpec): read
         return {
           severity: isCutOff && !hasPlatformNetwork(node) ? 'error' : 'warning',
           rule: 'gateway-out-of-reach',
-          message: `the gateway ${gateway} of \`${node.name}\` is outside the networks of its link ${describeSelector(link.selector)} (${link.addresses.join(', ')}): ${effect}`,
+          message: `the gateway ${gateway} of \`${node.name}\` is outside the networks of ${describeLink(link.selector, 'its link')} (${link.addresses.join(', ')}): ${effect}`,
           hint: 'Write the address with the prefix of its network, such as 10.0.4.101/24, or add a route to the gateway itself before this route.',
           node: node.name,
           ...(where && { where }),

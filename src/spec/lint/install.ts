@@ -1,7 +1,7 @@
 /** Checks the install disk, and obsolete settings in `machine.install`. */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import type { InstallTarget } from '../../talos/effective/storage.ts';
+import { matchesAnyDisk, type InstallTarget } from '../../talos/effective/storage.ts';
 import type { Finding } from '../finding.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
@@ -58,6 +58,7 @@ function specPaths({ name }: NodeSpec): readonly Path[] {
 /** Platforms that need an install disk. The others start from a ready disk image. */
 const PLATFORMS_NEEDING_INSTALL_DISK = ['metal'];
 
+const CONFIG_KINDS = ['v1alpha1', 'UnattendedInstallConfig'];
 const CONFIG_PATHS: readonly Path[] = [
   ['provisioning', 'diskSelector', 'match'],
   ['machine', 'install', 'diskSelector'],
@@ -68,10 +69,18 @@ function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const target = cluster.configOf(node)?.install;
   if (target === undefined || isUnknownExpression(node)) return [];
   const problem =
-    target.kind === 'none' ? missingDiskProblem(node) : installDiskProblem(cluster, node, choiceOf(target));
+    target.kind === 'none'
+      ? missingDiskProblem(node)
+      : (anyDiskProblem(node, target) ?? installDiskProblem(cluster, node, choiceOf(target)));
   if (problem === undefined) return [];
   const place = target.kind === 'none' ? [] : CONFIG_PATHS;
-  return [findingIn(cluster, { ...problem, node: node.name }, { node, config: place, spec: specPaths(node) })];
+  return [
+    findingIn(
+      cluster,
+      { ...problem, node: node.name },
+      { node, config: place, kinds: CONFIG_KINDS, spec: specPaths(node) },
+    ),
+  ];
 }
 
 function choiceOf(target: InstallTarget): DiskChoice {
@@ -88,6 +97,15 @@ function choiceOf(target: InstallTarget): DiskChoice {
     case 'none':
       return {};
   }
+}
+
+function anyDiskProblem(node: NodeSpec, target: InstallTarget): Problem | undefined {
+  if (!matchesAnyDisk(target)) return undefined;
+  return {
+    ...byRule('install-disk-any'),
+    message: `the install disk selector of \`${node.name}\` matches any disk: Ichor installs with it only on a machine that has a single disk`,
+    hint: 'Use the selector that `ichor discover` shows for the disk.',
+  };
 }
 
 function missingDiskProblem(node: NodeSpec): Problem | undefined {

@@ -113,7 +113,7 @@ describe('the effective network', () => {
     expect(rules(await lint(...withoutVip, [CP1, document]))).toEqual(['notice link-pinned-by-name']);
 
     const entry = `${leased}, platform: nocloud, patches: [{ machine: { network: { interfaces: [{ interface: enp9s0, vip: { ip: 10.0.4.99 } }] } } }]`;
-    expect(rules(await lint([CP1, entry]))).toEqual(['warning link-without-address', 'notice link-pinned-by-name']);
+    expect(rules(await lint([CP1, entry]))).toEqual(['notice address-from-platform', 'notice link-pinned-by-name']);
   });
 
   test('a gateway must lie in a network of its link, or have a route of its own', async () => {
@@ -186,7 +186,7 @@ describe('the effective network', () => {
     expect(rules(await lint(['address: 10.0.4.111', 'address: 10.0.4.111/9']))).toEqual(['warning ranges-overlap']);
     const patched =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, addresses: [10.0.4.111/9] }] } }\n';
-    expect(places(await lintWith(patched))).toContain('warning ranges-overlap 16:27');
+    expect(places(await lintWith(patched))).toContain('warning ranges-overlap 16:90');
     // Kubernetes accepts a pod range that overlaps the service range, and never assigns the overlap to a node.
     expect(rules(await lint(['  vip:', '  pods: 10.96.0.0/16\n  vip:']))).toEqual(['warning ranges-overlap']);
   });

@@ -4,7 +4,7 @@ import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
+import { describeLink, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
@@ -76,7 +76,7 @@ function checkStaticBesideDhcp(
     if (!link.leases.includes('ipv4') || fixed.length === 0) return [];
     return findingAtLink(cluster, node, link, {
       ...byRule('static-beside-dhcp'),
-      message: `link ${describeSelector(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
+      message: `${describeLink(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
       hint: 'Set `dhcp: false` on that link, or leave the static address out.',
     });
   });
@@ -110,9 +110,9 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
     const possibleAlias = reached.find(({ selector }) => link.selector.kind === 'name' && selector.kind !== 'name');
     const unless =
       possibleAlias !== undefined
-        ? `, unless it is the card ${describeSelector(possibleAlias.selector)}, which has an address`
+        ? `, unless it is ${describeLink(possibleAlias.selector, 'the card')}, which has an address`
         : hasPlatformNetwork(node)
-          ? `, unless the platform (${node.platform}) gives it an address`
+          ? ', unless META or a kernel argument gives it an address'
           : undefined;
     const isBare = !link.dhcp && link.addresses.length === 0 && !link.isVirtual;
     const what = [link.vips.length > 0 ? 'a VIP' : '', link.mtu === undefined ? '' : 'an MTU']
@@ -126,8 +126,14 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
         (link.names.includes(parent) || (parent === '' && link.names.length === 0)),
     );
     if (!isBare || what === '' || isUnderVlan) return [];
+    if (node.platform !== 'metal')
+      return findingAtLink(cluster, node, link, {
+        ...byRule('address-from-platform'),
+        message: `${describeLink(link.selector)} of \`${node.name}\` has ${what}, and leaves its address to the platform (${node.platform})`,
+        hint: 'If the platform’s network data (cloud-init) does not cover that link, add `dhcp: true` or an address to the entry.',
+      });
     const effect = `the entry switches default DHCP off${isReached ? ' on that link' : ', and the node loses its network connection'}`;
-    const message = `link ${describeSelector(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
+    const message = `${describeLink(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
     return [
       findingAtLink(cluster, node, link, {
         severity: unless !== undefined || isReached ? 'warning' : 'error',

@@ -9,6 +9,7 @@ import { linkForm } from '../network/link-forms.ts';
 import type { PatchDocument } from '../patch-facts.ts';
 import type { LintedCluster } from './rule.ts';
 import { firstSourcePosition } from './rule.ts';
+import type { Path } from '../tree.ts';
 
 /**
  * True if the node may get addresses and routes from outside its machine config: from the platform, or with `unmanaged` links from META or a
@@ -41,6 +42,25 @@ export function linkSourcePosition(
   const listed = linkEntryPositions(node, link).map((index) => ['nodes', node.name, 'links', index]);
   return (
     patched.at(-1) ?? firstSourcePosition(cluster, ...listed, ['nodes', node.name, 'address'], ['nodes', node.name])
+  );
+}
+
+/** The source position of a static address: in the last patch that has it, else under `links`, else the node's `address`. */
+export function addressPosition(cluster: LintedCluster, node: NodeSpec, cidr: string): SourcePosition | undefined {
+  const patched = cluster
+    .patchesOf(node)
+    .documents.flatMap((document) => pathsOf(document.value, cidr).map((path) => document.place(path)));
+  const own = ['nodes', node.name];
+  const listed = pathsOf(node.links, cidr).flatMap((path) =>
+    [path, path.slice(0, 1)].map((one) => [...own, 'links', ...one]),
+  );
+  return patched.at(-1) ?? firstSourcePosition(cluster, ...listed, [...own, 'address'], own);
+}
+
+function pathsOf(value: unknown, text: string): readonly Path[] {
+  if (typeof value !== 'object' || value === null) return value === text ? [[]] : [];
+  return Object.entries(value).flatMap(([key, inner]) =>
+    pathsOf(inner, text).map((path) => [Array.isArray(value) ? Number(key) : key, ...path]),
   );
 }
 

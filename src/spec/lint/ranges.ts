@@ -10,12 +10,14 @@ import { textsAt } from '../patch-facts.ts';
 import {
   findingAt,
   findingIn,
+  firstSourcePosition,
   type ConfigOrigin,
   type ConfigRule,
   type ConfiguredCluster,
   type LintedCluster,
   type Problem,
 } from './rule.ts';
+import { addressPosition } from './node-network.ts';
 
 export const rangeRules: readonly ConfigRule[] = [
   { name: 'no node has an address in the pod or service range', check: checkAddresses },
@@ -96,7 +98,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
   const inside = podAndServiceRanges(ranges);
-  const outside = nodeRanges(cluster, ranges.plane);
+  const outside = nodeRanges(cluster);
   return inside.flatMap((range, index) => {
     const origin = rangeOrigin(ranges.plane, range.key);
     const name = `the ${RANGE_NAMES[range.key]} ${range.cidr}`;
@@ -109,11 +111,13 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
       });
     const nodeOverlaps = outside
       .filter(({ cidr }) => isOverlap(range.cidr, cidr))
-      .map(({ what, cidr, origin: place, nodes }) => {
+      .map(({ what, cidr, where, nodes }) => {
         const isWhole = isWithin(cidr, range.cidr) && nodes.some((node) => !hasOtherAddress(cluster, node, inside));
         const message = isWhole
           ? `the ${what} ${cidr} lies in ${name}: Talos never uses such an address as a node IP, so no kubelet starts`
-          : `the ${what} ${cidr} and ${name} overlap: the nodes cannot reach machines on your network whose address is in both ranges, because the packets stay in the cluster`;
+          : isWithin(cidr, range.cidr)
+            ? `the ${what} ${cidr} and ${name} overlap: the cluster runs, but Kubernetes may hand out an address that a machine there has`
+            : `the ${what} ${cidr} and ${name} overlap: the nodes cannot reach machines on your network whose address is in both ranges, because the packets stay in the cluster`;
         const hint = isWhole ? undefined : overlapHint(cluster, cidr, range.cidr);
         const problem = {
           severity: isWhole ? 'error' : 'warning',
@@ -121,7 +125,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
           message,
           ...(hint !== undefined && { hint }),
         } as const;
-        return findingIn(cluster, problem, { ...place, spec: [...place.spec, ['network', range.key], ['network']] });
+        return where === undefined ? findingIn(cluster, problem, origin) : { ...problem, where };
       });
     return [...nodeOverlaps, ...clusterOverlaps];
   });
@@ -143,6 +147,8 @@ function hasOtherAddress(cluster: ConfiguredCluster, node: NodeSpec, taken: read
 
 /** A running cluster's ranges cannot change, so the hint suggests changing the network. */
 function overlapHint(cluster: ConfiguredCluster, network: string, range: string): string {
+  if (isWithin(network, range))
+    return `Renumber that link to a network outside ${range}, or choose another range before you create the cluster.`;
   const { subnet } = cluster.network;
   const lan = parseCidr(subnet ?? '');
   const isWider = lan !== undefined && network !== subnet && lan.prefix > (parseCidr(network)?.prefix ?? 0);
@@ -165,35 +171,34 @@ function isOverlap(one: string, other: string): boolean {
 interface NodeRange {
   readonly what: string;
   readonly cidr: string;
-  readonly origin: ConfigOrigin;
+  readonly where: Finding['where'];
   /** The nodes in this network. */
   readonly nodes: readonly NodeSpec[];
 }
 
 /** `network.subnet`, plus any node network that lies outside it or has a wider prefix. */
-function nodeRanges(cluster: ConfiguredCluster, plane: NodeSpec): readonly NodeRange[] {
+function nodeRanges(cluster: ConfiguredCluster): readonly NodeRange[] {
   const { subnet = '' } = cluster.network;
   const lan = parseCidr(subnet);
   const own = new Map<string, NodeRange>();
   for (const node of cluster.nodes) {
-    const spec = [
-      ['nodes', node.name, 'address'],
-      ['nodes', node.name, 'links'],
-      ['nodes', node.name],
-    ];
     for (const address of cluster.configOf(node)?.links.flatMap(({ addresses }) => addresses) ?? []) {
       const network = parseCidr(address);
       if (network === undefined) continue;
       if (lan !== undefined && contains(lan, network.ip) && network.prefix >= lan.prefix) continue;
       const cidr = networkOf(network);
-      const origin = { node, config: [['machine', 'network', 'interfaces'], ['addresses']], spec };
-      const known = own.get(cidr) ?? { what: `network of \`${node.name}\``, cidr, origin, nodes: [] };
+      const known = own.get(cidr) ?? {
+        what: `network of \`${node.name}\``,
+        cidr,
+        where: addressPosition(cluster, node, address),
+        nodes: [],
+      };
       own.set(cidr, { ...known, nodes: [...known.nodes, node] });
     }
   }
-  const origin = { node: plane, config: [], spec: [['network', 'subnet']] };
+  const where = firstSourcePosition(cluster, ['network', 'subnet']);
   return [
-    ...(lan === undefined ? [] : [{ what: 'node network', cidr: subnet, origin, nodes: cluster.nodes }]),
+    ...(lan === undefined ? [] : [{ what: 'node network', cidr: subnet, where, nodes: cluster.nodes }]),
     ...own.values(),
   ];
 }

@@ -58,19 +58,22 @@ export interface ConfigOrigin {
   readonly node: NodeSpec;
   /** Paths in machine config documents: the last patch that sets one of them wins over the file's own keys. */
   readonly config: readonly Path[];
+  /** The kinds of document that can set the value, if other kinds have the same paths. */
+  readonly kinds?: readonly string[];
   /** The cluster file keys that set the value. */
   readonly spec: readonly Path[];
 }
 
 export function findingIn(cluster: LintedCluster, problem: Problem, origin: ConfigOrigin): Finding {
-  const where = patchPosition(cluster, origin.node, origin.config) ?? firstSourcePosition(cluster, ...origin.spec);
+  const where = patchPosition(cluster, origin) ?? firstSourcePosition(cluster, ...origin.spec);
   return { ...problem, ...(where && { where }) };
 }
 
 /** The source position in the node's last patch that sets one of the paths. */
-function patchPosition(cluster: LintedCluster, node: NodeSpec, paths: readonly Path[]): SourcePosition | undefined {
+function patchPosition(cluster: LintedCluster, { node, config, kinds }: ConfigOrigin): SourcePosition | undefined {
   for (const document of cluster.patchesOf(node).documents.toReversed()) {
-    const path = paths.find((one) => hasPath(document.value, one));
+    if (kinds?.includes(document.kind) === false) continue;
+    const path = config.find((one) => hasPath(document.value, one));
     if (path !== undefined) return document.place(path);
   }
   return undefined;

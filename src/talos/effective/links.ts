@@ -25,6 +25,16 @@ export function describeSelector(selector: LinkEntry['selector']): string {
   return selector.kind === 'physical' ? 'the physical link' : JSON.stringify(selector.selector);
 }
 
+/** A link as part of a sentence. `noun` precedes a name or MAC address. */
+export function describeLink(selector: LinkEntry['selector'], noun = 'link'): string {
+  if (selector.kind === 'physical') return describeSelector(selector);
+  if (selector.kind !== 'selector') return `${noun} ${describeSelector(selector)}`;
+  const terms = Object.entries(selector.selector).map(([key, value]) =>
+    key === 'match' ? String(value) : `${key}: ${String(value)}`,
+  );
+  return `the link with \`${terms.join(', ')}\``;
+}
+
 export function ipOf(cidr: string): string {
   return cidr.split('/')[0] ?? cidr;
 }

@@ -59,3 +59,12 @@ function volumeOf(kind: EffectiveVolume['kind'], document: ConfigRecord): Effect
     type: type === 'disk' || type === 'directory' ? type : 'partition',
   };
 }
+
+/** Terms that every disk meets on which Talos can be installed. */
+const OPEN_TERMS = new Set(['true', 'disk.transport != ""', '!disk.readonly', '!disk.cdrom']);
+
+/** True for an empty selector, and for the expression that it stands for. */
+export function matchesAnyDisk(target: InstallTarget): boolean {
+  if (target.kind === 'expression') return target.match.split('&&').every((term) => OPEN_TERMS.has(term.trim()));
+  return target.kind === 'selector' && Object.keys(target.selector).length === 0;
+}
