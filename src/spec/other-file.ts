@@ -16,10 +16,10 @@ const KINDS = {
     (file) => `\`ichor check ${file}\` checks it. Its key \`secrets\` names the bundle.`,
   ],
   talhelper: [
-    "talhelper's talconfig.yaml",
+    "talhelper's project file",
     (file) => `\`ichor import talhelper ${file} --to cluster.yaml\` converts it.`,
   ],
-  topf: ["topf's topf.yaml", (file) => `\`ichor import topf ${file} --to cluster.yaml\` converts it.`],
+  topf: ["topf's project file", (file) => `\`ichor import topf ${file} --to cluster.yaml\` converts it.`],
   talosconfig: [
     'a talosconfig',
     (file) =>

@@ -91,7 +91,7 @@ describe('input written for other tools', () => {
 
   test.each([
     ['version: v1alpha1\nmachine: { type: controlplane }\n', 'a Talos machine config', 'ichor import talosctl'],
-    ['clusterName: a\nnodes: [{ hostname: a }]\n', "talhelper's talconfig.yaml", 'ichor import talhelper'],
+    ['clusterName: a\nnodes: [{ hostname: a }]\n', "talhelper's project file", 'ichor import talhelper'],
   ])('another tool’s file is recognised, and gives a single finding', async (text, what, hint) => {
     const { findings } = await load(text);
 

@@ -40,7 +40,7 @@ test.each([
   ['secrets.sops.json', '{"trustdinfo":{},"certs":{},"sops":{}}', 'secrets bundle', '--with-secrets'],
   ['talosconfig', 'context: a\ncontexts: {}\n', 'a talosconfig', '--talosconfig talosconfig'],
   ['kubeconfig', 'clusters: []\ncontexts: []\n', 'a kubeconfig', NO_WAY],
-  ['helper.yaml', 'clusterName: a\nnodes: [{ hostname: a }]\n', 'talconfig.yaml', 'import talhelper helper.yaml'],
+  ['helper.yaml', 'clusterName: a\nnodes: [{ hostname: a }]\n', "talhelper's", 'import talhelper helper.yaml'],
   ['my-topf.yaml', 'clusterName: a\nclusterEndpoint: b\nnodes: []\n', "topf's", 'import topf my-topf.yaml'],
   [
     'shown.json',
