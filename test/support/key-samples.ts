@@ -132,7 +132,7 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
   ]),
   [/\.class$|^classes\.\*\.extends/, 'classes: { one: { labels: { a: one } }, two: { labels: { a: two } }, data: {} }'],
   [/^classes\.\*\.extends/, node('class: data')],
-  [/\.links/, node('links: [{ name: net1, addresses: [10.0.5.5/24] }]')],
+  [/\.links/, node('links: [{ name: eth1, addresses: [10.0.5.5/24] }]')],
   [/\.links\.0\.vip/, node('role: controlplane, links: [{ addresses: [10.0.4.49/24] }]')],
   [/^features\.\*\./, 'features: { metrics-server: { install: {} } }'],
   [/\.features\.\*\./, node('features: { metrics-server: { install: {} } }')],
