@@ -69,6 +69,7 @@ const MISSING_KEYS_BY_RULE: Readonly<Record<string, readonly string[]>> = {
   'endpoint-host-unknown': ['role', 'address', 'network', 'vip'],
   'no-identity': ['mac', 'uuid', 'serial', 'proxmox', 'vmid'],
   'nowhere-to-install': ['install', 'disk', 'platform'],
+  'install-disk-any': ['disk'],
   'vm-not-made': ['proxmox'],
   'vm-incomplete': ['proxmox'],
   'volume-without-disk': ['disk'],

@@ -202,6 +202,7 @@ describe('invalid input', () => {
     ],
     ['an invalid MAC', [['"00:23:24:00:00:11"', '"00:23:24:00:00"']], 'error invalid-value 14:50'],
     ['an invalid disk', [['{ disk: { serial: S11 } }', '{ disk: S11 }']], 'error invalid-value 14:88'],
+    ['an invalid disk selector', [['{ serial: S11 }', '{ type: floppy }']], 'error invalid-value 14:96'],
     ['a misspelt network', [['network:', 'netwrk:']], 'error unknown-key 6:1'],
     ['a class that does not exist', [['role: worker', 'class: gpu']], 'error unknown-class 14:17'],
     ['an invalid VIP', [['vip: 10.0.4.100', 'vip: 10.0.4.1oo']], 'error invalid-value 9:8'],
