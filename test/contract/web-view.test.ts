@@ -27,18 +27,18 @@ afterAll(() => fleet.close());
 const HOME = 'clusters/home.yaml';
 const CHOSEN = 'a-token-of-my-own-choice';
 
-async function serve(words: string, options: CommandOptions = {}) {
+async function serve(words: string, options: CommandOptions = {}, machines = fleet) {
   const lines: string[] = [];
   const listen = words.includes('--listen') ? '' : ' --listen 127.0.0.1:0';
   // Without the token that the fleet gives its commands.
   const env = { ICHOR_UI_TOKEN: undefined, ...options.env } as unknown as Record<string, string>;
-  const command = fleet.start(`${words}${listen} --interval 600`, {
+  const command = machines.start(`${words}${listen} --interval 600`, {
     ...options,
     env,
     onLine: (line) => lines.push(line),
   });
   const said = (): string => lines.join('\n');
-  await fleet.clock.until(() => /Open this link|"view-o/.test(said()) || command.exit() !== undefined);
+  await machines.clock.until(() => /Open this link|"view-o/.test(said()) || command.exit() !== undefined);
   if (command.exit() !== undefined) throw new Error(said());
   const port = /(?:"listen":"|https?:\/\/)[\w.-]+:(\d+)/.exec(said())?.[1];
   const token = /#token=(\S+)/.exec(said())?.[1] ?? CHOSEN;
@@ -58,7 +58,7 @@ async function serve(words: string, options: CommandOptions = {}) {
   const ask = async (path: string) => {
     let isDone = false;
     const answer = send(`/api/${path}`).finally(() => (isDone = true));
-    while (!isDone) await fleet.clock.pass(5);
+    while (!isDone) await machines.clock.pass(5);
     return answer;
   };
   return {
@@ -72,8 +72,8 @@ async function serve(words: string, options: CommandOptions = {}) {
   };
 }
 
-async function served(words: string, options?: CommandOptions) {
-  const view = await serve(words, options);
+async function served(words: string, options?: CommandOptions, machines = fleet) {
+  const view = await serve(words, options, machines);
   onTestFinished(async () => void (await view.stop()));
   return view;
 }
@@ -334,4 +334,20 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   const [usage] = (await view.json('clusters/home/usage')).nodes;
   expect(usage).toMatchObject({ load: [0.1, 0.1, 0.1], etcd: { totalBytes: 2 ** 31 } });
   expect(usage.uptimeMs).toBeLessThan(700_000);
+});
+
+test('a new Talos version in the file is one alert and a plan, and no fault', async () => {
+  const own = await simulatedFleet({ home: 3 });
+  onTestFinished(() => own.close());
+  own.write(HOME, own.texts['home']!.replace(/^talos: .*/m, 'talos: v1.14.7'));
+  const view = await served(`ui ${HOME}`, {}, own);
+
+  const { notes } = await view.json('clusters/home');
+  const { alerts } = await view.json('clusters/home/alerts');
+  const { outcomes, differences } = await view.json('clusters/home/plan');
+
+  expect(notes).toEqual([]);
+  expect(alerts).toMatchObject([{ name: 'Drift', text: expect.stringContaining('differ from the file') }]);
+  expect(outcomes).toContainEqual(expect.objectContaining({ change: 'upgrade' }));
+  expect(differences).not.toContainEqual(expect.objectContaining({ why: expect.any(String) }));
 });
