@@ -84,3 +84,18 @@ test('a node with a second card in the service range and an empty disk selector 
 
   expect(result).toMatchObject({ code: 0, stderr: expect.stringContaining('a real install is refused until') });
 }, 60_000);
+
+test('a rehearsal names the storage that the simulator does not build', async () => {
+  const provisioning = { volumeSelector: { match: 'disk.transport == "nvme"' } };
+  const patches = [
+    { kind: 'RAIDArrayConfig', name: 'data', level: 'raid1', provisioning },
+    { kind: 'LVMVolumeGroupConfig', name: 'pool', provisioning },
+    { kind: 'VolumeConfig', name: 'IMAGECACHE', provisioning: { maxSize: '5GiB' } },
+  ].map((document) => JSON.stringify({ apiVersion: 'v1alpha1', ...document }));
+  const { folder } = await imported(`${DISK}, patches: ${JSON.stringify(patches)}`, 'v1.14.1');
+
+  const { code, stderr } = await folder.run(['rehearse', '--speed', '200']);
+
+  expect(stderr).toMatch(/Not rehearsed: .*RAID arrays, LVM, the image cache/);
+  expect(code).toBe(0);
+});

@@ -1,4 +1,4 @@
-/** Chooses a rehearsal's install disks where the file leaves the choice open. */
+/** Where a rehearsal's disks differ from what the file says. */
 import { configOf } from '../../render/configured.ts';
 import { machinesFor } from '../../sim/from-cluster.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -22,4 +22,15 @@ export function withSimulatedInstallDisks(context: IchorContext, cluster: Cluste
     return { ...node, install: { ...node.install, disk: { wwid: system.wwid } } };
   });
   return { ...cluster, nodes };
+}
+
+/** The storage in the rendered configs that simulated machines accept, but do not build. */
+export function unsimulatedStorage(cluster: Cluster): readonly string[] {
+  const documents = cluster.nodes.flatMap((node) => configOf(cluster, node)?.documents?.() ?? []);
+  const names = documents.flatMap(({ kind, name }) => {
+    if (kind === 'RAIDArrayConfig') return 'RAID arrays';
+    if (kind === 'LVMVolumeGroupConfig' || kind === 'LVMLogicalVolumeConfig') return 'LVM';
+    return kind === 'VolumeConfig' && name === 'IMAGECACHE' ? 'the image cache' : [];
+  });
+  return [...new Set(names)];
 }

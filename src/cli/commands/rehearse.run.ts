@@ -42,7 +42,7 @@ import { installOwnDns } from '../../sim/cluster/own-dns.ts';
 import type { Simulation } from '../../sim/simulation.ts';
 import { seededUuid } from '../../sim/seeded.ts';
 import { counted } from '../../base/plural.ts';
-import { withSimulatedInstallDisks } from './rehearse-disks.ts';
+import { unsimulatedStorage, withSimulatedInstallDisks } from './rehearse-disks.ts';
 
 export async function runRehearse(this: IchorContext, flags: RehearseFlags, argument?: string): Promise<void> {
   const context = withDeferredWarnings(this, flags);
@@ -308,6 +308,7 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
     'firmware and boot media',
     'image downloads',
     'your disks, network cards and drivers (the simulated ones were made to fit the file, so its selectors and sizes are not verified)',
+    ...unsimulatedStorage(cluster),
   ];
   if ([...imageContents(cluster).keys()].some(isCustomInstaller))
     left.push(
