@@ -24,6 +24,7 @@ export interface Extension {
   readonly purpose: string;
   /** The first Talos version with this extension. `1.9` means 1.9 or earlier, because the catalogue starts at 1.9. */
   readonly since: string;
+  /** For another architecture it is published too, but without files. */
   readonly arch: 'both' | 'amd64' | 'arm64';
   /** Modules that must be listed under `machine.kernel.modules`; udev loads all others. */
   readonly modules?: readonly string[];

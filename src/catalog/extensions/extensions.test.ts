@@ -135,7 +135,7 @@ test('an unknown extension is an error, but just a warning with a custom factory
   expect(rules({ extensions: ['brand-new'], talos: 'v1.13.42' })).toEqual(['warning extension-unknown']);
 });
 
-test('a duplicate extension is a warning, and an extension for another architecture is an error', () => {
+test('a duplicate extension is a warning, and an extension for another architecture is only empty', () => {
   expect(rules({ extensions: ['amdgpu', 'siderolabs/amdgpu'] })).toEqual(['warning extension-twice']);
-  expect(rules({ extensions: ['amdgpu'], arch: 'arm64' })).toEqual(['error extension-architecture']);
+  expect(rules({ extensions: ['amdgpu'], arch: 'arm64' })).toEqual(['notice extension-architecture']);
 });

@@ -79,7 +79,7 @@ function resolve(use: ExtensionUse): ResolvedUse {
     if (use.arch !== undefined && extension.arch !== 'both' && extension.arch !== use.arch) {
       findings.push({
         ...byRule('extension-architecture'),
-        message: `${extension.name} exists for ${extension.arch} only, and the machine is ${use.arch}`,
+        message: `${extension.name} is empty on ${use.arch}: it has an effect only on ${extension.arch} machines`,
         source: extensionSource(extension),
       });
     }

@@ -20,8 +20,8 @@ export const IMAGE_RULES = {
     'Raise `talos`, or remove the embedded config.',
   ],
   'extension-architecture': [
-    'error',
-    "The extension does not exist for the node's architecture.",
+    'notice',
+    "The extension is empty for the node's architecture.",
     'Remove it from this node.',
   ],
   'extension-companion': ['any', 'An extension needs another one.', 'Add the one that the finding names.', 'advice'],

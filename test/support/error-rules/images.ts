@@ -9,7 +9,6 @@ const ADDRESS =
 const ROUTE = 'family: inet4, outLinkName: eno1, table: main, layer: platform';
 
 export const IMAGE_ROWS: Rows = {
-  'extension-architecture': [CANNOT, 'image: { arch: arm64, extensions: [i915] }', 'image: { arch: amd64 }'],
   'extension-conflict': [
     BREAKS,
     'talos: v1.12.2, hardware: [nvidia-production], image: { extensions: [nfs-utils] }',
