@@ -34,6 +34,7 @@ export type NodeTrait =
   | 'unknown-cni'
   | 'flex-volumes'
   | 'stock-installer'
+  | 'modules-loaded-by-mount'
   | 'ipvs-without-modules'
   | 'containerd-server-settings'
   | 'token-webhook-arguments'
@@ -286,6 +287,13 @@ const CHANGES: readonly Change[] = [
     severity: 'warning',
     text: 'multipathd now waits for /etc/multipath.conf on the host; Ichor applies the EtcFileConfig for that file during the first boot',
     before: 'Also list the kernel module of the multipath path selector, such as dm_service_time.',
+  },
+  {
+    version: '1.14',
+    about: has('modules-loaded-by-mount'),
+    severity: 'warning',
+    text: 'a mount no longer loads the kernel module of btrfs, nfsd or binfmt_misc',
+    before: 'List the module in the config; `ichor check` shows the patch.',
   },
   {
     version: '1.14',

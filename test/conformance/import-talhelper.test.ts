@@ -52,7 +52,6 @@ it('renders what clusters that run have: no such habit is an error', async () =>
       'link-without-address',
       'static-beside-dhcp',
       'label-refused',
-      'module-not-listed',
       'nvidia-pair',
       'gtt-sizes-differ',
       'kernel-args-ignored',

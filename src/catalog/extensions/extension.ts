@@ -26,10 +26,10 @@ export interface Extension {
   readonly since: string;
   /** For another architecture it is published too, but without files. */
   readonly arch: 'both' | 'amd64' | 'arm64';
-  /** Modules that must be listed under `machine.kernel.modules`; udev loads all others. */
+  /** The modules that the extension's manual lists under `machine.kernel.modules`. */
   readonly modules?: readonly string[];
-  /** Those of `modules` that only some uses of the extension need. */
-  readonly optionalModules?: readonly string[];
+  /** What else loads them: udev when it finds the device, or the kernel when their file system is mounted. */
+  readonly loadedBy?: 'udev' | 'mount';
   readonly modulesNote?: string;
   /** The ids of the extension's services, including the `ext-` prefix. */
   readonly services?: readonly string[];

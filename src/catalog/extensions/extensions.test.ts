@@ -111,11 +111,23 @@ test('tailscale in the image without its ExtensionServiceConfig is an error, and
 });
 
 test('modules that do not load automatically must be listed, and - and _ in their names are equivalent', () => {
-  expect(rules({ extensions: ['usb-audio-drivers'], modules: [] })).toEqual(['warning module-not-listed']);
-  expect(rules({ extensions: ['usb-audio-drivers'], modules: [{ name: 'snd_usb_audio' }] })).toEqual([]);
+  expect(rules({ extensions: ['uinput'], modules: [] })).toEqual(['warning module-not-listed']);
+  expect(rules({ extensions: ['binfmt-misc'], talos: 'v1.14.1', modules: [{ name: 'binfmt-misc' }] })).toEqual([]);
   expect(rules({ extensions: ['drbd'], modules: [{ name: 'drbd' }, { name: 'drbd_transport_tcp' }] })).toEqual([
     'warning module-parameter',
   ]);
+});
+
+test.each([
+  ['nfsd', 'v1.13.9', false],
+  ['nfsd', 'v1.14.1', true],
+  ['btrfs', 'v1.11.6', false],
+  ['binfmt-misc', 'v1.12.11', false],
+  ['binfmt-misc', 'v1.14.1', true],
+  ['usb-audio-drivers', 'v1.14.1', false],
+  ['thunderbolt', 'v1.14.1', false],
+])('the module of %s on %s must be listed: %s', (extension, talos, isNeeded) => {
+  expect(rules({ extensions: [extension], talos, modules: [] }).includes('warning module-not-listed')).toBe(isNeeded);
 });
 
 test('an unlisted module is an error if an extension service waits for it, because the boot would never finish', () => {

@@ -104,6 +104,7 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     modules: ['btrfs'],
+    loadedBy: 'mount',
     path: 'storage/btrfs',
   },
   {
@@ -181,6 +182,7 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     since: '1.10',
     arch: 'both',
     modules: ['nfsd'],
+    loadedBy: 'mount',
     path: 'storage/nfsd',
   },
   {

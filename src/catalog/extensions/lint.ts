@@ -49,7 +49,7 @@ export function lintExtensions(use: ExtensionUse): readonly CatalogFinding[] {
     ...lintPlatform(names, use),
     ...lintServices(resolved.found, use.serviceConfigs),
     ...lintFiles(resolved.found, use),
-    ...lintModules(resolved.found, use.modules),
+    ...lintModules(resolved.found, use),
   ];
 }
 
@@ -323,13 +323,24 @@ function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUs
   });
 }
 
-function lintModules(found: readonly Extension[], modules: ExtensionUse['modules']): readonly CatalogFinding[] {
+export function unlistedModules({ modules = [] }: Extension, listed: readonly string[]): readonly string[] {
+  return modules.filter((wanted) => !listed.some((name) => sameModule(name, wanted)));
+}
+
+/** From Talos 1.14 on, the kernel cannot request a module (`CONFIG_MODPROBE_PATH` is empty). */
+function loadsByItself({ loadedBy }: Extension, talos: string): boolean {
+  return loadedBy === 'udev' || (loadedBy === 'mount' && !isAtLeastMinor(talos, '1.14'));
+}
+
+function lintModules(found: readonly Extension[], { modules, talos }: ExtensionUse): readonly CatalogFinding[] {
   if (modules === undefined) return [];
   const findings: CatalogFinding[] = [];
   for (const extension of found) {
-    const needed = (extension.modules ?? []).filter((name) => extension.optionalModules?.includes(name) !== true);
-    const absent = needed.filter((wanted) => !modules.some(({ name }) => sameModule(name, wanted)));
-    if (absent.length === 0) continue;
+    const absent = unlistedModules(
+      extension,
+      modules.map(({ name }) => name),
+    );
+    if (absent.length === 0 || loadsByItself(extension, talos)) continue;
     const isWaitedFor = waitsForModules(extension, found);
     const what = `${extension.name}: Talos loads ${absent.join(', ')} only when listed under machine.kernel.modules`;
     findings.push({

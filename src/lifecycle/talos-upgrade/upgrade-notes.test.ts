@@ -114,3 +114,10 @@ test.each([
 ])('the notes for %s with the extension %s', async (way, extension, expected) => {
   expect(await notes(way, [], [extension])).toMatch(expected);
 });
+
+test('an upgrade to 1.14 names the nodes that rely on a mount to load a module', async () => {
+  const listed = [document('w-1', 'KernelModuleConfig', 'name: nfsd')];
+
+  expect(await notes(TO_14, listed, ['nfsd'])).toMatch(/no longer loads.*\(cp-1, cp-2, cp-3\)/);
+  expect(await notes(TO_14, [], ['uinput'])).not.toContain('no longer loads');
+});
