@@ -34,7 +34,7 @@ export type NodeTrait =
   | 'unknown-cni'
   | 'flex-volumes'
   | 'stock-installer'
-  | 'modules-loaded-by-mount'
+  | 'modules-on-demand'
   | 'ipvs-without-modules'
   | 'containerd-server-settings'
   | 'token-webhook-arguments'
@@ -290,10 +290,10 @@ const CHANGES: readonly Change[] = [
   },
   {
     version: '1.14',
-    about: has('modules-loaded-by-mount'),
+    about: has('modules-on-demand'),
     severity: 'warning',
-    text: 'a mount no longer loads the kernel module of btrfs, nfsd or binfmt_misc',
-    before: 'List the module in the config; `ichor check` shows the patch.',
+    text: 'the kernel no longer loads modules on demand, such as btrfs, nfsd or binfmt_misc',
+    before: 'List them in the config; `ichor check` shows the patch.',
   },
   {
     version: '1.14',

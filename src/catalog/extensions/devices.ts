@@ -161,7 +161,6 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     modules: ['thunderbolt', 'thunderbolt_net'],
-    loadedBy: 'udev',
     modulesNote: 'Networking over Thunderbolt also needs thunderbolt_net.',
     note: 'Authorises every device without asking and disables power saving.',
     path: 'drivers/thunderbolt',
@@ -194,7 +193,6 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     since: '1.12',
     arch: 'both',
     modules: ['snd-usb-audio'],
-    loadedBy: 'udev',
     path: 'drivers/usb-audio-drivers',
   },
   {
@@ -215,7 +213,6 @@ export const DEVICE_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     modules: ['uvcvideo'],
-    loadedBy: 'udev',
     path: 'drivers/v4l-uvc',
   },
   {

@@ -28,8 +28,6 @@ export interface Extension {
   readonly arch: 'both' | 'amd64' | 'arm64';
   /** The modules that the extension's manual lists under `machine.kernel.modules`. */
   readonly modules?: readonly string[];
-  /** What else loads them: udev when it finds the device, or the kernel when their file system is mounted. */
-  readonly loadedBy?: 'udev' | 'mount';
   readonly modulesNote?: string;
   /** The ids of the extension's services, including the `ext-` prefix. */
   readonly services?: readonly string[];

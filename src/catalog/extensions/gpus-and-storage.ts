@@ -104,7 +104,6 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     modules: ['btrfs'],
-    loadedBy: 'mount',
     path: 'storage/btrfs',
   },
   {
@@ -182,7 +181,6 @@ export const STORAGE_EXTENSIONS: readonly Extension[] = [
     since: '1.10',
     arch: 'both',
     modules: ['nfsd'],
-    loadedBy: 'mount',
     path: 'storage/nfsd',
   },
   {

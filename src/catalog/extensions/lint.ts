@@ -9,6 +9,7 @@ import { compareVersions, isAtLeastMinor, tagOf } from '../version.ts';
 import { isNewerThanExtensionList } from '../versions.ts';
 import { extensionSource, type Extension } from './extension.ts';
 import { describeLookup, findExtension } from './extensions.ts';
+import { mustBeListed, unlistedModules } from './modules.ts';
 
 export interface ExtensionUse {
   /** Extension names as the user wrote them, with or without `siderolabs/`. */
@@ -323,25 +324,16 @@ function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUs
   });
 }
 
-export function unlistedModules({ modules = [] }: Extension, listed: readonly string[]): readonly string[] {
-  return modules.filter((wanted) => !listed.some((name) => sameModule(name, wanted)));
-}
-
-/** From Talos 1.14 on, the kernel cannot request a module (`CONFIG_MODPROBE_PATH` is empty). */
-function loadsByItself({ loadedBy }: Extension, talos: string): boolean {
-  return loadedBy === 'udev' || (loadedBy === 'mount' && !isAtLeastMinor(talos, '1.14'));
-}
-
 function lintModules(found: readonly Extension[], { modules, talos }: ExtensionUse): readonly CatalogFinding[] {
   if (modules === undefined) return [];
   const findings: CatalogFinding[] = [];
+  const listed = modules.map(({ name }) => name);
   for (const extension of found) {
-    const absent = unlistedModules(
-      extension,
-      modules.map(({ name }) => name),
-    );
-    if (absent.length === 0 || loadsByItself(extension, talos)) continue;
-    const isWaitedFor = waitsForModules(extension, found);
+    const unlisted = unlistedModules(extension, listed);
+    const absent = unlisted.filter((module) => mustBeListed(module, talos));
+    if (absent.length === 0) continue;
+    // Each module of a driver loads the main one, which is all that a service waits for.
+    const isWaitedFor = unlisted.length === extension.modules?.length && waitsForModules(extension, found);
     const what = `${extension.name}: Talos loads ${absent.join(', ')} only when listed under machine.kernel.modules`;
     findings.push({
       severity: isWaitedFor ? 'error' : 'warning',
@@ -349,7 +341,7 @@ function lintModules(found: readonly Extension[], { modules, talos }: ExtensionU
       message: isWaitedFor
         ? `${what}; without them ${BOOT_HANG_TEXT}`
         : `${what}; anything that depends on these modules fails until they are loaded`,
-      hint: `Add the patch \`machine: { kernel: { modules: [${absent.map((name) => `{ name: ${name} }`).join(', ')}] } }\`. ${extension.modulesNote ?? ''}`.trim(),
+      hint: `Add the patch \`machine: { kernel: { modules: [${unlisted.map((name) => `{ name: ${name} }`).join(', ')}] } }\`. ${extension.modulesNote ?? ''}`.trim(),
       source: isWaitedFor ? BOOT_HANG_SOURCE : extensionSource(extension),
     });
   }
@@ -372,9 +364,4 @@ function waitsForModules({ name }: Extension, found: readonly Extension[]): bool
   if (name === 'zfs') return true;
   const isDriver = /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia)-/.test(name);
   return isDriver && found.some((other) => /^nvidia-(container-toolkit|fabricmanager)-/.test(other.name));
-}
-
-/** The kernel treats `-` and `_` as the same. */
-function sameModule(left: string, right: string): boolean {
-  return left.replaceAll('-', '_') === right.replaceAll('-', '_');
 }

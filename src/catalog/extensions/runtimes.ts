@@ -153,7 +153,6 @@ export const RUNTIME_EXTENSIONS: readonly Extension[] = [
     since: '1.9',
     arch: 'both',
     modules: ['binfmt_misc'],
-    loadedBy: 'mount',
     path: 'misc/binfmt-misc',
   },
   {

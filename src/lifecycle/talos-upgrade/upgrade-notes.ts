@@ -2,7 +2,7 @@
 import { optional } from '../../base/record.ts';
 import { upgradeNotes, type NodeTrait } from '../../catalog/changes.ts';
 import { EXTENSIONS, shortName } from '../../catalog/extensions/extensions.ts';
-import { unlistedModules } from '../../catalog/extensions/lint.ts';
+import { isLoadedOnDemand, unlistedModules } from '../../catalog/extensions/modules.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isBeyondTables, isNewerThanCatalogue, releaseOf, recommendedRelease } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
@@ -138,10 +138,10 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
       !/"product":"calico"|"flexVolumePath"/.test(JSON.stringify(cni))) ||
     node.patches.some(({ text }) => text.includes('/usr/libexec/kubernetes')),
   'stock-installer': ({ config }) => parseInstallerImage(config.installer ?? '').kind === 'vanilla',
-  'modules-loaded-by-mount': ({ config, extensions }) =>
-    EXTENSIONS.filter(({ name, loadedBy }) => loadedBy === 'mount' && extensions.includes(name)).some(
-      (extension) => unlistedModules(extension, config.host.modules).length > 0,
-    ),
+  'modules-on-demand': ({ config, extensions }) =>
+    EXTENSIONS.filter(({ name }) => extensions.includes(name))
+      .flatMap((extension) => unlistedModules(extension, config.host.modules))
+      .some(isLoadedOnDemand),
   'ipvs-without-modules': ({ cluster, config }) =>
     config.kubernetes.kubeProxy && !config.host.modules.includes('ip_vs') && cluster.nodes.some(patchesIpvs),
   'containerd-server-settings': ({ node }) =>

@@ -1,0 +1,17 @@
+/** Unusual configs that work on Talos get no warning. Each has a close relative that does not work, and gets one. */
+import { expect, test } from 'vitest';
+import { document, verdict } from '../../../test/support/checked.ts';
+
+const patches = (...items: string[]) => `patches: [${items.join(', ')}]`;
+const machine = (fields: string) => `{ machine: { ${fields} } }`;
+const modules = (...names: string[]) =>
+  patches(machine(`kernel: ${JSON.stringify({ modules: names.map((name) => ({ name })) })}`));
+const NVIDIA = 'image: { extensions: [nonfree-kmod-nvidia-lts, nvidia-container-toolkit-lts] }';
+
+test.each([
+  [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, modules('nvidia'), 'warning module-not-listed'],
+  [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, 'patches: null', 'error module-not-listed'],
+])('%s works, unlike with %s', async (working, change, finding) => {
+  expect(await verdict(working)).toEqual([]);
+  expect(await verdict(working, change)).toEqual([finding]);
+});
