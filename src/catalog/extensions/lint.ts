@@ -261,7 +261,6 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
   };
   if (names.has('qemu-guest-agent') && (isBareMetal || use.platform === 'vmware'))
     elsewhere('qemu-guest-agent', 'a QEMU virtual machine', isBareMetal ? 'qemu' : '');
-  if (names.has('vmtoolsd-guest-agent') && use.platform !== 'vmware') elsewhere('vmtoolsd-guest-agent', 'VMware');
   if (names.has('xen-guest-agent') && isBareMetal) elsewhere('xen-guest-agent', 'Xen');
   if (names.has('hyperv-guest-agent') && isBareMetal) elsewhere('hyperv-guest-agent', 'Hyper-V');
   for (const microcode of ['intel-ucode', 'amd-ucode']) {

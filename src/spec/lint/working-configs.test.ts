@@ -11,6 +11,11 @@ const NVIDIA = 'image: { extensions: [nonfree-kmod-nvidia-lts, nvidia-container-
 test.each([
   [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, modules('nvidia'), 'warning module-not-listed'],
   [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, 'patches: null', 'error module-not-listed'],
+  [
+    'hardware: [vmware]',
+    'hardware: null, image: { extensions: [xen-guest-agent] }',
+    'warning extension-wrong-platform',
+  ],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);
