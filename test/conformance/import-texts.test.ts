@@ -53,7 +53,7 @@ it('an endpoint that is the name of the only node is outside', async () => {
 });
 
 it('a file with an error is written, and the import ends with 1', async () => {
-  const { code, text } = await imported({ schematic: { customization: { extraKernelArgs: ['pti=off'] } } });
+  const { code, text } = await imported({ schematic: { customization: { extraKernelArgs: ['-pti'] } } });
 
   expect({ code, isMarked: text.includes('# Fix:') }).toEqual({ code: 1, isMarked: true });
 });

@@ -150,7 +150,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     meaning: 'on: kernel and user page tables are always isolated (Meltdown mitigation).',
     default: 'on',
     isEnforced: true,
-    note: 'Any other value stops Talos: KSPP kernel parameter pti is required.',
+    note: 'Talos checks only the first value. Without it Talos stops: KSPP kernel parameter pti is required.',
     source: KSPP,
   },
   {

@@ -45,12 +45,9 @@ test('console is replaced as a whole, -key=value removes only that value', () =>
 });
 
 // @proves S4-22
-test.each(['-slab_nomerge', '-pti', 'pti=off', 'pti=auto', '-pti=on', 'slab_nomerge=no'])(
-  '%s would stop the boot and is refused',
-  (argument) => {
-    expect(lintKernelArgs([argument], 'v1.13.9')).toMatchObject([{ severity: 'error', rule: 'kernel-arg-enforced' }]);
-  },
-);
+test.each(['-slab_nomerge', '-pti', '-pti=on'])('%s would stop the boot and is refused', (argument) => {
+  expect(lintKernelArgs([argument], 'v1.13.9')).toMatchObject([{ severity: 'error', rule: 'kernel-arg-enforced' }]);
+});
 
 // @proves S4-22
 test('the required arguments are on every command line', () => {

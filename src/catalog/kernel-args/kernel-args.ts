@@ -93,22 +93,12 @@ export function isRemoval(argument: string): boolean {
 
 /** Finds mistakes in the extra arguments of a schematic. */
 export function lintKernelArgs(args: readonly string[], talos: string): readonly CatalogFinding[] {
-  return [...args.flatMap((argument) => lintArgument(argument, talos)), ...lintGtt(args)];
+  return [...lintEnforced(args), ...args.flatMap((argument) => lintArgument(argument, talos)), ...lintGtt(args)];
 }
 
 function lintArgument(argument: string, talos: string): readonly CatalogFinding[] {
   const key = keyOf(argument);
   const known = BY_KEY.get(key);
-  if (breaksKspp(argument)) {
-    return [
-      {
-        ...byRule('kernel-arg-enforced'),
-        message: `${argument}: Talos does not boot without ${key === 'pti' ? 'pti=on' : key}`,
-        hint: 'Remove this entry from the kernel arguments.',
-        ...(known === undefined ? {} : { source: known.source }),
-      },
-    ];
-  }
   if (known === undefined) {
     const isTalos = key.startsWith('talos.');
     // The kernel has thousands of arguments and silently ignores unknown ones, so report only likely typos.
@@ -144,12 +134,23 @@ function lintArgument(argument: string, talos: string): readonly CatalogFinding[
   return [];
 }
 
-/** Talos' KSPP check: `slab_nomerge` present with an empty value, `pti` on. */
-function breaksKspp(argument: string): boolean {
-  const key = keyOf(argument);
-  if (isRemoval(argument)) return key === 'slab_nomerge' || key === 'pti';
-  if (key === 'pti') return argument !== 'pti=on';
-  return key === 'slab_nomerge' && argument !== 'slab_nomerge' && argument !== 'slab_nomerge=';
+const ENFORCED = ['slab_nomerge=', 'pti=on'];
+
+/** Talos' KSPP check reads only the first value of a key. An appended `pti=off` passes it, so only a removal can stop the boot. */
+function lintEnforced(args: readonly string[]): readonly CatalogFinding[] {
+  const line = applyExtraArgs(ENFORCED, args);
+  return ENFORCED.flatMap((required) => {
+    const key = keyOf(required);
+    const first = line.find((argument) => keyOf(argument) === key);
+    if (first === required || `${first}=` === required) return [];
+    const removal = args.findLast((argument) => isRemoval(argument) && keyOf(argument) === key);
+    return {
+      ...byRule('kernel-arg-enforced'),
+      message: `${removal}: Talos does not boot without ${required.replace(/=$/, '')}`,
+      hint: 'Remove this entry from the kernel arguments.',
+      source: BY_KEY.get(key)?.source ?? '',
+    };
+  });
 }
 
 function isSameMinor(talos: string, minor: string): boolean {

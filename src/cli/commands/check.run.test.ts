@@ -158,7 +158,7 @@ ${[
   node(
     'w-3',
     123,
-    `${disk}, image: { extensions: [nvidia-container-toolkit-lts, nfs-utils, tailscale], kernelArgs: ["amdgpu.gttsize=131072", "ttm.pages_limit=31457280", "pti=off"] }`,
+    `${disk}, image: { extensions: [nvidia-container-toolkit-lts, nfs-utils, tailscale], kernelArgs: ["amdgpu.gttsize=131072", "ttm.pages_limit=31457280", "-pti"] }`,
   ),
   node('w-4', 124, `${disk}, image: { installer: "factory.talos.dev/metal-installer/${PLAIN}:v1.12.1" }`),
   node(
@@ -207,7 +207,7 @@ ${[
     // @proves S4-11
     ['DHCP beside a static address', /^warning static-beside-dhcp w-1: /],
     // @proves S4-22
-    ['an override of a kernel argument that Talos needs to boot', /^error kernel-arg-enforced w-3: pti=off/],
+    ['the removal of a kernel argument that Talos needs to boot', /^error kernel-arg-enforced w-3: -pti/],
     // @proves S4-55
     ['an install disk by its label', /^notice install-disk-by-label cp-1: .*TALOS_INSTALL/],
   ])('%s', (_what, expected) => {

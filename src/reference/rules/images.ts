@@ -127,7 +127,7 @@ export const IMAGE_RULES = {
     "The installer's tag differs from the node's Talos version in the cluster file.",
     'Make them equal. Your own build may have a suffix, such as `-rpi5`.',
   ],
-  'kernel-arg-enforced': ['error', 'A kernel argument removes or changes one that Talos needs to boot.', 'Remove it.'],
+  'kernel-arg-enforced': ['error', 'A kernel argument removes one that Talos needs to boot.', 'Remove it.'],
   'kernel-arg-gone': ['warning', 'The kernel argument has no effect in this Talos version.', 'Remove it.', 'advice'],
   'kernel-arg-unknown': ['warning', 'Ichor does not know the kernel argument.', 'Check the spelling.', 'advice'],
   'kernel-arg-wipes': [

@@ -106,7 +106,7 @@ describe('image', () => {
   });
 
   test('a kernel argument that keeps Talos from booting is an error', async () => {
-    expect(places(await lintWith('image: { kernelArgs: [pti=off] }\n'))).toEqual(['error kernel-arg-enforced 15:10']);
+    expect(places(await lintWith('image: { kernelArgs: [-pti] }\n'))).toEqual(['error kernel-arg-enforced 15:10']);
   });
 
   test('selecting the install disk by CEL expression needs Talos 1.14', async () => {

@@ -16,6 +16,8 @@ test.each([
     'hardware: null, image: { extensions: [xen-guest-agent] }',
     'warning extension-wrong-platform',
   ],
+  ['image: { kernelArgs: [pti=off] }', 'image: { kernelArgs: [-pti, pti=off] }', 'error kernel-arg-enforced'],
+  ['image: { kernelArgs: [-pti, pti=on] }', 'image: { kernelArgs: [pti=on, -pti] }', 'error kernel-arg-enforced'],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);

@@ -43,7 +43,7 @@ export const IMAGE_ROWS: Rows = {
     'image: { installer: "registry.example/own:v1.13.9-k7" }',
     'image: { installer: "registry.example/own:v2" }',
   ],
-  'kernel-arg-enforced': [BREAKS, 'image: { kernelArgs: [pti=off] }', 'image: { kernelArgs: [mitigations=off] }'],
+  'kernel-arg-enforced': [BREAKS, 'image: { kernelArgs: [-pti] }', 'image: { kernelArgs: [mitigations=off] }'],
   'kernel-arg-wipes': [
     RISK,
     'image: { kernelArgs: [talos.experimental.wipe=system] }',
