@@ -146,9 +146,9 @@ const KNOWN_BAD: readonly KnownDefect[] = [
     from: '1.12.0-0',
     until: '1.13.0',
     severity: 'warning',
-    why: 'a registry mirror does not fall back to the upstream registry when it fails',
+    why: 'a registry mirror does not fall back to the upstream registry when it fails, as an operator reports',
     source: 'https://github.com/siderolabs/talos/issues/12972',
-    onlyWith: /mirror/i,
+    onlyWith: /mirrors|RegistryMirrorConfig/,
   },
 ];
 

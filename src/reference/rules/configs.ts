@@ -152,13 +152,13 @@ export const CONFIG_RULES = {
   'patch-without-at': ['error', 'A patch is a file name without `@`.', 'Write `"@file.yaml"`, in quotes.'],
   'registry-never-matches': [
     'warning',
-    'No image can match this registry name.',
+    'Talos looks this registry up under another name.',
     'Use the name that the finding suggests.',
     'advice',
   ],
   'registry-tls-over-http': [
     'error',
-    'A registry has an `http://` endpoint and TLS settings.',
+    "A mirror of Talos' own images has an `http://` endpoint and TLS settings.",
     'Remove the TLS settings, or use `https://`.',
   ],
   'seccomp-default-off': [

@@ -58,7 +58,7 @@ describe('Kubernetes component arguments', () => {
 describe('registries', () => {
   test('IMG-2 TLS settings for a plain HTTP mirror are an error, because Talos could not pull from it', async () => {
     const registries = (url: string): string =>
-      `patches:\n  - machine: { registries: { mirrors: { docker.io: { endpoints: ["${url}"] } }, config: { "m.lan:5000": { tls: { insecureSkipVerify: true } } } } }\n`;
+      `patches:\n  - machine: { registries: { mirrors: { ghcr.io: { endpoints: ["${url}"] } }, config: { "m.lan:5000": { tls: { insecureSkipVerify: true } } } } }\n`;
 
     expect(rules(await lintWith(registries('http://m.lan:5000')))).toEqual(['error registry-tls-over-http']);
     expect(await lintWith(registries('https://m.lan:5000'))).toEqual([]);
@@ -67,7 +67,7 @@ describe('registries', () => {
   test.each([
     ['mirrors: { "https://ghcr.io": { endpoints: ["https://m.lan"] } }', '`ghcr.io`'],
     ['mirrors: { registry-1.docker.io: { endpoints: ["https://m.lan"] } }', '`docker.io`'],
-    ['config: { docker.io: { auth: { username: a, password: "${P}" } } }', '`registry-1.docker.io`'],
+    ['config: { hub.docker.com: { auth: { username: a, password: "${P}" } } }', '`registry-1.docker.io`'],
     [
       'mirrors: { docker.io: { endpoints: ["https://m.lan:5000"] } }, config: { m.lan: { tls: { insecureSkipVerify: true } } }',
       '`m.lan:5000`',

@@ -3,6 +3,7 @@
  * contacted.
  */
 import { byRule } from '../../reference/rules/rules.ts';
+import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { EffectiveRegistries } from '../../talos/effective/registries.ts';
 import type { Finding } from '../finding.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
@@ -17,9 +18,10 @@ const HUB_NAMES = [HUB, 'index.docker.io', 'hub.docker.com', 'www.docker.com', '
 
 function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
-    const registries = cluster.configOf(node)?.registries;
-    if (registries === undefined) return [];
-    return [...mirrorProblems(registries), ...hostProblems(registries), ...plainHttpProblems(registries)].map(
+    const effective = cluster.configOf(node);
+    if (effective === undefined) return [];
+    const { registries } = effective;
+    return [...mirrorProblems(registries), ...hostProblems(registries), ...plainHttpProblems(effective)].map(
       ({ name, ...problem }) => {
         const config = [
           ['machine', 'registries', 'mirrors', name],
@@ -42,44 +44,54 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
 
 type NamedProblem = Problem & { readonly name: string };
 
+/** A setting under an unusual name is deliberate if the usual name has that setting too. */
 function mirrorProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem[] {
-  return mirrors.flatMap(({ registry }) => {
+  const names = mirrors.map(({ registry }) => registry);
+  return names.flatMap((registry) => {
     const correctName = HUB_NAMES.includes(hostOf(registry)) ? 'docker.io' : hostOf(registry);
-    if (registry === '*' || registry === correctName) return [];
-    const message = `the mirror for ${JSON.stringify(registry)} is never used: Talos looks up mirrors by the registry in the image name, \`${correctName}\``;
+    if (registry === '*' || names.includes(correctName)) return [];
+    const message = `the mirror for ${JSON.stringify(registry)} is not used for images of \`${correctName}\`: Talos looks up mirrors by the registry in the image name`;
     return [unmatchedRegistryProblem(registry, message, correctName)];
   });
 }
 
 function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly NamedProblem[] {
   const mirrorHosts = mirrors.flatMap(({ endpoints }) => endpoints.map(hostOf));
-  return [...new Set([...tls, ...auth])].flatMap((name) => {
+  const names = [...new Set([...tls, ...auth])];
+  return names.flatMap((name) => {
+    // Talos passes `docker.io` to containerd under the name of its host.
+    if (name === '*' || name === 'docker.io' || mirrorHosts.includes(name)) return [];
     const host = hostOf(name);
-    const isHub = host === 'docker.io' || (host !== HUB && HUB_NAMES.includes(host));
-    // A different port counts as a different host.
-    const other = mirrorHosts.includes(name)
-      ? undefined
-      : mirrorHosts.find((one) => one.split(':')[0] === host.split(':')[0]);
-    const correctName = isHub && !mirrorHosts.includes(host) ? HUB : (other ?? host);
-    if (name === '*' || name === correctName) return [];
-    const message = `the configuration of the registry ${JSON.stringify(name)} is never used: certificates and credentials are looked up by the host that Talos connects to, \`${correctName}\``;
+    const isHub = (host === 'docker.io' || HUB_NAMES.includes(host)) && !mirrorHosts.includes(host);
+    // A missing port is a likely mistake, but another port is another registry.
+    const correctName = isHub ? HUB : (mirrorHosts.find((one) => one.startsWith(`${host}:`)) ?? host);
+    if (names.includes(correctName) || (isHub && names.includes('docker.io'))) return [];
+    const message = `the configuration of the registry ${JSON.stringify(name)} is not used for \`${correctName}\`: certificates and credentials are looked up by the host that Talos connects to`;
     return [unmatchedRegistryProblem(name, message, correctName)];
   });
 }
 
-/** TLS settings on an http:// mirror make Talos' `RegistryHosts` fail, so nothing is pulled from that registry. */
-function plainHttpProblems({ mirrors, tls }: EffectiveRegistries): readonly NamedProblem[] {
-  const plain = new Set(
-    mirrors.flatMap(({ endpoints }) => endpoints.filter((endpoint) => /^http:\/\//i.test(endpoint)).map(hostOf)),
-  );
+/** TLS settings on an http:// mirror make Talos' `RegistryHosts` fail. Pods' images are pulled by containerd, which does not mind. */
+function plainHttpProblems(config: EffectiveConfig): readonly NamedProblem[] {
+  const { mirrors, tls } = config.registries;
+  const own = registriesOfTalos(config);
+  const plain = mirrors
+    .filter(({ registry }) => registry === '*' || own.includes(registry))
+    .flatMap(({ endpoints }) => endpoints.filter((endpoint) => /^http:\/\//i.test(endpoint)).map(hostOf));
   return tls
-    .filter((name) => plain.has(hostOf(name)))
+    .filter((name) => plain.includes(hostOf(name)))
     .map((name) => ({
       name,
       ...byRule('registry-tls-over-http'),
-      message: `the registry ${name} is reached over http:// and has TLS settings: Talos refuses that, and pulls no image from it`,
+      message: `the registry ${name} is reached over http:// and has TLS settings: Talos refuses that, and pulls none of its own images from it`,
       hint: 'Remove the TLS settings, or write https:// in the mirror.',
     }));
+}
+
+/** The registries of the installer, etcd and Kubernetes, which Talos pulls from itself. */
+function registriesOfTalos({ installer, etcd, kubernetes }: EffectiveConfig): readonly string[] {
+  const images = [installer, etcd.image, ...Object.values(kubernetes.parts).map(({ image }) => image)];
+  return ['ghcr.io', 'gcr.io', 'registry.k8s.io', ...images.filter((image) => image !== undefined).map(hostOf)];
 }
 
 function unmatchedRegistryProblem(name: string, message: string, correctName: string): NamedProblem {
