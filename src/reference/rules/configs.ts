@@ -35,7 +35,7 @@ export const CONFIG_RULES = {
   'cri-reserved': ['error', 'A patch and a feature write the same containerd file.', 'Keep one.'],
   'duplicate-file': [
     'error or warning',
-    "Two patches write the same file. Normally the last patch wins. If the file is containerd's config fragment, the boot fails.",
+    "Two patches write the same file. Normally the last patch wins. If the file is containerd's config fragment, the first wins, or before Talos 1.14 the boot fails.",
     'Merge them into one.',
     'advice',
   ],

@@ -1,5 +1,6 @@
 /** Checks the `machine.files` of patches. A file that Talos cannot write makes every boot fail. */
 import type { SourcePosition } from '../../base/errors.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
@@ -41,10 +42,6 @@ function filesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly MachineFi
   );
 }
 
-/**
- * A duplicate containerd fragment fails with `EtcFileSpecs … already exists`, and the node never boots. For other files the last entry wins,
- * unless it uses `append`.
- */
 function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): readonly Finding[] {
   const first = new Map<string, SourcePosition | undefined>();
   return files.flatMap(({ path, op, where }) => {
@@ -55,20 +52,18 @@ function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): rea
     if (op === 'append' && path !== CONTAINERD_PART) return [];
     const other = first.get(path);
     const place = other === undefined ? 'another patch' : `${other.file}:${other.line}`;
-    const effect =
-      path === CONTAINERD_PART
-        ? 'Talos refuses the second entry, and the node does not come up'
-        : 'the last entry overwrites the others';
+    const { severity, effect } = duplicateEffect(node, path);
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
     const hint = 'Combine the two entries into one. File lists are concatenated, not merged by path.';
-    return [
-      nodeFinding(
-        node,
-        { severity: path === CONTAINERD_PART ? 'error' : 'warning', rule: 'duplicate-file', message, hint },
-        where,
-      ),
-    ];
+    return [nodeFinding(node, { severity, rule: 'duplicate-file', message, hint }, where)];
   });
+}
+
+/** Before Talos 1.14, a second containerd fragment fails with `EtcFileSpecs … already exists`. */
+function duplicateEffect({ talos }: NodeSpec, path: string): Pick<Finding, 'severity'> & { readonly effect: string } {
+  if (path !== CONTAINERD_PART) return { severity: 'warning', effect: 'the last entry overwrites the others' };
+  if (isAtLeastMinor(talos, '1.14')) return { severity: 'warning', effect: 'Talos uses only the first entry' };
+  return { severity: 'error', effect: 'Talos refuses the second entry, and the node does not come up' };
 }
 
 const OPERATIONS = ['create', 'overwrite', 'append'];

@@ -34,6 +34,7 @@ export const CONFIG_ROWS: Rows = {
     BREAKS,
     `patches: [${PART}, ${PART}]`,
     `patches: [${FILE}, ${FILE}]`,
+    'talos: v1.14.1',
     `patches: [${PART}, { machine: { files: { $patch: delete } } }, ${PART}]`,
   ],
   'empty-value': [
