@@ -46,6 +46,13 @@ export function passesSubnetFilter(ip: string, subnets: readonly string[]): bool
   return fitting.at(-1)?.startsWith('!') === false;
 }
 
+/** The addresses that pass a subnet filter, in Talos' order of preference (`FilterIPs`): those of an earlier subnet come first. */
+export function filterBySubnets(ips: readonly string[], subnets: readonly string[]): readonly string[] {
+  if (subnets.length === 0) return ips;
+  const rank = (ip: string): number => subnets.findIndex((subnet) => passesSubnetFilter(ip, [subnet]));
+  return ips.filter((ip) => passesSubnetFilter(ip, subnets)).toSorted((one, other) => rank(one) - rank(other));
+}
+
 export function overlaps(left: Cidr, right: Cidr): boolean {
   return left.prefix <= right.prefix ? contains(left, right.ip) : contains(right, left.ip);
 }

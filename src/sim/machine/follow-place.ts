@@ -4,7 +4,7 @@
  */
 import { canServeRequests, memberOf, peerUrlsOf, updateMember } from '../cluster/etcd.ts';
 import { sharedAddressOf } from '../cluster/kube-vip.ts';
-import { parseIp, passesSubnetFilter } from '../../spec/ip.ts';
+import { parseIp, filterBySubnets, passesSubnetFilter } from '../../spec/ip.ts';
 import type { ConfigFacts } from './config.ts';
 import { networkOf } from './network.ts';
 import { isHealthy } from './services.ts';
@@ -29,7 +29,7 @@ export function desiredNodeIdentity(turn: Turn, before: string | undefined): Rea
 }
 
 /**
- * The node addresses that Talos picks, lowest first (NodeAddressController). Talos' VIP is always excluded; kube-vip's address only if the
+ * The node addresses that Talos picks, by subnet and then lowest first. Talos' VIP is always excluded; kube-vip's address only if the
  * config excludes it.
  */
 export function ownAddresses(turn: Turn): readonly string[] {
@@ -40,7 +40,7 @@ export function ownAddresses(turn: Turn): readonly string[] {
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const subnets = nodeSubnetsOf(facts);
   const all = sortAddresses(shared === undefined ? own : [...own, shared]);
-  const valid = all.filter((ip) => subnets.length === 0 || passesSubnetFilter(ip, subnets));
+  const valid = filterBySubnets(all, subnets);
   return valid.length === 0 ? sortAddresses(own) : valid;
 }
 

@@ -4,10 +4,10 @@ import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { describeLink, type EffectiveLink } from '../../talos/effective/links.ts';
+import { describeLink, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
-import { controlPlanes, type NodeSpec } from '../model.ts';
+import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { featuresOf } from '../node-features.ts';
 import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
@@ -279,7 +279,9 @@ function checkTailnetDependency(cluster: ConfiguredCluster, node: NodeSpec): rea
   ];
   for (const document of cluster.patchesOf(node).documents) {
     for (const path of paths) {
-      for (const cidr of textsAt(document.value, ...path)) {
+      const subnets = textsAt(document.value, ...path);
+      if (prefersLan(node, subnets)) continue;
+      for (const cidr of subnets) {
         const ip = cidr.replace(/^!/, '').split('/')[0] ?? '';
         if (cidr.startsWith('!') || !isInside(ip, CGNAT) || isLan(cidr)) continue;
         if (!isRendered(cluster, node, cidr)) continue;
@@ -298,6 +300,17 @@ function checkTailnetDependency(cluster: ConfiguredCluster, node: NodeSpec): rea
     }
   }
   return found;
+}
+
+function prefersLan(node: NodeSpec, [first]: readonly string[]): boolean {
+  const own = wantedIp(node);
+  return (
+    own !== undefined &&
+    first !== undefined &&
+    !isInside(own, CGNAT) &&
+    isInside(own, first) &&
+    !isInside(ipOf(CGNAT), first)
+  );
 }
 
 function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: EffectiveConfig): readonly Finding[] {

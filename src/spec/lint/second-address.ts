@@ -1,12 +1,12 @@
 /**
- * If a node has several addresses in one family, Talos gives the kubelet and etcd the lowest that their subnet filters allow
+ * If a node has several addresses in one family, Talos gives the kubelet and etcd the lowest in the first subnet of their filters
  * (`NodeIPController`, etcd's `SpecController`).
  */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { parseIp, passesSubnetFilter } from '../ip.ts';
+import { filterBySubnets, parseIp } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
@@ -65,16 +65,13 @@ function lowerAllowedAddress(
   addresses: readonly string[],
   subnets: readonly string[],
 ): string | undefined {
-  const isAllowed = (ip: string): boolean => subnets.length === 0 || passesSubnetFilter(ip, subnets);
-  if (!isAllowed(own)) return undefined;
-  const ownKey = orderKey(own);
-  const competingAddresses = addresses.filter(
-    (ip) => isAllowed(ip) && parseIp(ip)?.range() !== 'linkLocal' && parseIp(ip)?.range() !== 'loopback',
-  );
-  const [lowest] = competingAddresses
-    .filter((ip) => orderKey(ip).length === ownKey.length && orderKey(ip) < ownKey)
+  const candidates = [own, ...addresses]
+    .filter((ip) => orderKey(ip).length === orderKey(own).length)
+    .filter((ip) => parseIp(ip)?.range() !== 'linkLocal' && parseIp(ip)?.range() !== 'loopback')
     .toSorted((one, other) => (orderKey(one) < orderKey(other) ? -1 : 1));
-  return lowest;
+  const allowed = filterBySubnets(candidates, subnets);
+  const [chosen = own] = allowed;
+  return allowed.includes(own) && orderKey(chosen) < orderKey(own) ? chosen : undefined;
 }
 
 /** A sort key that has the same length for all addresses of a family. */

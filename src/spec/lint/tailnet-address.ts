@@ -50,6 +50,8 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
 /** Ignores tailnets set up as a feature, which already binds etcd and the kubelet to the LAN. */
 function tailnetOf(cluster: ConfiguredCluster, node: NodeSpec): string | undefined {
   if (featuresOf(cluster, node).some(({ definition }) => definition.isOverlay === true)) return undefined;
+  // In userspace mode the host gets no address.
+  if (cluster.configOf(node)?.mentions('TS_USERSPACE=true') === true) return undefined;
   const extensions = node.image.extensions.map(shortName);
   const documents = cluster.configOf(node)?.host.serviceConfigs ?? [];
   return TAILNETS.find((one) => extensions.includes(one) || documents.includes(one));

@@ -10,6 +10,8 @@ const NVIDIA = 'image: { extensions: [nonfree-kmod-nvidia-lts, nvidia-container-
 const mirror = (name: string, url = 'https://nas:5000') =>
   document('RegistryMirrorConfig', `name: "${name}", endpoints: [{ url: "${url}" }]`);
 const tls = (name: string) => document('RegistryTLSConfig', `name: "${name}", insecureSkipVerify: true`);
+const nodeSubnets = (subnets: string) => patches(machine(`kubelet: { nodeIP: { validSubnets: [${subnets}] } }`));
+const secondCard = (fields: string) => `w: { links: [{ mac: "00:23:24:00:00:12", ${fields} }] }`;
 
 test.each([
   [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, modules('nvidia'), 'warning module-not-listed'],
@@ -36,6 +38,16 @@ test.each([
     patches(mirror('nas:5000', 'http://nas:5000'), tls('nas:5000')),
     patches(mirror('*', 'http://nas:5000'), tls('nas:5000')),
     'error registry-tls-over-http',
+  ],
+  [
+    `${secondCard('addresses: [10.0.1.2/24]')}, ${nodeSubnets('10.0.4.0/24, 10.0.1.0/24')}`,
+    nodeSubnets('10.0.0.0/16'),
+    'warning other-node-address',
+  ],
+  [
+    nodeSubnets('10.0.4.0/24, 100.64.0.0/10'),
+    nodeSubnets('100.64.0.0/10, 10.0.4.0/24'),
+    'warning depends-on-extension',
   ],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
