@@ -96,7 +96,7 @@ patches:
     // @proves F1-26
     ['a volume on a disk chosen by its name', /^notice volume-disk-by-name .*ichor discover/],
     // @proves F1-40
-    ['an MTU on a link that loses its DHCP', /^warning link-without-address cp-1: .*enp8s0 .*MTU/],
+    ['an MTU on a link that loses its DHCP', /^notice link-without-address cp-1: .*enp8s0 .*MTU/],
     // @proves F2-6
     ['a route with host bits', /^error host-bits .*10\.0\.3\.0\/28/],
     // @proves F2-7

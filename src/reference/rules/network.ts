@@ -183,7 +183,7 @@ export const NETWORK_RULES = {
     { mattersTo: ['install', 'network'] },
   ],
   'link-without-address': [
-    'error or warning',
+    'any',
     'A link is configured with neither an address nor DHCP.',
     'Add one of them.',
     { breaks: ['install', 'network'] },

@@ -89,7 +89,7 @@ describe('the effective network', () => {
     expect(rules(await lintWith(onVlan))).not.toContain('error link-without-address');
 
     const mtu = 'patches:\n  - { apiVersion: v1alpha1, kind: LinkConfig, name: enp9s0, mtu: 1400 }\n';
-    expect(rules(await lintWith(mtu))).toContain('warning link-without-address');
+    expect(rules(await lintWith(mtu))).toContain('notice link-without-address');
 
     const alone =
       'w-1: { role: worker, address: { reserved: 10.0.4.111 }, links: [{ mac: "00:23:24:00:00:11", mtu: 1400, dhcp: false }], mac: "00:23:24:00:00:11"';

@@ -126,20 +126,25 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
         (link.names.includes(parent) || (parent === '' && link.names.length === 0)),
     );
     if (!isBare || what === '' || isUnderVlan) return [];
+    // Trunks, ports and spare cards have an MTU and need no address.
+    const isSecondary = isReached && link.vips.length === 0;
     if (node.platform !== 'metal')
       return findingAtLink(cluster, node, link, {
         ...byRule('address-from-platform'),
         message: `${describeLink(link.selector)} of \`${node.name}\` has ${what}, and leaves its address to the platform (${node.platform})`,
         hint: 'If the platform’s network data (cloud-init) does not cover that link, add `dhcp: true` or an address to the entry.',
       });
+    const severity = unless !== undefined || isReached ? 'warning' : 'error';
     const effect = `the entry switches default DHCP off${isReached ? ' on that link' : ', and the node loses its network connection'}`;
     const message = `${describeLink(link.selector)} of \`${node.name}\` has ${what}, but neither an address nor DHCP${unless ?? `: ${effect}`}`;
     return [
       findingAtLink(cluster, node, link, {
-        severity: unless !== undefined || isReached ? 'warning' : 'error',
+        severity: isSecondary ? 'notice' : severity,
         rule: 'link-without-address',
         message,
-        hint: 'Add `dhcp: true` or an address to that entry; a VIP belongs in `network.vip`.',
+        hint: isSecondary
+          ? 'A trunk or a port needs none. Otherwise add `dhcp: true` or an address to that entry.'
+          : 'Add `dhcp: true` or an address to that entry; a VIP belongs in `network.vip`.',
       }),
     ];
   });
