@@ -2,13 +2,14 @@
  * Checks a node's network config against the machine's actual links before sending it. A static address on a missing link would disconnect the
  * machine permanently.
  */
-import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
+import { isContainer } from '../../catalog/platforms.ts';
 import type { ObservedLink } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { configOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { primaryLink } from '../../spec/lint/node-network.ts';
 import { PRIMARY_LINK_DELETED_HINT } from '../../spec/lint/overridden-network.ts';
+import { linkNamingOf } from '../../spec/link-naming.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { linkForm } from '../../spec/network/link-forms.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
@@ -147,16 +148,9 @@ function namesOf({ name, mac, altNames = [] }: ObservedLink): readonly string[] 
 }
 
 /** True if a link may get this name after the install. Names can differ from the boot medium's: `net.ifnames=0` gives eth0, eth1 and so on. */
-export function mayGetName(
-  { platform, image, patches }: NodeSpec,
-  name: string,
-  physical: readonly ObservedLink[],
-): boolean {
+export function mayGetName(node: NodeSpec, name: string, physical: readonly ObservedLink[]): boolean {
   const isPlain = (one: string): boolean => /^eth\d+$/.test(one);
-  const isPinned = hasPlainLinkNames(platform) || image.kernelArgs.includes('net.ifnames=0');
-  const isOpen =
-    (image.installer ?? image.schematic) !== undefined || patches.some(({ text }) => text.includes('ifnames'));
-  if (!isOpen && isPlain(name) !== isPinned) return false;
+  if (linkNamingOf(node) === (isPlain(name) ? 'predictable' : 'plain')) return false;
   return physical.some((link) => isPlain(link.name) !== isPlain(name));
 }
 

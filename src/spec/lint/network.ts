@@ -1,12 +1,13 @@
 /** Checks the effective network config for settings that would disconnect a node or put it on the wrong network. */
 import { textsOption } from '../../catalog/features/options.ts';
-import { hasPlainLinkNames, isContainer } from '../../catalog/platforms.ts';
+import { isContainer } from '../../catalog/platforms.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeLink, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
 import { isInside, overlaps, parseCidr } from '../ip.ts';
+import { linkNamingOf } from '../link-naming.ts';
 import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { featuresOf } from '../node-features.ts';
 import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
@@ -200,11 +201,10 @@ function patchedVips(
 
 function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
   if (isContainer(node)) return [];
-  const isPinned = hasPlainLinkNames(node.platform) || node.image.kernelArgs.includes('net.ifnames=0');
   return links.flatMap((link) => {
     if (link.selector.kind !== 'name' || link.isVirtual) return [];
     const { name } = link.selector;
-    if (/^eth\d+$/.test(name) && !isPinned) {
+    if (/^eth\d+$/.test(name) && linkNamingOf(node) === 'predictable') {
       const message = `link ${name} of \`${node.name}\` will most likely not exist: Talos names links by their place in the hardware (eno1, enp3s0)`;
       return [
         findingAtLink(cluster, node, link, {

@@ -49,6 +49,11 @@ test.each([
     nodeSubnets('100.64.0.0/10, 10.0.4.0/24'),
     'warning depends-on-extension',
   ],
+  [
+    `w: { links: [{ name: eth1, dhcp: true }] }, image: { schematic: ${'a'.repeat(64)} }`,
+    'image: null',
+    'warning link-name-unlikely',
+  ],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);
