@@ -6,7 +6,7 @@ import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { mapAt } from '../patch-facts.ts';
+import { listAt, mapAt, valueAt } from '../patch-facts.ts';
 import {
   findingAt,
   findingIn,
@@ -101,11 +101,16 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
 function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   // From Talos 1.14 on, a patch and `taints:` give the same KubeNodeConfig.
   if (isAtLeastMinor(node.talos, '1.14')) return [];
-  return cluster.patchesOf(node).documents.flatMap((document) => {
+  const { documents } = cluster.patchesOf(node);
+  // Talos leaves a taint alone that the Node already has.
+  const registered = documents
+    .flatMap(({ value }) => listAt(value, 'machine', 'kubelet', 'extraConfig', 'registerWithTaints'))
+    .map((taint) => valueAt(taint, 'key'));
+  return documents.flatMap((document) => {
     const path = ['machine', 'nodeTaints'];
-    if (Object.keys(mapAt(document.value, ...path)).length === 0) return [];
+    if (Object.keys(mapAt(document.value, ...path)).every((key) => registered.includes(key))) return [];
     const where = document.place(path);
-    const message = `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon`;
+    const message = `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon, unless its Node has them already`;
     return [
       {
         ...byRule('taint-refused'),

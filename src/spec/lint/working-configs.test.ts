@@ -12,6 +12,8 @@ const mirror = (name: string, url = 'https://nas:5000') =>
 const tls = (name: string) => document('RegistryTLSConfig', `name: "${name}", insecureSkipVerify: true`);
 const nodeSubnets = (subnets: string) => patches(machine(`kubelet: { nodeIP: { validSubnets: [${subnets}] } }`));
 const secondCard = (fields: string) => `w: { links: [{ mac: "00:23:24:00:00:12", ${fields} }] }`;
+const TAINT = machine('nodeTaints: { gpu: NoSchedule }');
+const REGISTERED = machine('kubelet: { extraConfig: { registerWithTaints: [{ key: gpu, effect: NoSchedule }] } }');
 
 test.each([
   [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, modules('nvidia'), 'warning module-not-listed'],
@@ -54,6 +56,7 @@ test.each([
     'image: null',
     'warning link-name-unlikely',
   ],
+  [patches(TAINT, REGISTERED), patches(TAINT), 'warning taint-refused'],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);
