@@ -74,7 +74,7 @@ const REMOVED_ARGUMENTS: Readonly<Record<KubernetesComponent, Readonly<Record<st
       'storage-driver-buffer-duration',
     ],
   },
-  apiServer: { '1.33': ['cloud-config'] },
+  apiServer: { '1.33': ['cloud-config', 'cloud-provider'] },
   controllerManager: {
     '1.31': [
       'volume-host-cidr-denylist',

@@ -57,6 +57,11 @@ test.each([
     'warning link-name-unlikely',
   ],
   [patches(TAINT, REGISTERED), patches(TAINT), 'warning taint-refused'],
+  [
+    `kubernetes: v1.32.3, cp: { ${patches('{ cluster: { apiServer: { extraArgs: { cloud-provider: external } } } }')} }`,
+    'kubernetes: v1.33.4',
+    'error argument-refused',
+  ],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);
