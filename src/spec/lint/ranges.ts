@@ -215,8 +215,8 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
     found.push(findingIn(cluster, { ...byRule('ranges-of-one-family'), message }, rangeOrigin(plane, key)));
   }
   if (pods.length !== services.length) {
-    const isRefused = isAtLeastMinor(plane.talos, '1.14');
-    const message = `the cluster has ${counted(pods.length, 'pod range')} and ${counted(services.length, 'service range')}${isRefused ? `, but Talos ${plane.talos} requires the same number of each` : ', so only one of the two is dual-stack. Talos 1.14 refuses that'}`;
+    const isRefused = cluster.configOf(plane)?.mentions('KubeNetworkConfig') === true;
+    const message = `the cluster has ${counted(pods.length, 'pod range')} and ${counted(services.length, 'service range')}${isRefused ? `, but Talos ${plane.talos} requires the same number of each` : ', so only one of the two is dual-stack. The KubeNetworkConfig of Talos 1.14 refuses that'}`;
     const problem = { severity: isRefused ? 'error' : 'warning', rule: 'ranges-unequal', message } as const;
     found.push(findingIn(cluster, problem, rangeOrigin(plane, pods.length > services.length ? 'pods' : 'services')));
   }

@@ -103,7 +103,12 @@ export const NETWORK_ROWS: Rows = {
     'network: { pods: 10.244.0.0/15 }',
   ],
   'ranges-overlap': [BREAKS, 'network: { pods: 10.0.0.0/16 }', 'network: { subnet: 10.0.0.0/8, pods: null }'],
-  'ranges-unequal': [REFUSED, 'talos: v1.14.1, network: { pods: [10.244.0.0/16, "fd01::/56"] }', 'talos: v1.13.9'],
+  'ranges-unequal': [
+    REFUSED,
+    'talos: v1.14.1, network: { pods: [10.244.0.0/16, "fd01::/56"] }',
+    'talos: v1.13.9',
+    `patches: [${document('KubeNetworkConfig', '$patch: delete')}, { cluster: { network: { podSubnets: [10.244.0.0/16, "fd01::/56"] } } }], cp: { patches: [${document('KubeFlannelCNIConfig', '$patch: delete')}] }`,
+  ],
   'selector-without-mac': [
     CANNOT,
     'w: { mac: null, links: [{ selector: { hardwareAddr: mac }, mtu: 9000 }] }',
