@@ -228,6 +228,21 @@ test('a worker accepts a VIP document', async () => {
   expect(await world.apply()).toMatchObject({ exit: 0 });
 });
 
+test.each([
+  ['fd00::/8', '{ machine: { network: { kubespan: { enabled: true } } } }', ''],
+  [
+    '100.64.0.0/10',
+    document('ExtensionService', 'tailscale', 'environment: [TS_HOSTNAME=a]'),
+    'image: { extensions: [tailscale] }',
+  ],
+])('control planes join etcd over the overlay network %s', async (subnet, overlay, more) => {
+  const second = `  cp-2: { role: controlplane, address: { unmanaged: 10.0.4.12 }, install: { disk: { serial: S2 } } }\n`;
+  const file = fileOf({ patches: [overlay, `{ cluster: { etcd: { advertisedSubnets: ["${subnet}"] } } }`], more });
+  const world = await operatorWorld(file.replace('patches:', `${second}patches:`));
+
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+});
+
 function rehearse(one: Case): ReturnType<CommandFolder['run']> {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());

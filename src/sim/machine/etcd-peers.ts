@@ -4,6 +4,7 @@ import { memberOf, peerUrlsOf, type EtcdMember } from '../cluster/etcd.ts';
 import { sharedAddressOf } from '../cluster/kube-vip.ts';
 import { NO_KUBERNETES } from '../cluster/kubernetes.ts';
 import { networkOf, type EffectiveAddress } from './network.ts';
+import { overlayIps } from './overlays.ts';
 import { clusterOf, runOf, type Turn } from './turn.ts';
 
 /**
@@ -28,6 +29,7 @@ function canDial(turn: Turn, caller: EtcdMember, called: EtcdMember): boolean {
     addressesOf(turn, caller.machine).some((own) => isInside(ip, `${own.ip}/${own.prefix}`));
   const shared = sharedAddressOf(clusterOf(turn)?.kubernetes ?? NO_KUBERNETES, called.machine);
   if (shared !== undefined && hosts.includes(shared)) return true;
+  if (overlayIps(turn.world, called.machine).some((ip) => hosts.includes(ip))) return true;
   return addressesOf(turn, called.machine).some(({ ip, isLost }) => hosts.includes(ip) && (!isLost || isOnLink(ip)));
 }
 

@@ -7,6 +7,7 @@ import { sharedAddressOf } from '../cluster/kube-vip.ts';
 import { parseIp, filterBySubnets, passesSubnetFilter } from '../../spec/ip.ts';
 import type { ConfigFacts } from './config.ts';
 import { networkOf } from './network.ts';
+import { overlayIps } from './overlays.ts';
 import { isHealthy } from './services.ts';
 import { at, textsAt } from './tree.ts';
 import { clusterOf, machineOf, runOf, updateCluster, type Turn } from './turn.ts';
@@ -109,7 +110,8 @@ function advertisedIps(turn: Turn): readonly string[] {
   const kubernetes = clusterOf(turn)?.kubernetes;
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const all = sortAddresses(shared === undefined ? own : [...own, shared]);
-  return subnets.length === 0 ? all.slice(0, 1) : all.filter((ip) => passesSubnetFilter(ip, subnets));
+  if (subnets.length === 0) return all.slice(0, 1);
+  return [...all, ...overlayIps(turn.world, turn.name)].filter((ip) => passesSubnetFilter(ip, subnets));
 }
 
 function etcdSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined, key: string): readonly string[] {

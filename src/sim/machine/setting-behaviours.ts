@@ -14,6 +14,12 @@ export const SETTING_BEHAVIOURS = [
     source: 'siderolabs/talos internal/app/machined/pkg/controllers/network (device_config.go, link_alias_config.go)',
   },
   {
+    name: 'etcd-on-overlay',
+    what: 'etcd uses an address of KubeSpan or of a tailnet only if `advertisedSubnets` selects it. Its peers always reach that address.',
+    mark: 'assumed',
+    source: 'public configs that run etcd on such a network',
+  },
+  {
     name: 'kubespan-peers',
     what: 'A KubeSpan peer is up if it answers and one side offers an endpoint. Without an endpoint its state is unknown, not down. Firewalls and NAT are not simulated.',
     mark: 'read in source',

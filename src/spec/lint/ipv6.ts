@@ -150,6 +150,8 @@ function unmatchedFilterProblems({ node, config, addresses, mayGetIpv4 }: Addres
     const included = subnets.filter((subnet) => !subnet.startsWith('!'));
     // Skip tailnet subnets, which the `depends-on-extension` rule reports.
     if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
+    // KubeSpan derives its addresses from the secrets.
+    if (config.kubeSpan && included.some((subnet) => isInside(ipOf(subnet), 'fc00::/7'))) return false;
     return (
       !addresses.some((ip) => passesSubnetFilter(ip, subnets)) && {
         ...byRule('no-address-selected'),

@@ -1,6 +1,7 @@
 /** KubeSpan's peers. No traffic goes through the simulated mesh. */
 import { passesSubnetFilter } from '../../../spec/ip.ts';
-import { at, flagAt, textsAt } from '../tree.ts';
+import { hasKubeSpan, kubeSpanSettings } from '../overlays.ts';
+import { textsAt } from '../tree.ts';
 import { knownViews, ownIps } from './cluster.ts';
 import type { Projection, RunningView } from './resource.ts';
 
@@ -21,18 +22,8 @@ export const KUBESPAN_PROJECTIONS: Readonly<Record<string, Projection>> = {
       }),
 };
 
-export function hasKubeSpan(view: Pick<RunningView, 'run'>): boolean {
-  return flagAt(settingsOf(view), 'enabled') === true;
-}
-
-function settingsOf({ run }: Pick<RunningView, 'run'>): unknown {
-  const find = (kind?: string): unknown =>
-    run.config?.facts.documents.find((document) => at(document, 'kind') === kind);
-  return find('KubeSpanConfig') ?? at(find(), 'machine', 'network', 'kubespan');
-}
-
 function endpointOf(view: RunningView): string {
-  const filters = textsAt(settingsOf(view), 'filters', 'endpoints');
+  const filters = textsAt(kubeSpanSettings(view), 'filters', 'endpoints');
   const ip = ownIps(view).find((one) => filters.length === 0 || passesSubnetFilter(one, filters));
   if (ip === undefined) return '';
   return ip.includes(':') ? `[${ip}]:51820` : `${ip}:51820`;

@@ -3,7 +3,7 @@ import { DEFAULT_NAMESERVERS } from '../network.ts';
 import { isIP } from 'node:net';
 import { isContainer } from '../container.ts';
 import type { EffectiveAddress, EffectiveLink } from '../network.ts';
-import { hasKubeSpan } from './kubespan.ts';
+import { hasKubeSpan, overlaysOf } from '../overlays.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 import { DEFAULT_METRIC, type DefaultRoute } from '../default-routes.ts';
 import { usesNts } from '../time-sync.ts';
@@ -65,18 +65,6 @@ export const NETWORK_PROJECTIONS: Readonly<Record<string, Projection>> = {
       : singleResource('first', 'network.HardwareAddrController', { name: first.name, hardwareAddr: first.mac });
   },
 };
-
-/** Links of overlay networks: they exist while the extension's service runs. Their addresses are invented. */
-const OVERLAYS: readonly { readonly service: string; readonly link: string; readonly address: string }[] = [
-  { service: 'ext-tailscale', link: 'tailscale0', address: '100.100.23.' },
-  { service: 'ext-netbird', link: 'wt0', address: '100.101.23.' },
-  { service: 'ext-zerotier', link: 'ztsim00001', address: '172.28.23.' },
-  { service: 'ext-nebula', link: 'nebula1', address: '192.168.123.' },
-];
-
-function overlaysOf(run: RunningView['run']): typeof OVERLAYS {
-  return OVERLAYS.filter(({ service }) => run.services[service]?.state === 'Running');
-}
 
 /** The fields of a container's veth link. It has a `kind`, so Talos does not count it as physical. */
 const VETH = { kind: 'veth', driver: 'veth', permanentAddr: '', busPath: undefined } as const;

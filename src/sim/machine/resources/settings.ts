@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import type { ConfigFacts } from '../config.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from '../tree.ts';
-import { hasKubeSpan } from './kubespan.ts';
+import { hasKubeSpan } from '../overlays.ts';
 import { singleResource, type Projection, type ResourceDraft, type RunningView } from './resource.ts';
 
 interface Settings {
