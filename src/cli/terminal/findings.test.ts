@@ -11,3 +11,14 @@ test.each([
 
   expect(renderFindings(findings, createColors(false))).toBe(text);
 });
+
+test('a merged warning names each node once', () => {
+  const findings = ['a', 'a', 'b', 'b'].map((node) => ({
+    severity: 'warning' as const,
+    rule: 'x' as never,
+    node,
+    message: `\`${node}\` is slow`,
+  }));
+
+  expect(renderFindings(findings, createColors(false))).toBe('warning: `a` is slow (also on b) [x]\n');
+});

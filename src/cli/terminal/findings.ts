@@ -28,7 +28,7 @@ export function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding
           ].join('\0');
     const group = groups.get(key);
     if (group === undefined) groups.set(key, { first: finding, others: [] });
-    else group.others.push(node);
+    else if (node !== group.first.node && !group.others.includes(node)) group.others.push(node);
   }
   return [...groups.values()].map(({ first, others }) => {
     const more = others.length > 8 ? ` and ${others.length - 8} more` : '';
