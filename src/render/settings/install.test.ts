@@ -1,4 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { document, variedFile } from '../../../test/support/checked.ts';
+import { loadSound } from '../../../test/support/cluster-file.ts';
+import { configOf } from '../configured.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import type { DiskSelector, NodeSpec } from '../../spec/model.ts';
 import { installSetting } from './install.ts';
@@ -41,3 +44,19 @@ describe('kernel arguments of the image', () => {
     expect(argumentsFor('1.12')).not.toHaveProperty('machine.install.extraKernelArgs');
   });
 });
+
+it.each(['', 'cp: { install: null }'])(
+  'patches that go back to `machine.install` on 1.14 keep the installer: %s',
+  async (variation) => {
+    const patches = `${document('UnattendedInstallConfig', '$patch: delete')}, { machine: { install: { disk: /dev/sdb } } }`;
+    const installer = 'registry.example/installer:v1.14.1';
+    const cluster = await loadSound(
+      variedFile(`talos: v1.14.1, image: { installer: "${installer}" }, patches: [${patches}]`, variation),
+    );
+
+    expect(configOf(cluster, cluster.nodes[0]!)).toMatchObject({
+      installer,
+      install: { kind: 'path', path: '/dev/sdb' },
+    });
+  },
+);

@@ -6,6 +6,7 @@ import type { TalosMinor } from '../../catalog/versions.ts';
 import type { DiskSelector, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader, mapAt } from '../../spec/patch-facts.ts';
 import { diskPathExpression } from '../../talos/disk-path.ts';
+import { deletedKinds } from '../deleted-documents.ts';
 import { diskExpression, installDiskSelector } from '../disk-expression.ts';
 import type { NodeImage } from './hardware.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
@@ -21,27 +22,9 @@ export function installSetting(
 ): Setting {
   const from = ['nodes', node.name, 'install'];
   if (isContainer(node)) return { from, fragments: [] };
-  const { disk, device, wipe } = node.install;
-  if (isAtLeastMinor(minor, '1.14')) {
-    const match =
-      disk === undefined ? (device === undefined ? undefined : diskPathExpression(device)) : diskExpression(disk);
-    if (match === undefined)
-      return {
-        from,
-        fragments: hasPatchedDisk(node)
-          ? [talosDocument('UnattendedInstallConfig', { installer: { image: installer } })]
-          : [],
-      };
-    return {
-      from,
-      fragments: [
-        talosDocument('UnattendedInstallConfig', {
-          installer: { image: installer },
-          provisioning: { diskSelector: { match }, wipe },
-        }),
-      ],
-    };
-  }
+  if (isAtLeastMinor(minor, '1.14'))
+    return { from, fragments: [...installDocument(node, installer), ...keptLegacyInstall(node, installer)] };
+  const { wipe } = node.install;
   return {
     from,
     fragments: [
@@ -57,6 +40,21 @@ export function installSetting(
       },
     ],
   };
+}
+
+function installDocument(node: NodeSpec, image: string): readonly Fragment[] {
+  const { disk, device, wipe } = node.install;
+  const match =
+    disk === undefined ? (device === undefined ? undefined : diskPathExpression(device)) : diskExpression(disk);
+  if (match === undefined && !hasPatchedDisk(node)) return [];
+  const provisioning = match === undefined ? undefined : { diskSelector: { match }, wipe };
+  return [talosDocument('UnattendedInstallConfig', compact({ installer: { image }, provisioning }))];
+}
+
+/** Patches may replace the install document by `machine.install`. The node's installer must then stand there, or its extensions are lost. */
+function keptLegacyInstall(node: NodeSpec, image: string): readonly Fragment[] {
+  const isReplaced = deletedKinds(node).includes('UnattendedInstallConfig') && hasPatchedDisk(node);
+  return isReplaced ? [{ machine: { install: { image } } }] : [];
 }
 
 /** True if a patch sets the install disk. The installer image then still comes from the cluster file. */
