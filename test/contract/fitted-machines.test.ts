@@ -229,7 +229,7 @@ test('a worker accepts a VIP document', async () => {
 });
 
 test.each([
-  ['fd00::/8', '{ machine: { network: { kubespan: { enabled: true } } } }', ''],
+  ['fd00::/8', '{ apiVersion: v1alpha1, kind: KubeSpanConfig, enabled: true }', ''],
   [
     '100.64.0.0/10',
     document('ExtensionService', 'tailscale', 'environment: [TS_HOSTNAME=a]'),
