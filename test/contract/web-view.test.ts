@@ -339,7 +339,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
 test('a new Talos version in the file is one alert and a plan, and no fault', async () => {
   const own = await simulatedFleet({ home: 3 });
   onTestFinished(() => own.close());
-  own.write(HOME, own.texts['home']!.replace(/^talos: .*/m, 'talos: v1.14.7'));
+  own.write(HOME, (own.texts['home'] ?? '').replace(/^talos: .*/m, 'talos: v1.14.7'));
   const view = await served(`ui ${HOME}`, {}, own);
 
   const { notes } = await view.json('clusters/home');

@@ -54,7 +54,7 @@ it.each(['', 'cp: { install: null }'])(
       variedFile(`talos: v1.14.1, image: { installer: "${installer}" }, patches: [${patches}]`, variation),
     );
 
-    expect(configOf(cluster, cluster.nodes[0]!)).toMatchObject({
+    expect(cluster.nodes.map((node) => configOf(cluster, node))[0]).toMatchObject({
       installer,
       install: { kind: 'path', path: '/dev/sdb' },
     });
