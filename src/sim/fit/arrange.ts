@@ -16,6 +16,8 @@ export interface DeviceKind<Need, Device> {
   costOfGroup(group: readonly Need[], device: Device, position: number): number;
   /** How bad it is that the need's selector matches a further device. */
   costOfAmbiguity(need: Need): number;
+  /** Devices are numbered by the lowest rank of their needs, unless that makes them fit worse. */
+  readonly rankOf?: (need: Need) => number;
 }
 
 export interface Arrangement<Need, Device> {
@@ -42,7 +44,15 @@ export function arrange<Need, Device>(
     if (next === undefined) unmet.push(need);
     else layout = next;
   }
-  return { devices: layout.devices, unmet };
+  return { devices: ranked(layout, kind).devices, unmet };
+}
+
+function ranked<Need, Device>(layout: Layout<Need, Device>, kind: DeviceKind<Need, Device>): Layout<Need, Device> {
+  const { rankOf = () => 0 } = kind;
+  const groups = layout.groups.toSorted((one, other) => Math.min(...one.map(rankOf)) - Math.min(...other.map(rankOf)));
+  if (groups.every((group, position) => group === layout.groups[position])) return layout;
+  const sorted = layoutOf(groups, kind);
+  return sorted !== undefined && sorted.cost <= layout.cost ? sorted : layout;
 }
 
 /** At equal cost, a device that matches already is best, then a new one, then a changed one. */

@@ -22,6 +22,8 @@ export interface DiskNeed {
   readonly minBytes: number;
   readonly wantedBytes: number;
   readonly isEphemeral?: boolean;
+  /** The position of a volume's document in the config. */
+  readonly documentIndex?: number;
   /** The partition that an existing volume selects. */
   readonly partition?: Partition;
 }
@@ -42,11 +44,15 @@ export function diskNeeds(install: InstallTarget, documents: readonly Tree[]): r
       return { selector: match, match, use: 'whole', minBytes, wantedBytes: minBytes + DEFAULT_VOLUME_BYTES };
     });
   const volumes = desiredVolumes(documents).filter(({ id, type }) => id !== 'STATE' && type !== 'directory');
+  const ids = documents.map((document) => desiredVolumes([document]).map(({ id }) => id));
   return [
     // While Talos looks for the install disk, no disk is the system disk.
     { selector, match: withSystemDisk(selector, false), use: 'install', minBytes: SYSTEM_BYTES, wantedBytes: 0 },
     ...legacyDisks,
-    ...volumes.map((volume) => (volume.label === 'existing-volume' ? existingNeed(volume) : volumeNeed(volume))),
+    ...volumes.map((volume) => ({
+      ...(volume.label === 'existing-volume' ? existingNeed(volume) : volumeNeed(volume)),
+      documentIndex: ids.findIndex((own) => own.includes(volume.id)),
+    })),
   ];
 }
 

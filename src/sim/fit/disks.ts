@@ -23,6 +23,8 @@ export function fitDisks(needs: readonly DiskNeed[], options: DiskOptions): Arra
   const { devices, unmet } = arrange<DiskNeed, DiskDefinition>(needs, {
     matchOf: ({ match }, position) => withSystemDisk(match, position === 0),
     fieldsOf: diskFields,
+    // `ichor sim --holds` names disks, so the names follow the order in the file.
+    rankOf: ({ documentIndex = -1 }) => documentIndex,
     build(constraints, group, earlier) {
       const disk = buildDisk(constraints, { needs, group, earlier, ...options });
       if (disk === undefined || disk.sizeBytes >= minBytesOf(group)) return disk;

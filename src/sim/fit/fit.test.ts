@@ -156,3 +156,21 @@ test('a card is built for every selector that some card matches', () => {
     { seed: 1 },
   );
 });
+
+test('data disks are named in the order of the config, whatever Talos provisions first', () => {
+  fc.assert(
+    fc.property(fc.shuffledSubarray(['a', 'b', 'c', 'd']), (names) => {
+      const documents = names.map((name) => ({
+        kind: 'UserVolumeConfig',
+        name,
+        provisioning: { diskSelector: { match: `disk.serial == "${name}"` } },
+      }));
+      const needs = diskNeeds({ kind: 'path', path: '/dev/sda' }, documents);
+
+      const [, ...disks] = fitDisks(needs, { isVm: false, systemBytes: 256 * GIB, hex }).devices;
+
+      expect(disks).toMatchObject(names.map((serial, index) => ({ serial, name: `sd${'bcde'[index]}` })));
+    }),
+    { numRuns: 20 },
+  );
+});
