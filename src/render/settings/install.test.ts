@@ -56,6 +56,7 @@ it.each(['', 'cp: { install: null }'])(
 
     expect(cluster.nodes.map((node) => configOf(cluster, node))[0]).toMatchObject({
       installer,
+      host: { usesImageArguments: true },
       install: { kind: 'path', path: '/dev/sdb' },
     });
   },

@@ -54,7 +54,17 @@ function installDocument(node: NodeSpec, image: string): readonly Fragment[] {
 /** Patches may replace the install document by `machine.install`. The node's installer must then stand there, or its extensions are lost. */
 function keptLegacyInstall(node: NodeSpec, image: string): readonly Fragment[] {
   const isReplaced = deletedKinds(node).includes('UnattendedInstallConfig') && hasPatchedDisk(node);
-  return isReplaced ? [{ machine: { install: { image } } }] : [];
+  if (!isReplaced) return [];
+  // GRUB takes the image's kernel arguments only with this key, which Talos refuses beside `extraKernelArgs`.
+  const hasOwnArguments = createPatchReader()(node).documents.some(
+    ({ value }) => 'extraKernelArgs' in mapAt(value, 'machine', 'install'),
+  );
+  const install = {
+    image,
+    wipe: node.install.wipe || undefined,
+    grubUseUKICmdline: hasOwnArguments ? undefined : true,
+  };
+  return [{ machine: { install: compact(install) } }];
 }
 
 /** True if a patch sets the install disk. The installer image then still comes from the cluster file. */
