@@ -21,24 +21,27 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
     const effective = cluster.configOf(node);
     if (effective === undefined) return [];
     const { registries } = effective;
-    return [...mirrorProblems(registries), ...hostProblems(registries), ...plainHttpProblems(effective)].map(
-      ({ name, ...problem }) => {
-        const config = [
-          ['machine', 'registries', 'mirrors', name],
-          ['machine', 'registries', 'config', name],
-        ];
-        const document = cluster
-          .patchesOf(node)
-          .documents.findLast((one) => one.kind.startsWith('Registry') && one.name === name);
-        const where = document?.place(['name']);
-        const finding = findingIn(
-          cluster,
-          { ...problem, node: node.name },
-          { node, config, spec: [['nodes', node.name]] },
-        );
-        return where === undefined ? finding : { ...finding, where };
-      },
-    );
+    return [
+      ...mirrorProblems(registries),
+      ...hostProblems(effective, registries.tls),
+      ...hostProblems(effective, registries.auth),
+      ...plainHttpProblems(effective),
+    ].map(({ name, ...problem }) => {
+      const config = [
+        ['machine', 'registries', 'mirrors', name],
+        ['machine', 'registries', 'config', name],
+      ];
+      const document = cluster
+        .patchesOf(node)
+        .documents.findLast((one) => one.kind.startsWith('Registry') && one.name === name);
+      const where = document?.place(['name']);
+      const finding = findingIn(
+        cluster,
+        { ...problem, node: node.name },
+        { node, config, spec: [['nodes', node.name]] },
+      );
+      return where === undefined ? finding : { ...finding, where };
+    });
   });
 }
 
@@ -55,17 +58,17 @@ function mirrorProblems({ mirrors }: EffectiveRegistries): readonly NamedProblem
   });
 }
 
-function hostProblems({ mirrors, tls, auth }: EffectiveRegistries): readonly NamedProblem[] {
-  const mirrorHosts = mirrors.flatMap(({ endpoints }) => endpoints.map(hostOf));
-  const names = [...new Set([...tls, ...auth])];
+function hostProblems(config: EffectiveConfig, names: readonly string[]): readonly NamedProblem[] {
+  const mirrorHosts = config.registries.mirrors.flatMap(({ endpoints }) => endpoints.map(hostOf));
+  // The name `docker.io` works for the images of pods, but not for those that Talos pulls itself.
+  const coversHub = names.includes('docker.io') && !registriesOfTalos(config).includes('docker.io');
   return names.flatMap((name) => {
-    // Talos passes `docker.io` to containerd under the name of its host.
-    if (name === '*' || name === 'docker.io' || mirrorHosts.includes(name)) return [];
+    if (name === '*' || mirrorHosts.includes(name)) return [];
     const host = hostOf(name);
     const isHub = (host === 'docker.io' || HUB_NAMES.includes(host)) && !mirrorHosts.includes(host);
     // A missing port is a likely mistake, but another port is another registry.
     const correctName = isHub ? HUB : (mirrorHosts.find((one) => one.startsWith(`${host}:`)) ?? host);
-    if (names.includes(correctName) || (isHub && names.includes('docker.io'))) return [];
+    if (names.includes(correctName) || (isHub && coversHub)) return [];
     const message = `the configuration of the registry ${JSON.stringify(name)} is not used for \`${correctName}\`: certificates and credentials are looked up by the host that Talos connects to`;
     return [unmatchedRegistryProblem(name, message, correctName)];
   });
@@ -91,7 +94,11 @@ function plainHttpProblems(config: EffectiveConfig): readonly NamedProblem[] {
 /** The registries of the installer, etcd and Kubernetes, which Talos pulls from itself. */
 function registriesOfTalos({ installer, etcd, kubernetes }: EffectiveConfig): readonly string[] {
   const images = [installer, etcd.image, ...Object.values(kubernetes.parts).map(({ image }) => image)];
-  return ['ghcr.io', 'gcr.io', 'registry.k8s.io', ...images.filter((image) => image !== undefined).map(hostOf)];
+  return ['ghcr.io', 'gcr.io', 'registry.k8s.io', ...images.filter((image) => image !== undefined).map(registryOf)];
+}
+
+function registryOf(image: string): string {
+  return /^(localhost|[^/]*[.:][^/]*)\//.test(image) ? hostOf(image) : 'docker.io';
 }
 
 function unmatchedRegistryProblem(name: string, message: string, correctName: string): NamedProblem {

@@ -62,6 +62,11 @@ test.each([
     'kubernetes: v1.33.4',
     'error argument-refused',
   ],
+  [
+    patches(tls('docker.io')),
+    `w: { ${patches(machine('kubelet: { image: "me/kubelet:${ichor.kubernetes}" }'))} }`,
+    'warning registry-never-matches',
+  ],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);
