@@ -3,7 +3,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { isInside, isLinkLocal, parseIp, passesSubnetFilter } from '../ip.ts';
+import { isInside, isLinkLocal, parseCidr, parseIp, passesSubnetFilter } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
 import type { Path } from '../tree.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
@@ -136,6 +136,13 @@ function dualStackProblems({
   ];
 }
 
+/** KubeSpan's /64 starts with fd and ends with 02. The rest comes from the secrets. */
+function mayHoldKubeSpan(subnet: string): boolean {
+  const cidr = parseCidr(subnet);
+  if (cidr === undefined || !isInside(ipOf(subnet), 'fc00::/7')) return false;
+  return cidr.prefix < 64 || cidr.ip.toByteArray()[7] === 2;
+}
+
 function unmatchedFilterProblems({ node, config, addresses, mayGetIpv4 }: Addressing): OptionalProblems {
   if (mayGetIpv4 || addresses.length === 0) return [];
   const filters = [
@@ -150,8 +157,7 @@ function unmatchedFilterProblems({ node, config, addresses, mayGetIpv4 }: Addres
     const included = subnets.filter((subnet) => !subnet.startsWith('!'));
     // Skip tailnet subnets, which the `depends-on-extension` rule reports.
     if (included.length === 0 || included.some((subnet) => isInside(ipOf(subnet), '100.64.0.0/10'))) return false;
-    // KubeSpan derives its addresses from the secrets.
-    if (config.kubeSpan && included.some((subnet) => isInside(ipOf(subnet), 'fc00::/7'))) return false;
+    if (config.kubeSpan && included.some(mayHoldKubeSpan)) return false;
     return (
       !addresses.some((ip) => passesSubnetFilter(ip, subnets)) && {
         ...byRule('no-address-selected'),

@@ -51,8 +51,10 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
 function tailnetOf(cluster: ConfiguredCluster, node: NodeSpec): string | undefined {
   if (featuresOf(cluster, node).some(({ definition }) => definition.isOverlay === true)) return undefined;
   // In userspace mode the host gets no address.
-  if (cluster.configOf(node)?.mentions('TS_USERSPACE=true') === true) return undefined;
+  const isUserspace = cluster.configOf(node)?.mentions('TS_USERSPACE=true') === true;
   const extensions = node.image.extensions.map(shortName);
   const documents = cluster.configOf(node)?.host.serviceConfigs ?? [];
-  return TAILNETS.find((one) => extensions.includes(one) || documents.includes(one));
+  return TAILNETS.filter((one) => one !== 'tailscale' || !isUserspace).find(
+    (one) => extensions.includes(one) || documents.includes(one),
+  );
 }

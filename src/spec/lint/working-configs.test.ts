@@ -67,6 +67,11 @@ test.each([
     `w: { ${patches(machine('kubelet: { image: "me/kubelet:${ichor.kubernetes}" }'))} }`,
     'warning registry-never-matches',
   ],
+  [
+    `network: { kubeSpan: true, discovery: true }, ${nodeSubnets('"fd00::/8"')}`,
+    nodeSubnets('"fd00:1::/64"'),
+    'warning no-address-selected',
+  ],
 ])('%s works, unlike with %s', async (working, change, finding) => {
   expect(await verdict(working)).toEqual([]);
   expect(await verdict(working, change)).toEqual([finding]);
