@@ -4,6 +4,7 @@ import type { FeatureRemark } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
 import { checkOptions } from '../../catalog/features/options.ts';
 import { nearest } from '../../catalog/nearest.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster, Feature, NodeSpec } from '../model.ts';
@@ -154,6 +155,8 @@ const CONTAINERD_PART = '/etc/cri/conf.d/20-customization.part';
 /** Reports a patch that writes the same containerd file as a feature. Two entries for that file prevent the node from booting. */
 function checkContainerd(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
+    // From Talos 1.14 on, features write a document of their own.
+    if (isAtLeastMinor(node.talos, '1.14')) return [];
     const writers = containerdWriters(cluster, node);
     if (writers.length === 0 || cluster.configOf(node) === undefined) return [];
     return cluster.patchesOf(node).documents.flatMap((document) =>

@@ -29,7 +29,7 @@ export const CONFIG_ROWS: Rows = {
     'patches: [{ machine: { kubelet: { extraArgs: { node-labels: node-role.kubernetes.io/a=b } } } }]',
     'patches: [{ machine: { kubelet: { extraArgs: { node-labels: node.kubernetes.io/a=b } } } }]',
   ],
-  'cri-reserved': [BREAKS, `features: { spegel: true }, patches: [${PART}]`, 'features: null'],
+  'cri-reserved': [BREAKS, `features: { spegel: true }, patches: [${PART}]`, 'features: null', 'talos: v1.14.1'],
   'duplicate-file': [
     BREAKS,
     `patches: [${PART}, ${PART}]`,
