@@ -85,7 +85,7 @@ function extensionText(extension: Extension): readonly string[] {
   return [
     `${extension.purpose}.`,
     `In Talos ${extension.since} and later${extension.arch === 'both' ? '' : `, ${extension.arch} only`}; ${extension.category}, tier ${extension.tier}.`,
-    ...(extension.modules === undefined ? [] : [`Kernel modules to list: ${extension.modules.join(', ')}.`]),
+    ...(extension.modules === undefined ? [] : [`Kernel modules: ${extension.modules.join(', ')}.`]),
     ...(extension.modulesNote === undefined ? [] : [extension.modulesNote]),
     ...(extension.services === undefined ? [] : [`Services: ${extension.services.join(', ')}.`]),
     ...(extension.config === undefined

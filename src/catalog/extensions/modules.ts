@@ -9,7 +9,9 @@ const ONLY_FOR_DISPLAYS = ['nvidia_drm', 'nvidia_modeset'];
 const LOADED_ON_DEMAND = ['btrfs', 'nfsd', 'binfmt_misc', 'dm_round-robin', 'drbd_transport_tcp'];
 
 export function unlistedModules({ modules = [] }: Extension, listed: readonly string[]): readonly string[] {
-  return modules.filter((wanted) => !listed.some((name) => sameModule(name, wanted)));
+  // Talos loads a module's dependencies with it.
+  const loaded = listed.flatMap((name) => (/^nvidia[_-]/.test(name) ? [name, 'nvidia'] : name));
+  return modules.filter((wanted) => !loaded.some((name) => sameModule(name, wanted)));
 }
 
 export function mustBeListed(module: string, talos: string): boolean {

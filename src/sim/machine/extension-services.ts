@@ -58,7 +58,8 @@ function missingFile(
         : '/dev/virtio-ports/org.qemu.guest_agent.0';
     case 'ext-nvidia-persistenced':
     case 'ext-nvidia-fabricmanager':
-      return facts.kernelModules.includes('nvidia') ? undefined : '/sys/bus/pci/drivers/nvidia';
+      // Each of the driver's modules depends on the main one.
+      return facts.kernelModules.some((name) => name.startsWith('nvidia')) ? undefined : '/sys/bus/pci/drivers/nvidia';
     case 'ext-zfs-service':
       return facts.kernelModules.includes('zfs') ? undefined : '/dev/zfs';
     default:

@@ -16,7 +16,7 @@ const TAINT = machine('nodeTaints: { gpu: NoSchedule }');
 const REGISTERED = machine('kubelet: { extraConfig: { registerWithTaints: [{ key: gpu, effect: NoSchedule }] } }');
 
 test.each([
-  [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, modules('nvidia'), 'warning module-not-listed'],
+  [`${NVIDIA}, ${modules('nvidia_uvm')}`, modules('nvidia'), 'warning module-not-listed'],
   [`${NVIDIA}, ${modules('nvidia', 'nvidia_uvm')}`, 'patches: null', 'error module-not-listed'],
   [
     'hardware: [vmware]',
