@@ -99,3 +99,11 @@ test('a rehearsal names the storage that the simulator does not build', async ()
   expect(stderr).toMatch(/Not rehearsed: .*RAID arrays, LVM, the image cache/);
   expect(code).toBe(0);
 });
+
+test('an ignored card does not identify its node', async () => {
+  const { text } = await imported(
+    `${DISK}, networkInterfaces: [{ deviceSelector: { hardwareAddr: "02:00:00:00:00:01" }, ignore: true }]`,
+  );
+
+  expect((await loadSound(text)).nodes).toMatchObject([{ identity: { macs: [] } }]);
+});

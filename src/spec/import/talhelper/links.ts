@@ -102,7 +102,8 @@ function unmanagedDraft(devices: readonly Device[], address: unknown, clusterVip
   const first = documents.find(({ kind }) => kind === 'Layer2VIPConfig');
   const vip = asText(first?.['name']);
   const shared = vip === clusterVip ? first : undefined;
-  const mac = devices.length === 1 ? exactMac(devices[0]?.selector) : undefined;
+  // Only the VIP shows that the node uses the card.
+  const mac = devices.length === 1 && first !== undefined ? exactMac(devices[0]?.selector) : undefined;
   return {
     values: withoutUnsetKeys({ address, mac, link: shared?.['link'] }),
     patches: documents.filter((one) => one !== shared).map((one) => ({ text: patchYaml(one) })),
