@@ -9,6 +9,8 @@ beforeAll(async () => {
   await ichor('config generate t https://10.0.4.11:6443');
   await ichor('secrets generate --plaintext -o secrets.yaml');
   writeFileSync(folder.path('key.txt'), 'AGE-SECRET-KEY-1SAMPLE\n');
+  writeFileSync(folder.path('.env'), 'TOKEN=sample\n');
+  writeFileSync(folder.path('patch.yaml'), '- op: remove\n  path: /cluster/proxy\n');
   writeFileSync(folder.path('talenv.yaml'), 'NAME: t\n');
   writeFileSync(
     folder.path('talconfig.yaml'),
@@ -19,10 +21,9 @@ nodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /d
 afterAll(() => folder.remove());
 
 test.each([
-  ...['controlplane.yaml', 'worker.yaml', 'talosconfig', 'secrets.yaml', 'key.txt'].map((file) => [
-    'talosctl controlplane.yaml --to',
-    file,
-  ]),
+  ...['controlplane.yaml', 'worker.yaml', 'talosconfig', 'secrets.yaml', 'key.txt', '.env', 'patch.yaml'].map(
+    (file) => ['talosctl controlplane.yaml --to', file],
+  ),
   ['talosctl controlplane.yaml --secrets-to', 'controlplane.yaml'],
   ['talhelper --to', 'talconfig.yaml'],
   ['talhelper --to', 'talenv.yaml'],

@@ -9,8 +9,8 @@ import type { IchorContext } from '../context.ts';
 import { namedFileOf } from '../output.ts';
 import type { ImportFlags } from './import.ts';
 
-const CREDENTIAL = /AGE-SECRET-KEY-|AGE-PLUGIN-|age-encryption\.org\/|-----BEGIN |ENC\[AES/;
-const CONFIG = /^(apiVersion|machine|cluster|creation_rules|releases):/m;
+const CREDENTIAL = /AGE-SECRET-KEY-|AGE-PLUGIN-|age-encryption\.org\/|-----BEGIN |ENC\[AES|^(export )?[A-Z_0-9]+=/m;
+const CONFIG = /^(apiVersion|machine|cluster|creation_rules|releases|- op):/m;
 
 /** Even --force replaces no input, config or credential: it may be the only copy. */
 export function refuseExisting({ cwd }: IchorContext, flags: ImportFlags, inputs: readonly ConfigFile[] = []): void {
