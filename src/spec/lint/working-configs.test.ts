@@ -68,7 +68,7 @@ test.each([
     'warning registry-never-matches',
   ],
   [
-    `network: { kubeSpan: true, discovery: true }, ${nodeSubnets('"fd00::/8"')}`,
+    `network: { kubeSpan: true, discovery: true, cni: none }, ${nodeSubnets('"fd00::/8"')}`,
     nodeSubnets('"fd00:1::/64"'),
     'warning no-address-selected',
   ],
