@@ -88,6 +88,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
     say(context, `Wrote ${path} beside the cluster file.`);
   }
   if (to !== undefined) {
+    await mkdir(clusterFileFolder(context, flags), { recursive: true });
     await replacePrivateFile(resolve(context.cwd, to), report.text);
     await createSchema(context, to);
   }

@@ -43,6 +43,11 @@ test.each(['', 'draft\n', 'ichor: 1\n'])('--force replaces a file with %j', asyn
   expect(readFileSync(folder.path('old.txt'), 'utf8')).toContain('name: t');
 });
 
+test('the folder of the cluster file is created', async () => {
+  const { code } = await ichor('import talhelper --offline --to new/cluster.yaml');
+  expect([code, existsSync(folder.path('new/cluster.yaml'))]).toEqual([0, true]);
+});
+
 test('the two outputs cannot be one file', async () => {
   const { code } = await ichor('import talosctl controlplane.yaml --to x --secrets-to ./x --own-key --force');
   expect([code, existsSync(folder.path('x'))]).toEqual([4, false]);
