@@ -5,7 +5,9 @@ import { shellWord } from '../base/shell-word.ts';
 export const FROM_NODES =
   'If the cluster is running, `ichor import cluster --talosconfig FILE` reads everything from its nodes.';
 
-const WITH_SECRETS = '--to cluster.yaml --secrets-to secrets.sops.yaml';
+const target = (source: string): string =>
+  `--to ${/^(\.\/)?cluster\.yaml$/.test(source) ? 'imported' : 'cluster'}.yaml`;
+const withSecrets = (source: string): string => `${target(source)} --secrets-to secrets.sops.yaml`;
 const NO_WAY =
   'so Ichor cannot take over the cluster from it alone. Look for an admin talosconfig (~/.talos/config), the secrets bundle or a control plane’s config: `ichor check FILE` says how to go on with each.';
 
@@ -15,26 +17,26 @@ const KINDS = {
     'a cluster file of Ichor',
     (file) => `\`ichor check ${file}\` checks it. Its key \`secrets\` names the bundle.`,
   ],
-  talhelper: [
-    "talhelper's project file",
-    (file) => `\`ichor import talhelper ${file} --to cluster.yaml\` converts it.`,
-  ],
-  topf: ["topf's project file", (file) => `\`ichor import topf ${file} --to cluster.yaml\` converts it.`],
+  talhelper: ["talhelper's project file", (file) => `\`ichor import talhelper ${file} ${target(file)}\` converts it.`],
+  topf: ["topf's project file", (file) => `\`ichor import topf ${file} ${target(file)}\` converts it.`],
   talosconfig: [
     'a talosconfig',
     (file) =>
       `\`ichor import cluster --talosconfig ${file}\` reads the cluster file and the secrets from the running nodes.`,
   ],
-  'terraform-json': ['a Terraform state', (file) => `\`ichor import terraform ${file} ${WITH_SECRETS}\` converts it.`],
+  'terraform-json': [
+    'a Terraform state',
+    (file) => `\`ichor import terraform ${file} ${withSecrets(file)}\` converts it.`,
+  ],
   'terraform-state': [
     'a state file in Terraform’s own format',
     (file) =>
-      `Run \`terraform show -json ${file} > shown.json\` in its project, then \`ichor import terraform shown.json ${WITH_SECRETS}\`.`,
+      `Run \`terraform show -json ${file} > shown.json\` in its project, then \`ichor import terraform shown.json ${withSecrets(file)}\`.`,
   ],
   controlplane: [
     'a Talos machine config of a control plane',
     (file) =>
-      `\`ichor import talosctl ${file} ${WITH_SECRETS}\` converts it, or a folder with one config for each node. If you lack the other nodes’ configs, go on from the bundle that this writes: \`ichor check secrets.sops.yaml\` says how.`,
+      `\`ichor import talosctl ${file} ${withSecrets(file)}\` converts it, or a folder with one config for each node. If you lack the other nodes’ configs, go on from the bundle that this writes: \`ichor check secrets.sops.yaml\` says how.`,
   ],
   bundle: [
     'a Talos secrets bundle',

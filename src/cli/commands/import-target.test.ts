@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { CommandFolder } from '../../../test/support/cli-in-process.ts';
 
 const folder = new CommandFolder();
@@ -46,6 +46,16 @@ test.each(['', 'draft\n', 'ichor: 1\n'])('--force replaces a file with %j', asyn
 test('the folder of the cluster file is created', async () => {
   const { code } = await ichor('import talhelper --offline --to new/cluster.yaml');
   expect([code, existsSync(folder.path('new/cluster.yaml'))]).toEqual([0, true]);
+});
+
+test('the hint for a project that is named cluster.yaml works as printed', async () => {
+  const own = new CommandFolder();
+  onTestFinished(() => own.remove());
+  writeFileSync(own.path('cluster.yaml'), readFileSync(folder.path('talconfig.yaml')));
+
+  const [, command = ''] = /`ichor (import [^`]+)`/.exec((await own.run(['init'])).stderr) ?? [];
+
+  expect(await own.run([...command.split(/\s+/), '--offline'])).toMatchObject({ code: 0 });
 });
 
 test('the two outputs cannot be one file', async () => {
