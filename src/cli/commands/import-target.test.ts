@@ -44,8 +44,8 @@ test.each(['', 'draft\n', 'ichor: 1\n'])('--force replaces a file with %j', asyn
 });
 
 test('the folder of the cluster file is created', async () => {
-  const { code } = await ichor('import talhelper --offline --to new/cluster.yaml');
-  expect([code, existsSync(folder.path('new/cluster.yaml'))]).toEqual([0, true]);
+  const { code } = await ichor('import talhelper --offline --to other/cluster.yaml');
+  expect([code, existsSync(folder.path('other/cluster.yaml'))]).toEqual([0, true]);
 });
 
 test('the hint for a project that is named cluster.yaml works as printed', async () => {
