@@ -1,4 +1,5 @@
 /** Builds the disks that a config selects, with room for its volumes. The first is the system disk. */
+import { qemuDiskLink } from '../../spec/data-disk.ts';
 import { parseSize } from '../../spec/size.ts';
 import type { DiskDefinition } from '../definition.ts';
 import { MIB, type Partition } from '../machine/disk-content.ts';
@@ -162,8 +163,9 @@ function changedDisk(plain: DiskDefinition, changes: SelectorFields): DiskDefini
   // Behind QEMU's SCSI controller, a virtio disk has a SCSI name.
   const isScsi = typeof links === 'object' && links.some((link) => link.includes('/scsi-'));
   const name = isScsi ? plain.name.replace(/^vd/, 'sd') : plain.name;
+  const { wwid: _, ...withoutWwid } = plain;
   return {
-    ...plain,
+    ...(typeof links === 'object' && isQemuScsi(links) ? withoutWwid : plain),
     ...changedTexts(changes, DISK_TEXTS),
     name: typeof path === 'string' ? path.replace(/^\/dev\//, '') : name,
     sizeBytes: Number(parseSize(String(prettySize)) ?? size ?? plain.sizeBytes),
@@ -172,9 +174,15 @@ function changedDisk(plain: DiskDefinition, changes: SelectorFields): DiskDefini
   };
 }
 
+/** Such a disk has the transport virtio, and no WWID unless its VM sets one. */
+function isQemuScsi(links: readonly string[]): boolean {
+  return links.some((link) => link.startsWith(qemuDiskLink('')));
+}
+
 /** Whether Linux could report this disk. Nobody has one below a gibibyte. */
-function isPlausible({ name, transport, sizeBytes, busPath = '' }: DiskDefinition): boolean {
+function isPlausible({ name, transport, sizeBytes, busPath = '', links = [] }: DiskDefinition): boolean {
   if (name === '' || sizeBytes < GIB) return false;
-  if (name.startsWith('vd') || busPath.includes('virtio')) return transport === 'virtio' && /^[sv]d/.test(name);
+  if (name.startsWith('vd') || busPath.includes('virtio') || isQemuScsi(links))
+    return transport === 'virtio' && /^[sv]d/.test(name);
   return name.startsWith('nvme') === (transport === 'nvme') && name.startsWith('mmc') === (transport === 'mmc');
 }

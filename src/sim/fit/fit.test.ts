@@ -174,3 +174,10 @@ test('data disks are named in the order of the config, whatever Talos provisions
     { numRuns: 20 },
   );
 });
+
+test("a disk behind QEMU's SCSI controller is virtio, and has no WWID", () => {
+  const [disk] = disksFor('"/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0" in disk.symlinks').devices;
+
+  expect(disk).toMatchObject({ name: 'sda', transport: 'virtio' });
+  expect(disk).not.toHaveProperty('wwid');
+});
