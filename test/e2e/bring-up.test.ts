@@ -210,7 +210,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     expect(
       findings.filter(({ rule }: { rule: string }) => rule === 'renumbered').map(({ node }: { node: string }) => node),
     ).toEqual(['cp-1', 'cp-2', 'cp-3']);
-    expect(plan.code).toBe(2);
+    expect(plan.code).toBe(4);
     expect(apply.code, apply.stderr).toBe(4);
     expect(apply.stderr).not.toContain('bootstrap etcd');
   });

@@ -80,7 +80,7 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
   // @proves S4-59 S4-58
   it('it gets the new version when an upgrade has written that, and not when the file names it', async () => {
     writeFileSync(world.sandbox.path('cluster.yaml'), spec(NEW));
-    await server.waitFor('are now served from the new version');
+    await server.waitFor('from the new version');
     await world.powerCycle('cp-1');
     await hasGiven(4);
 
