@@ -1,0 +1,18 @@
+/** `npm run gen:sent`: records what this version sends for each example. Run it once for each release. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readCheckout } from '../../src/addons/git/repository.ts';
+import { activeText } from './example-world.ts';
+import { recordingWorld, SENT_FOLDER } from './sent-by-release.ts';
+
+const { version }: { version: string } = JSON.parse(readFileSync('package.json', 'utf8'));
+mkdirSync(`${SENT_FOLDER}/${version}`, { recursive: true });
+for (const name of readdirSync('examples')) {
+  const files = await readCheckout(`examples/${name}`);
+  const { world, charts } = await recordingWorld(files);
+  const { exit, message } = await world.apply();
+  if (exit !== 0) throw new Error(`examples/${name} does not come up: ${message}`);
+  const parts = [...files].map(([path, text]) => `-- example/${path} --\n${text}`);
+  for (const node of world.cluster.nodes)
+    parts.push(`-- configs/${node.name} --\n${await activeText(world, node.name)}`);
+  writeFileSync(`${SENT_FOLDER}/${version}/${name}.txtar`, [...parts, `-- helm/calls --\n${charts()}`].join(''));
+}
