@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { decodePem, parseBundle, renderBundle } from './bundle.ts';
 import { createRedactor, REDACTED, secretValuesOf } from './redact.ts';
+import type { BundleNotes } from '../talos/secrets-bundle.ts';
 import { clipText } from '../base/clip-text.ts';
 
 const bundle = parseBundle(
@@ -21,6 +22,21 @@ describe('the redactor', () => {
     expect(shown).toContain(bundle.certs.os.crt);
     expect(shown).toContain(bundle.cluster.id);
     expect(shown.match(/<redacted>/g)).toHaveLength(9);
+  });
+
+  test.each<[string, (secret: string) => BundleNotes]>([
+    [
+      "a rotation's next key",
+      (next) => ({ rotation: { request: 'secrets-key', next: { 'secrets-key': { key: next } } } }),
+    ],
+    ['a retired key', (secret) => ({ retired: [{ provider: 'secretbox', name: 'key2', secret }] })],
+    ['the key of the digests', (digestKey) => ({ digestKey })],
+  ])('learns %s from the bundle', (_, notes) => {
+    const secret = btoa('thirty-two bytes of no other use');
+    const informed = createRedactor(secretValuesOf({ ...bundle, ichor: notes(secret) }));
+
+    expect(redactor.redact(`got ${secret}`)).toContain(secret);
+    expect(informed.redact(`got ${secret}`)).toBe(`got ${REDACTED}`);
   });
 
   test.each([

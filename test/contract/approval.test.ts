@@ -101,6 +101,26 @@ test.each([
   },
 );
 
+test.each([
+  ['Talos version', 'talos: v1.13.10'],
+  ['extension', 'image: { extensions: [iscsi-tools] }'],
+])("`--yes` does not undo a node's new %s", async (_, key) => {
+  const onNode = (role: string, line: string): string => file().replace(`    role: ${role}\n`, `$&    ${line}\n`);
+  const inside = (await up())();
+  const world = await operatorWorld(onNode('controlplane', 'labels: { rack: a }'), { inside });
+  const other = await operatorWorld(onNode('worker', key), { inside, computer: 'there' });
+  const interfere = once(async () => {
+    expect(await other.apply()).toMatchObject({ exit: 0 });
+    (world.simulation.faults.calls as Map<string, number>).clear();
+  });
+  const operation = { ...operations.apply(), readFindings: () => interfere().then(() => []) };
+
+  const result = await world.using((opened) => opened.run(operation, {}, signal));
+
+  expect(result).toMatchObject({ exit: 4, outcomes: [], message: expect.stringMatching(/out of date.*w-1/) });
+  expect(ids((await other.plan()).plan)).toEqual([]);
+});
+
 test('the second question shows the change that would be undone, and a yes runs it', async () => {
   const world = await open();
   const other = await operatorWorld(file({ mtu: 1300 }), { inside: world, computer: 'there' });

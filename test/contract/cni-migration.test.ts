@@ -221,6 +221,49 @@ test.each<[string, (world: OperatorWorld) => Promise<{ message: string }>, RegEx
   expect(await daemonSets(world)).toEqual(['kube-flannel', 'kube-proxy']);
 });
 
+async function withDegradedVolume(options: WorldOptions = {}): Promise<OperatorWorld> {
+  const world = await edited(MIGRATED, options);
+  world.put('/apis/apiextensions.k8s.io/v1/customresourcedefinitions/volumes.longhorn.io', {
+    metadata: { name: 'volumes.longhorn.io' },
+    spec: {
+      group: 'longhorn.io',
+      scope: 'Namespaced',
+      names: { kind: 'Volume', plural: 'volumes' },
+      versions: [{ name: 'v1beta2', served: true, storage: true }],
+    },
+  });
+  await world.clock.advance(10_000);
+  const metadata = { name: 'data', namespace: 'default' };
+  const volume = { apiVersion: 'longhorn.io/v1beta2', kind: 'Volume', metadata, status: { robustness: 'degraded' } };
+  await world.withKubernetes(({ objects }) =>
+    objects.apply({ ...volume, plural: 'volumes', ...metadata }, volume, { manager: 'test', force: true }),
+  );
+  return world;
+}
+
+test.each([
+  [
+    'a gate is closed',
+    (options: WorldOptions) => edited(MIGRATED, { ...options, gates: async () => 'gate smoke: fails' }),
+    'gate smoke: fails',
+  ],
+  ['storage is degraded', withDegradedVolume, 'the Longhorn volume data is degraded'],
+])('the migration does not begin while %s', async (_, open, why) => {
+  const stop = new AbortController();
+  const onEvent = (event: RunEvent): void => {
+    if (event.step === 'begin-cni-migration' && JSON.stringify(event).includes(why)) stop.abort();
+  };
+  const world = await open({ onEvent });
+
+  expect(await world.apply(stop.signal)).toMatchObject({ exit: 130 });
+  expect(world.changes()).toEqual([]);
+  expect(await daemonSets(world)).toEqual(['kube-flannel', 'kube-proxy']);
+});
+
+test('the migration runs beside degraded storage if its gate is skipped', async () => {
+  await expectFinished(await withDegradedVolume({ confirmed: [...confirmed, 'skip:gates'] }));
+});
+
 test('nothing of the migration is planned while a node is off', async () => {
   const world = await edited();
   world.simulation.power('w-1', 'off');
