@@ -2,6 +2,7 @@
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
 import { isPath, locateChart } from '../spec/chart-mirror.ts';
+import { valueNeedingBpfRouting } from '../spec/cilium-routing.ts';
 import type { Cluster, CniWants } from '../spec/model.ts';
 import { merge } from '../base/merge.ts';
 import type { ChartSource, Recipe } from './recipe.ts';
@@ -24,13 +25,19 @@ const AGENT_CAPABILITIES = [
 const NO_GATEWAY_CLASS =
   'the cluster lacks the Gateway API CRDs, so Cilium gets no GatewayClass: install them, and keep the GatewayClass `cilium` beside your Gateways';
 
+/** With eBPF host routing, CoreDNS does not reach the resolver that Talos has on each node. */
+const LEGACY_ROUTING = { bpf: { hostLegacyRouting: true } };
+
 export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }: CniWants): Recipe {
-  const sourceWith = (capabilities: readonly string[]): ChartSource => ({
+  const { kubeProxy, forwardsDnsToHost = true } = cluster.network;
+  const routesByBpf = !kubeProxy && fieldsOf(values['bpf'])['masquerade'] === true;
+  const allowsLegacy = routesByBpf && valueNeedingBpfRouting(values) === undefined;
+  const sourceWith = (capabilities: readonly string[], isLegacy = allowsLegacy && forwardsDnsToHost): ChartSource => ({
     kind: 'chart',
     ...locateChart({ chart: 'cilium', repository: 'https://helm.cilium.io' }, mirror),
     release: 'cilium',
     namespace: 'kube-system',
-    values: merge(ciliumValues(cluster, values, capabilities), values),
+    values: merge(ciliumValues(cluster, capabilities, isLegacy), values),
   });
   return {
     name: 'cni',
@@ -40,6 +47,8 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     // A local chart gets no default version, because it declares its own.
     ...(isPath(mirror?.chart ?? '') ? {} : { latest: defaultCiliumVersion(cluster.kubernetes) }),
     source: sourceWith(AGENT_CAPABILITIES),
+    ...(routesByBpf && { digestedSource: sourceWith(AGENT_CAPABILITIES, true) }),
+    ...(allowsLegacy && { keptValues: LEGACY_ROUTING }),
     // Charts before 1.19 do not grant SYSLOG.
     sourceFor: (chart) => sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]),
     ...(fieldsOf(values['gatewayAPI'])['enabled'] === true && {
@@ -81,11 +90,10 @@ export function defaultCiliumVersion(kubernetes: string): string {
 
 function ciliumValues(
   { network, nodes, scheduleOnControlPlanes }: Cluster,
-  written: Readonly<Record<string, unknown>>,
   capabilities: readonly string[],
+  hasLegacyRouting: boolean,
 ): Readonly<Record<string, unknown>> {
   const { kubeProxy, kubePrism, pods } = network;
-  const bpf = fieldsOf(written['bpf']);
   const workers = nodes.filter(({ role }) => role === 'worker').length;
   const isTainted = nodes.every(({ taints }) => Object.keys(taints).length > 0);
   return {
@@ -100,8 +108,7 @@ function ciliumValues(
     },
     // Talos already mounts the cgroup file system.
     cgroup: { autoMount: { enabled: false }, hostRoot: '/sys/fs/cgroup' },
-    // With eBPF host routing, CoreDNS does not reach the resolver that Talos has on each node.
-    ...(!kubeProxy && bpf['masquerade'] === true ? { bpf: { hostLegacyRouting: true } } : {}),
+    ...(hasLegacyRouting && LEGACY_ROUTING),
     operator: {
       // Two operator replicas cannot share a node.
       ...(nodes.length === 1 ? { replicas: 1 } : {}),

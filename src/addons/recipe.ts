@@ -21,6 +21,13 @@ export interface Recipe {
   readonly source: ChartSource | FileSource;
   /** Replaces `source` if the source depends on the version. Excluded from the digest, so that upgrading Ichor restarts nothing. */
   readonly sourceFor?: (version: string) => ChartSource;
+  /**
+   * Stands for `source` in the digest. It has every value that Ichor adds only sometimes, so that the recorded digest stays valid when such
+   * a value comes or goes. The comparison with the release finds that change.
+   */
+  readonly digestedSource?: ChartSource;
+  /** Values that a running release keeps if it has them, since dropping them would restart its pods for nothing. `source` overrides them. */
+  readonly keptValues?: Fields;
   /** Optional kinds that the chart uses, as `group/version/Kind`, each with the warning shown if the cluster lacks it. */
   readonly usesKinds?: Readonly<Record<string, string>>;
   /** The field manager of the add-on's operator, which writes defaults into Ichor's objects. */

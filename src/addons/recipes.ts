@@ -96,7 +96,8 @@ export function recipeFromGit({ name, product, title, follows }: Recipe, { versi
 }
 
 /** Serialises the add-on's inputs; any change to them is an upgrade. An unpinned version is left out. */
-export function recipeText({ product, version, source, contents, objects, secrets, item }: Recipe): string {
+export function recipeText(recipe: Recipe): string {
+  const { product, version, digestedSource: source = recipe.source, contents, objects, secrets, item } = recipe;
   return JSON.stringify({ product, version, source, contents, objects, secrets, inGit: item?.inGit });
 }
 

@@ -1,5 +1,6 @@
 /** Compares a recipe with the running Helm release. Reports the keys of changed values but never the values, which may be secrets. */
 import { isDeepStrictEqual } from 'node:util';
+import { merge } from '../base/merge.ts';
 import { isRecord, type Fields } from '../base/record.ts';
 import { tryParseVersion } from '../catalog/version.ts';
 import { isLocalChart, type ChartRequest } from './helm/commands.ts';
@@ -27,7 +28,13 @@ export function buildChartRequest(recipe: Recipe, { release, version: running }:
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
   const isSameChart =
     release !== undefined && (recipe.name === 'cni' || release.chart === source.chart.split('/').at(-1));
-  return { ...source, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
+  const values = withKeptValues(source.values, recipe, release?.values);
+  return { ...source, values, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
+}
+
+function withKeptValues(values: Fields, { keptValues }: Recipe, running: Fields = {}): Fields {
+  if (keptValues === undefined) return values;
+  return isDeepStrictEqual(merge(running, keptValues), running) ? merge(keptValues, values) : values;
 }
 
 /** Differences between the release and the recipe that require a Helm run, apart from the version. */
@@ -39,7 +46,7 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
     return [`create the Helm release ${chartRequest.release}`];
   const isFinished = latest.status === 'deployed' && (addon.otherOwner !== undefined || isIchorsRevision(latest));
   // Values added by `sourceFor` do not trigger an upgrade by themselves.
-  const usual = changedValues(release.values, recipe.source.values);
+  const usual = changedValues(release.values, withKeptValues(recipe.source.values, recipe, release.values));
   const values = changedValues(release.values, chartRequest.values);
   // The recipe's digest does not cover a version from Git.
   const hasNewVersion =

@@ -10,6 +10,7 @@ import { samplesFor } from '../spec/node-features.ts';
 import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { createRenderer, type Renderer } from './renderer.ts';
+import { representatives } from './representatives.ts';
 
 /** Like `loadCluster`, but adds the findings about the rendered configs. */
 export async function loadConfigured(options: LoadOptions): Promise<LoadResult> {
@@ -56,7 +57,12 @@ export function withEffectiveNetwork(cluster: Cluster): Cluster {
   // The CNI that Ichor installs does not appear in the machine config.
   const own = cluster.network.cni.kind === 'none' && cni.kind === 'none' ? cluster.network.cni : cni;
   const network = { ...cluster.network, cni: own, kubeProxy, pods, services, ...(vip !== undefined && { vip }) };
-  const configured = { ...cluster, network };
+  const lacksForwarding =
+    cluster.network.cni.kind === 'none' &&
+    cluster.network.cni.install?.product === 'cilium' &&
+    !config.kubernetes.forwardsDnsToHost &&
+    representatives(cluster.nodes).every((node) => configOf(cluster, node)?.kubernetes.forwardsDnsToHost === false);
+  const configured = { ...cluster, network: lacksForwarding ? { ...network, forwardsDnsToHost: false } : network };
   renderCaches.set(configured, renderCacheFor(cluster));
   return configured;
 }

@@ -89,6 +89,8 @@ export interface ClusterNetwork {
   readonly domain: string;
   readonly cni: Cni;
   readonly kubeProxy: boolean;
+  /** False if the rendered configs show that no node forwards cluster DNS to its host. Only set for Cilium, whose values depend on it. */
+  readonly forwardsDnsToHost?: boolean;
   readonly discovery: boolean;
   readonly kubePrism: { readonly enabled: boolean; readonly port: number };
   readonly kubeSpan: boolean;

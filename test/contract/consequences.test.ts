@@ -74,6 +74,7 @@ const CERTAIN: readonly (readonly [rule: string, variation: string, failure: Reg
   ['cni-lacks-for-talos', `${cilium('')}, ${FLUX}`, /DaemonSet/, inGit('1.19.8', '')],
   ['addon-values', cilium('values: { autoDirectNodeRoutes: true }'), /DaemonSet/],
   ['addon-values', cilium('values: { securityContext: { capabilities: { ciliumAgent: [SYS_MODULE] } } }'), /DaemonSet/],
+  ['addon-values', cilium('values: { bpf: { hostLegacyRouting: true, datapathMode: netkit } }'), /DaemonSet/],
   ['addon-values', cilium('values: { hubble: { ui: { enabled: true } } }'), /Hubble UI/],
   ['addon-values', cilium('values: { hubble: { enabled: false, relay: { enabled: true } } }'), /Hubble Relay/],
   ['cilium-kernel', `${NEXT}, ${cilium('version: 1.20.1')}`, /DaemonSet/],

@@ -40,7 +40,7 @@ import { simulatedInfrastructure } from '../../src/sim/proxmox/from-cluster.ts';
 import { createSimulatedProxmox, type SimulatedProxmox } from '../../src/sim/proxmox/proxmox.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createVirtualClock, type VirtualClock } from '../../src/sim/virtual-clock.ts';
-import { loadConfigured } from '../../src/render/configured.ts';
+import { loadConfigured, withEffectiveNetwork } from '../../src/render/configured.ts';
 import { controlPlanes, type Cluster } from '../../src/spec/model.ts';
 import { withSecrets, type FeatureSecret } from '../../src/spec/node-features.ts';
 import { createMemoryJournal, createMemoryLocks, createMemorySnapshots } from './memory-store.ts';
@@ -120,6 +120,8 @@ export interface WorldOptions
   readonly wiredAs?: Cluster;
   /** `--at` */
   readonly at?: ReadonlyMap<string, string>;
+  /** Runs see the network settings that patches give, as those of a command do. */
+  readonly hasEffectiveNetwork?: boolean;
   /** `--prune` */
   readonly prunes?: boolean;
   /** In place of some of those that a simulation has. */
@@ -260,7 +262,7 @@ export async function operatorWorld(
   const using = async <T>(task: (opened: Lifecycle) => Promise<T>): Promise<T> => {
     const opened = createLifecycle({
       redactor: createRedactor(),
-      cluster,
+      cluster: options.hasEffectiveNetwork === true ? withEffectiveNetwork(cluster) : cluster,
       bundle,
       rendered,
       ...machines,

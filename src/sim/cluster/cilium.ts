@@ -50,7 +50,13 @@ export function ciliumAnnotations(version: string | undefined, values: Tree): Tr
   const agent = at(capabilities, 'ciliumAgent') ?? 'SYS_MODULE';
   const asksForModules = [agent, at(capabilities, 'cleanCiliumState')].flat().includes('SYS_MODULE');
   const routesInTunnel = isOn(values, 'autoDirectNodeRoutes') && (values['routingMode'] || 'tunnel') === 'tunnel';
-  const crashes = routesInTunnel || (asksForModules && !isOn(values, 'securityContext.privileged'));
+  const needsBpfRouting =
+    (isOn(values, 'bandwidthManager.enabled') && isOn(values, 'bandwidthManager.bbr')) ||
+    isOn(values, 'enableIPv4BIGTCP') ||
+    isOn(values, 'enableIPv6BIGTCP') ||
+    (textAt(values, 'bpf', 'datapathMode') ?? '').startsWith('netkit');
+  const lacksBpfRouting = needsBpfRouting && isOn(values, 'bpf.hostLegacyRouting');
+  const crashes = routesInTunnel || lacksBpfRouting || (asksForModules && !isOn(values, 'securityContext.privileged'));
   return { [VERSION]: version, ...(crashes && { [CRASHES]: 'true' }) };
 }
 

@@ -131,6 +131,26 @@ test.each([
   expect(await messagesOf(text)).toEqual([]);
 });
 
+const NO_FORWARDING = patch('machine: { features: { hostDNS: { forwardKubeDNSToHost: false } } }');
+
+test.each([
+  ['bandwidthManager.bbr', 'bandwidthManager: { enabled: true, bbr: true }, bpf: { masquerade: true }'],
+  ['enableIPv4BIGTCP', 'enableIPv4BIGTCP: true, bpf: { masquerade: true }'],
+  ['enableIPv6BIGTCP', 'enableIPv6BIGTCP: true, bpf: { masquerade: true }'],
+  ['bpf.datapathMode', 'bpf: { datapathMode: netkit, masquerade: true }'],
+  ['bpf.datapathMode', 'bpf: { datapathMode: netkit-l2, masquerade: true }'],
+])('`%s` asks for DNS forwarding to be off, and excludes legacy host routing: %s', async (name, values) => {
+  const routing = (isLegacy: boolean) => cilium(values.replace('masquerade', `hostLegacyRouting: ${isLegacy}, $&`));
+
+  for (const text of [cilium(values), routing(false)]) {
+    expect((await load(text)).findings.filter(({ rule }) => rule === 'addon-values')).toMatchObject([
+      { message: expect.stringContaining(name), hint: expect.stringMatching(/^Set .*forwardKubeDNSToHost: false/) },
+    ]);
+    expect(await messagesOf(text + NO_FORWARDING)).toEqual([]);
+  }
+  expect(await messagesOf(routing(true))).toEqual([expect.stringMatching(`${name}.*agents do not start`)]);
+});
+
 test('the Flux check uses the cluster domain that a patch sets', async () => {
   expect(await messagesOf(`${spoiled()}gitops: { flux: {} }\n${DOMAIN}`)).toEqual([expect.stringContaining('k8s.lan')]);
 });

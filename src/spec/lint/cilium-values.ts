@@ -2,6 +2,7 @@
 import type { Fields } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { valueAt } from '../../talos/effective/accessors.ts';
+import { valueNeedingBpfRouting } from '../cilium-routing.ts';
 import { isInside } from '../ip.ts';
 import { controlPlanes, wantedIp } from '../model.ts';
 import {
@@ -17,7 +18,14 @@ import { mayBringCrdsBeforeCni } from '../bootstrap/roles.ts';
 type OptionalProblems = readonly (ValuesProblem | false)[];
 
 export function ciliumProblems(context: ValuesContext): readonly ValuesProblem[] {
-  return [apiAddressProblems, talosCompatibilityProblems, podRangeProblems, dependencyProblems, crdProblems]
+  return [
+    apiAddressProblems,
+    talosCompatibilityProblems,
+    hostRoutingProblems,
+    podRangeProblems,
+    dependencyProblems,
+    crdProblems,
+  ]
     .flatMap((check) => check(context))
     .filter((problem) => problem !== false);
 }
@@ -131,9 +139,8 @@ function apiAddressProblems({ cluster, kubernetes, values }: ValuesContext): Opt
   ];
 }
 
-function talosCompatibilityProblems({ kubernetes, values }: ValuesContext): OptionalProblems {
+function talosCompatibilityProblems({ values }: ValuesContext): OptionalProblems {
   const paths = { 'cni.binPath': '/opt/cni/bin', 'cni.confPath': '/etc/cni/net.d' };
-  const routesByBpf = !kubernetes.kubeProxy && isOn(values, 'bpf.masquerade') && isOff(values, 'bpf.hostLegacyRouting');
   return [
     ...['ciliumAgent', 'cleanCiliumState']
       .map((container) => `securityContext.capabilities.${container}`)
@@ -147,13 +154,27 @@ function talosCompatibilityProblems({ kubernetes, values }: ValuesContext): Opti
     ...Object.entries(paths)
       .filter(([name, path]) => String(valueAtDottedPath(values, name) ?? path).replace(/\/$/, '') !== path)
       .map(([name, path]) => badValueProblem(name, `is not ${path}, where Talos' containerd looks`)),
-    routesByBpf &&
-      kubernetes.forwardsDnsToHost &&
-      kubernetes.coreDns &&
+  ];
+}
+
+const STOP_FORWARDING = '`hostDNS.forwardKubeDNSToHost: false` in a patch';
+
+function hostRoutingProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
+  const legacy = 'bpf.hostLegacyRouting';
+  const needing = valueNeedingBpfRouting(values);
+  if (needing !== undefined && isOn(values, legacy))
+    return [fatal(badValueProblem(legacy, `cannot be combined with \`${needing}\`, so the agents do not start`))];
+  const forwards = cluster.nodes.some((node) => cluster.configOf(node)?.kubernetes.forwardsDnsToHost);
+  if (kubernetes.kubeProxy || !isOn(values, 'bpf.masquerade') || !forwards || !kubernetes.coreDns) return [];
+  const harm = "which is known to cut CoreDNS off from Talos' host DNS";
+  if (needing !== undefined)
+    return [badValueProblem(needing, `needs eBPF host routing, ${harm}`, `Set ${STOP_FORWARDING}.`)];
+  return [
+    isOff(values, legacy) &&
       badValueProblem(
-        'bpf.hostLegacyRouting',
-        "is false with `bpf.masquerade`, which is known to cut CoreDNS off from Talos' host DNS",
-        'Remove the value, or set `hostDNS.forwardKubeDNSToHost: false` in a patch.',
+        legacy,
+        `is false with \`bpf.masquerade\`, ${harm}`,
+        `Remove the value, or set ${STOP_FORWARDING}.`,
       ),
   ];
 }
