@@ -1,5 +1,9 @@
-/** A config that a killed run has stored for the next boot of a node, while the file is another one since. */
+/** A config that is staged for the next boot of a node: by a killed run, while the file is another one since, or by somebody else. */
 import { expect, test } from 'vitest';
+import { once } from '../../src/base/once.ts';
+import { applyConfiguration } from '../../src/sim/machine/apply.ts';
+import { readStoredMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
+import { saveWorld } from '../support/saved-world.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../support/example-world.ts';
 
 function world(patches: string, options: WorldOptions = {}, worker = '10.0.4.111'): Promise<OperatorWorld> {
@@ -107,3 +111,77 @@ test.each([{ verb: 'shutdown', node: 'w-1', force: false }, { verb: 'shutdown-al
     expect(await activeText(after, 'w-1')).not.toContain('GODEBUG');
   },
 );
+
+const VOLUME = '{ apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, volumeType: directory }';
+const sysctls = (others = '') => `[{ machine: { sysctls: { net.core.somaxconn: "1024"${others} } } }]`;
+const withSysctl = once(async () => {
+  const first = await world(sysctls());
+  await first.apply();
+  return saveWorld(first);
+});
+
+/** As `talosctl patch mc --mode staged`: another value for a setting of the file. */
+async function stageByHand(on: OperatorWorld, value = '4096'): Promise<void> {
+  const config = (await activeText(on, 'w-1')).replace('somaxconn: "1024"', `somaxconn: "${value}"`);
+  await on.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'staged' }));
+}
+
+const storedText = async (on: OperatorWorld) =>
+  (await on.ask('w-1', (session) => readStoredMachineConfig(session)))?.text;
+
+test.each([
+  ['nothing else', sysctls(), 0],
+  ['a live change', sysctls(', vm.swappiness: "10"'), 4],
+  ['a change for the next boot', sysctls(' }, env: { GODEBUG: x'), 4],
+  ['a volume', sysctls().replace(/]$/, `, ${VOLUME}]`), 4],
+])('a setting of the file that somebody else has staged stays, with %s to do', async (_, patches, exit) => {
+  const run = await world(patches, { inside: (await withSysctl())(), confirmed: ['reboot:w-1'] });
+  await stageByHand(run);
+
+  const result = await run.apply();
+
+  expect(await storedText(run)).toContain('somaxconn: "4096"');
+  expect(result.exit, result.message).toBe(exit);
+  expect(result.plan?.findings).toContainEqual(expect.objectContaining({ rule: 'stored-config' }));
+});
+
+test("an edited copy of Ichor's own staged config is somebody else's", async () => {
+  const after = await world('[]', { inside: await killed() });
+  const config = (await storedText(after))?.replace('GODEBUG: x', 'GODEBUG: z') ?? '';
+  await after.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'staged' }));
+
+  expect((await after.plan()).plan).toMatchObject({ steps: [], findings: [{ rule: 'stored-config' }] });
+});
+
+test('--prune discards what its plan shows', async () => {
+  const run = await world(sysctls(), { inside: (await withSysctl())(), prunes: true });
+  await stageByHand(run);
+
+  expect((await run.plan()).plan.steps).toMatchObject([{ id: 'unstage-config/w-1' }]);
+  expect((await run.apply()).exit).toBe(0);
+  expect(await storedText(run)).toContain('somaxconn: "1024"');
+});
+
+test.each([
+  [false, 0],
+  [true, 4],
+])('what is staged during a run with --yes stays (--prune: %s)', async (prunes, exit) => {
+  const inside = (await withSysctl())();
+  const run = await world(sysctls(', vm.swappiness: "10"'), {
+    inside,
+    prunes,
+    onEvent({ kind, step }) {
+      if (kind !== 'step-done' || step !== 'change-config/w-1') return;
+      const { simulation } = inside;
+      const text = simulation.view('w-1').run?.config?.text.replace('somaxconn: "1024"', 'somaxconn: "4096"') ?? '';
+      simulation.act('w-1', (turn) =>
+        applyConfiguration(turn, { text, mode: 'staged', isDryRun: false }, simulation.validator),
+      );
+    },
+  });
+
+  const result = await run.apply();
+
+  expect(await storedText(run)).toContain('somaxconn: "4096"');
+  expect(result.exit, result.message).toBe(exit);
+});

@@ -4,7 +4,7 @@ import { wantedForm } from '../../observe/facts/config.ts';
 import { diffConfigs } from '../../observe/machine-config/diff.ts';
 import { readDocuments, writeDocuments } from '../../observe/machine-config/documents.ts';
 import { renderedConfig, type OpenNode } from '../core/step/change-node.ts';
-import { readRunningConfig, sendConfig } from '../core/step/send-config.ts';
+import { readRunningConfig, refuseIfOthersStaged, sendConfig } from '../core/step/send-config.ts';
 import type { StepTools } from '../core/step/step-context.ts';
 import { defaultAddedBy, withoutDefaults } from '../../observe/machine-config/new-defaults.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
@@ -30,14 +30,18 @@ export async function sendVolumeDocuments(
     ...readDocuments(running).filter(({ name }) => !documents.includes(name)),
     ...readDocuments(wanted).filter(({ name }) => documents.includes(name)),
   ]);
-  if (diffConfigs(running, config).length > 0) await sendConfig(node, config, 'no-reboot');
+  if (diffConfigs(running, config).length === 0) return;
+  await refuseIfOthersStaged(node);
+  await sendConfig(node, config, 'no-reboot');
 }
 
 /** Removes the document, which makes Talos unmount the volume but keep its partition. */
 export async function removeVolumeDocument(node: OpenNode, document: string): Promise<void> {
   const running = readDocuments(await readRunningConfig(node));
   const kept = running.filter(({ name }) => name !== document);
-  if (kept.length < running.length) await sendConfig(node, writeDocuments(kept), 'no-reboot');
+  if (kept.length === running.length) return;
+  await refuseIfOthersStaged(node);
+  await sendConfig(node, writeDocuments(kept), 'no-reboot');
 }
 
 /** True while the node does not run the documents that `sendVolumeDocuments` would send. */

@@ -42,6 +42,7 @@ import { withoutSameNetwork, type MachineLink } from '../machine-config/same-net
 import { markUnknown, unknownSettings } from '../machine-config/unknown-settings.ts';
 import type { ConfigObservation } from './observation.ts';
 import type { IsDefault } from '../machine-config/talos-defaults.ts';
+import { isStagedByOthers } from '../machine-config/staged-mark.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
 import { optional } from '../../base/record.ts';
@@ -178,7 +179,7 @@ interface StoredReading extends Omit<ConfigReading, 'links'> {
 async function compareStagedConfig(
   nodeConfigs: HeldMachineConfigs,
   { wanted, running, digest, talos, links }: StoredReading,
-): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored'>> {
+): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored' | 'isStagedByIchor'>> {
   const { active, persistent } = nodeConfigs;
   if (persistent === undefined || persistent.text === active.text || isInTryMode(nodeConfigs)) return {};
   const stored = inWantedFormat(wanted, persistent.text);
@@ -193,7 +194,8 @@ async function compareStagedConfig(
     configs: [running, stored],
     wantedTalos: undefined,
   });
-  return unwanted.length > 0 ? { unwantedStored: all } : { wantedStored: all };
+  if (unwanted.length === 0) return { wantedStored: all };
+  return { unwantedStored: all, ...(isStagedByOthers(nodeConfigs) ? {} : { isStagedByIchor: true }) };
 }
 
 /** The wanted config in the running config's format. Changes are taken from this form. */

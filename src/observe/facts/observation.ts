@@ -402,6 +402,8 @@ export interface ConfigObservation {
   readonly isRewritten?: true;
   /** Changes staged for the next boot that the spec does not ask for, if any. */
   readonly unwantedStored?: readonly ConfigDifference[];
+  /** The config with `unwantedStored` has Ichor's mark. Without it, somebody else has staged it. */
+  readonly isStagedByIchor?: true;
   /** Changes staged for the next boot, if the spec asks for all of them. */
   readonly wantedStored?: readonly ConfigDifference[];
   /** Parts of the config that the node's image needs and that are missing; absent when there are none. */

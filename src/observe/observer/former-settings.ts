@@ -17,7 +17,8 @@ import { map } from '../../kubernetes/objects.ts';
 
 /** Marks each setting that the cluster file lacks with its origin. If the record is unreadable, settings of unknown origin are not removed yet. */
 export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationPass {
-  return async (seen, { observer, signal }) => {
+  return async (observation, { observer, signal }) => {
+    const seen = { ...observation, nodes: observation.nodes.map((node) => markStagedChanges(node, prunes)) };
     if (!seen.nodes.some(hasExtraSettings)) return seen;
     const session = observer.kubernetes.session();
     const known = await (session && readRecord(session, signal).then((record) => ({ record }), rethrowIfNewerFormat));
@@ -36,6 +37,15 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
     });
     return { ...seen, nodes };
   };
+}
+
+/** Only `--prune` discards what somebody else has staged. */
+function markStagedChanges(node: NodeObservation, prunes: boolean): NodeObservation {
+  const { config } = node.facts;
+  if (config.kind === 'unread' || config.value.unwantedStored === undefined) return node;
+  const mayGo = prunes || config.value.isStagedByIchor === true;
+  const unwantedStored = config.value.unwantedStored.map((difference) => ({ ...difference, mayGo }));
+  return { ...node, facts: { ...node.facts, config: read({ ...config.value, unwantedStored }, config.source) } };
 }
 
 function markUndecidedSettings(
@@ -100,8 +110,7 @@ export async function readRecord(
 }
 
 function hasExtraSettings({ facts }: NodeObservation): boolean {
-  const config = valueOf(facts.config);
-  return config?.differences.some(isUnrequestedChange) === true || config?.unwantedStored !== undefined;
+  return valueOf(facts.config)?.differences.some(isUnrequestedChange) === true;
 }
 
 /** True for a difference that the cluster file does not ask for. */
@@ -138,12 +147,5 @@ function withMarks(
       ? withProvenance(difference, replaced.includes(difference) ? REMOVABLE : history(difference))
       : difference,
   );
-  const { unwantedStored: stored } = config.value;
-  // Ichor may revert only staged settings that came from the cluster file.
-  const unwantedStored = stored?.map((difference) => ({
-    ...difference,
-    mayGo: difference.place !== undefined && history({ ...difference, place: difference.place }).mayGo === true,
-  }));
-  const value = { ...config.value, differences, ...(unwantedStored === undefined ? {} : { unwantedStored }) };
-  return { ...seen, facts: { ...seen.facts, config: read(value, config.source) } };
+  return { ...seen, facts: { ...seen.facts, config: read({ ...config.value, differences }, config.source) } };
 }

@@ -324,7 +324,7 @@ export const RUN_RULES = {
   'stored-config': [
     'warning',
     'A node has a staged config that the cluster file does not ask for.',
-    '`ichor reboot` activates it. To drop it, apply the running config with talosctl.',
+    '`ichor reboot` activates it. `ichor apply --prune` discards it.',
     'in-plan',
   ],
   'talos-change': [

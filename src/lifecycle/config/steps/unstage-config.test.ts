@@ -10,10 +10,16 @@ function stored(parts: Partial<ConfigObservation>) {
   );
 }
 
-testJudge(unstageConfig, {}, [
+testJudge(unstageConfig, { changes: ['machine.env'] }, [
   ['it is away', seen(away('cp-1')), 'pending', 'to answer'],
   ['its config was not read', seen(secure('cp-1')), 'pending', 'the config of cp-1'],
   ['the change is still stored', stored({ unwantedStored: ENV }), 'pending', 'to discard its staged config'],
+  [
+    'another change is stored by now',
+    stored({ unwantedStored: [{ ...ENV[0], path: 'machine.time' }] }),
+    'replan',
+    'another',
+  ],
   ['nothing is stored', stored({}), 'done', 'no unwanted change is staged'],
 ]);
 

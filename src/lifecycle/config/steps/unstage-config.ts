@@ -1,6 +1,6 @@
 /**
  * Discards a config that a killed run staged and the file no longer asks for, by reapplying the running config. A config staged by someone
- * else is kept and reported.
+ * else is kept and reported, unless the run prunes.
  */
 import { shellWord } from '../../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
@@ -54,7 +54,9 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
     draft,
     seen,
     { changes: unwanted.map(changeText) },
-    'an earlier run staged changes that the file no longer asks for',
+    valueOf(seen.facts.config)?.isStagedByIchor === true
+      ? 'an earlier run staged changes that the file no longer asks for'
+      : '`--prune` removes what the file does not ask for',
   );
   return [];
 }
@@ -94,7 +96,7 @@ function foreignFinding(node: string, unwanted: readonly ConfigDifference[]): Fi
   return {
     ...byRule('stored-config'),
     message: `${node} has a config stored for its next boot that the file does not ask for: ${unwanted.map(changeText).join(', ')}`,
-    hint: `Somebody has staged this config. \`ichor reboot ${shellWord(node)}\` applies it; \`talosctl edit machineconfig\`, saved without a change, drops it.`,
+    hint: `Somebody has staged this config. \`ichor reboot ${shellWord(node)}\` applies it; \`ichor apply --prune\` discards it.`,
     node,
   };
 }
@@ -113,7 +115,10 @@ function judge(step: UnstageStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
-  return unwantedStagedChanges(node).length > 0 || (step.args.isWanted === true && wantedStagedChanges(node).length > 0)
+  const unwanted = unwantedStagedChanges(node);
+  if (unwanted.some((one) => !step.args.changes.includes(changeText(one))))
+    return { kind: 'replan', why: `${step.node} has another staged config than the plan showed` };
+  return unwanted.length > 0 || (step.args.isWanted === true && wantedStagedChanges(node).length > 0)
     ? due(`${step.node} to discard its staged config`)
     : done('no unwanted change is staged for its next boot');
 }

@@ -10,6 +10,7 @@ import {
   newDifferences,
   undoesAddonChange,
   undoesSetting,
+  undoesStaging,
   undoesUpgrade,
   type Observations,
   overwritesNewValue,
@@ -68,6 +69,7 @@ export class Approval {
   #undoesOthersWork(step: Step, seen: Observations): boolean {
     if (step.node === undefined) return !this.#hasActedAs(step) && undoesAddonChange(step, seen);
     if (!this.#hasBegunSinceApproval && overwritesNewValue(step, seen)) return true;
+    if (undoesStaging(step, seen, this.hasBegun)) return true;
     const own = this.#stepsOn(step.node);
     return (
       (!this.#installed.has(step.node) && undoesSetting(step, seen)) || (own.length === 0 && undoesUpgrade(step, seen))

@@ -3,7 +3,7 @@ import type { AddonObservation } from '../../../kubernetes/addons/observe.ts';
 import { triesConfig } from '../../../observe/facts/config-trial.ts';
 import { nodeIn, valueOf, type ConfigObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { isWithinPath, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
-import { sends, traitsOf } from '../step/step-kind.ts';
+import { kindOf, sends, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { SECRET } from '../../../observe/machine-config/redact.ts';
 
@@ -54,6 +54,16 @@ export function overwritesNewValue(step: Step, seen: Observations): boolean {
     (one) =>
       sends(step, one) &&
       (one.from === SECRET || !known.some(({ place, from }) => place === one.place && from === one.from)),
+  );
+}
+
+/** True if the step sends a config, and its node has staged changes that are newer than the approval. Those change no running setting. */
+export function undoesStaging(step: Step, { approved, now }: Observations, hasBegun: boolean): boolean {
+  const [before, after] = [configOf(step, approved), configOf(step, now)];
+  if (before === undefined || kindOf(step).sendsConfig === undefined) return false;
+  if (hasBegun && after?.isStagedByIchor === true) return false;
+  return (after?.unwantedStored ?? []).some(
+    (one) => before.unwantedStored?.some(({ place, to }) => place === one.place && to === one.to) !== true,
   );
 }
 

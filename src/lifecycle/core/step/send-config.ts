@@ -1,10 +1,12 @@
 /** Changes a running node's config. The config is read and sent over the same connection, after a dry run on the node. */
 import { IchorError } from '../../../base/errors.ts';
+import { isStagedByOthers, withStagedMark } from '../../../observe/machine-config/staged-mark.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import {
   isInTryMode,
   readActiveMachineConfig,
   readActiveAndStoredConfigs,
+  type ActiveAndStoredConfigs,
 } from '../../../talos-api/resources/machine-config.ts';
 import type { OpenNode } from './change-node.ts';
 
@@ -15,15 +17,20 @@ export async function readRunningConfig({ name, session, options }: OpenNode): P
   return running.text;
 }
 
-/** A `staged` config takes effect at the next boot and affects nothing running. `prepare` runs after the dry run passes. */
+/**
+ * A `staged` config takes effect at the next boot and affects nothing running. It is marked as Ichor's, unless it builds on what somebody else has
+ * staged. `prepare` runs after the dry run passes.
+ */
 export async function sendConfig(
   node: OpenNode,
-  config: string,
+  unmarked: string,
   mode: 'no-reboot' | 'staged',
   prepare?: () => Promise<void>,
 ): Promise<void> {
   const { name, session, options } = node;
-  await refuseDuringTry(node);
+  const configs = await refuseDuringTry(node);
+  const isMarked = mode === 'staged' && configs !== undefined && !isStagedByOthers(configs);
+  const config = isMarked ? withStagedMark(unmarked, configs.active.text) : unmarked;
   try {
     await session.applyConfiguration({ config, mode, dryRun: true }, options);
   } catch (reason) {
@@ -37,13 +44,13 @@ export async function sendConfig(
   await session.applyConfiguration({ config, mode }, options);
 }
 
-/** Throws if the node is in try mode, because sending any config, even as a dry run, would make the tried config permanent. */
+/** Throws if the node is in try mode, because sending any config, even as a dry run, would make the tried config permanent. Returns the configs that it read. */
 export async function refuseDuringTry(
   { name, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,
   refused = 'nothing else may be sent to it',
-): Promise<void> {
+): Promise<ActiveAndStoredConfigs | undefined> {
   const configs = await readActiveAndStoredConfigs(session, options);
-  if (configs === undefined || !isInTryMode(configs)) return;
+  if (configs === undefined || !isInTryMode(configs)) return configs;
   throw new IchorError(
     'refused',
     `${name} runs a config in try mode, and ${refused} until that config is kept or reverted`,
@@ -53,10 +60,24 @@ export async function refuseDuringTry(
   );
 }
 
-/** Applies the config immediately if that needs no reboot, and stages it otherwise. */
+/** Talos stores one config, so any that is made from the running one discards a staged one. Ichor's own is staged again by a later step. */
+export async function refuseIfOthersStaged(node: OpenNode): Promise<void> {
+  const configs = await refuseDuringTry(node);
+  if (configs !== undefined && isStagedByOthers(configs)) throw stagedConfigError(node.name);
+}
+
+export function stagedConfigError(node: string): IchorError {
+  return new IchorError(
+    'refused',
+    `${node} has another config stored for its next boot, which differs from its running config: a change now would discard one of the two`,
+    { hint: 'Reboot the node to apply the staged config. Then run this again.' },
+  );
+}
+
+/** Applies a changed running config immediately if that needs no reboot, and stages it otherwise. */
 export async function applyOrStageConfig(node: OpenNode, config: string): Promise<void> {
   const { session, options } = node;
-  await refuseDuringTry(node);
+  await refuseIfOthersStaged(node);
   // The dry run shows whether the change needs a reboot. If the node rejects it, `sendConfig` reports the error.
   const { mode } = await session
     .applyConfiguration({ config, mode: 'auto', dryRun: true }, options)

@@ -1,11 +1,10 @@
 /** Protects a config that a node has staged for its next boot. */
-import { IchorError } from '../../../base/errors.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import { withImageNeeds } from '../../../observe/machine-config/image-needs.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 import type { OpenNode } from './change-node.ts';
-import { refuseDuringTry } from './send-config.ts';
+import { refuseDuringTry, stagedConfigError } from './send-config.ts';
 import { withInstaller } from '../../../observe/machine-config/edit-config.ts';
 
 interface StagedCheckInput {
@@ -24,11 +23,5 @@ export async function refuseIfStaged(node: OpenNode, { running, wanted, talos }:
   if (stored === running || canonicalConfig(stored) === canonicalConfig(running)) return;
   const comparable = (config: string): string => canonicalConfig(withInstaller(config, 'any', talos));
   if ([running, withImageNeeds(running, wanted, talos)].map(comparable).includes(comparable(stored))) return;
-  throw new IchorError(
-    'refused',
-    `${node.name} has another config stored for its next boot, which differs from its running config: a change now would discard one of the two`,
-    {
-      hint: 'Reboot the node to apply the staged config. Then run this again.',
-    },
-  );
+  throw stagedConfigError(node.name);
 }
