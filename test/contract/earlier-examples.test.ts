@@ -15,7 +15,7 @@ test.each(RECORDINGS)('%s: nothing is planned, and nothing stops a run', async (
       .filter(([folder]) => folder.startsWith('example'))
       .flatMap(([folder, all]) => [...all].map(([name, text]) => [`${folder}/${name}`.replace('example/', ''), text])),
   );
-  const earlier = await recordingWorld(files, { configs: folders.get('configs') });
+  const earlier = await recordingWorld(files, { configs: folders.get('configs') ?? new Map() });
   const built = await earlier.world.apply();
   const { world, charts } = await recordingWorld(files, { inside: earlier.world });
   const before = world.changes();
