@@ -5,9 +5,11 @@ import { describe, expect, test } from 'vitest';
 import type { SnapshotContents } from '../../src/backup/contents.ts';
 import type { DatabaseFile } from '../../src/backup/database-file.ts';
 import { once } from '../../src/base/once.ts';
+import { outcomeOf } from '../../src/lifecycle/core/step/step-kind.ts';
 import { recover, restore } from '../../src/lifecycle/restore/restore-operation.ts';
 import { broughtUp, edited, FILE, line } from '../support/edited-cluster.ts';
 import type { WorldOptions } from '../support/example-world.ts';
+import { objectsWithData } from '../support/pods-with-data.ts';
 import { createMemoryDatabaseFile } from '../support/memory-store.ts';
 
 const TEXT = FILE + line('cp-2', 12) + line('cp-3', 13) + line('w-2', 22);
@@ -19,10 +21,11 @@ async function backedUp(
   options: WorldOptions,
   secrets: Record<string, object> = {},
   operation: typeof recover = restore,
+  text = TEXT,
 ) {
   const copies: Buffer[] = [];
   const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${copies.push(await buffer(Readable.from(chunks)))}`;
-  const world = await edited(TEXT, { snapshots: { save }, ...options }, saved);
+  const world = await edited(text, { snapshots: { save }, ...options }, text === TEXT ? saved : () => broughtUp(text));
   for (const [name, data] of Object.entries(secrets))
     world.put(`/api/v1/namespaces/kube-system/secrets/${name}`, {
       apiVersion: 'v1',
@@ -71,6 +74,40 @@ test('a healthy cluster is set back with one wipe, after its data is saved, and 
   ]);
   expect(mostAway).toBe(1);
   expect((await world.plan()).plan.steps).toEqual([]);
+});
+
+const UNDISCOVERED = TEXT.replace('network: {', 'network: { discovery: false,');
+
+test.each([
+  ['the one with data is spared', TEXT, [], 'cp-2', ''],
+  [
+    'a consent for the one with data is honoured',
+    TEXT,
+    ['erase:cp-1'],
+    'cp-1',
+    '`--confirm erase:cp-2` erases it instead',
+  ],
+  ['a consent in its short form chooses too', TEXT, ['cp-3'], 'cp-3', ''],
+  ['among several consents it loses least', TEXT, ['erase:cp-1', 'erase:cp-3'], 'cp-3', ''],
+  ['without discovery it is the endpoint', UNDISCOVERED, [], 'cp-1', 'only at the endpoint'],
+])('the erased control plane: %s', async (...[, text, confirmed, erased, said]) => {
+  const { world, called, holding } = await backedUp({ confirmed }, {}, restore, text);
+  for (const [path, object] of Object.entries(objectsWithData('cp-1'))) world.put(path, object);
+  const operation = restore({ snapshot: holding(() => ({})) });
+  const { signal } = new AbortController();
+
+  const { plan, note } = await world.using((opened) => opened.preview(operation, signal));
+  const result = await world.using((opened) => opened.run(operation, { askConsent: async () => true }, signal));
+
+  expect(result.exit, result.message).toBe(0);
+  expect(called('Reset')).toEqual([erased]);
+  expect(plan.findings.some(({ rule }) => rule === 'volumes-lost')).toBe(erased === 'cp-1');
+  expect(note).toContain(said);
+  expect(note?.includes('would lose less')).toBe(said !== '');
+  expect([...new Set(plan.steps.flatMap((step) => outcomeOf(step).unavailable || []))]).toEqual([
+    'the Kubernetes API and every pod on the control planes, until the cluster is back',
+    'every pod on each worker, while it reboots',
+  ]);
 });
 
 test('a cluster without its majority is restored on the survivor, once the lost members are given up', async () => {

@@ -15,6 +15,7 @@ import type { Plan } from '../core/plan/plan.ts';
 import { requestConsent, draftOf, plannedStepIds, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS, rebootMs } from '../core/step/estimates.ts';
 import { addJoin, addRecovery, addReset, askToForget, controlPlanesOf, type ObservedNode } from './restore-etcd.ts';
+import { chooseWipedMember, type MemberChoice } from './wiped-member.ts';
 import {
   clearRestoredAlarm,
   emptyEtcd,
@@ -37,6 +38,7 @@ export interface RestoreSource {
   readonly check: (planes: readonly string[]) => readonly Finding[];
   /** True for `ichor recover`, which includes only nodes that need no further consent or repair. */
   readonly isRecovery: boolean;
+  readonly choice?: MemberChoice | undefined;
 }
 
 export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
@@ -50,13 +52,7 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   // Install no blank machine while the old etcd is alive, since the machine would join it.
   const empty = isEtcdRunning ? [] : all.filter(({ seen }) => isBlank(seen));
   const running = planes.filter(({ seen }) => seen.reached.kind === 'secure');
-  const first = [...running.filter(({ seen }) => hasEtcd(seen)), ...running, ...empty].find((one) =>
-    includesNode(planes, one),
-  );
-  if (first === undefined)
-    throw new IchorError('unreachable', 'no control plane answers', {
-      hint: 'Nothing was changed. `ichor discover` lists the machines that answer; set any new MACs or addresses in the cluster file.',
-    });
+  const first = firstControlPlane(draft, backup, [...running, ...empty]);
   // An install may need consents, so a recovery installs at most the one control plane that it needs.
   const blank = backup.isRecovery ? empty.filter(({ node }) => node === first.node) : empty;
   const gone = planes
@@ -73,6 +69,7 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
     first: first.node,
     planes: planes.map(nameOf),
     gone,
+    stopsPods: running.length > 0,
     snapshot: backup.path,
     revision: backup.revision,
     because: `you are restoring the data ${backup.from}`,
@@ -101,6 +98,39 @@ export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   rebootWorkers(draft, rebooted);
   draft.findings.push(...all.filter((one) => !includesNode([...started, ...rebooted], one)).map(skippedNodeFinding));
   return planOf(draft);
+}
+
+/** The control plane that starts the restored etcd: a member if one runs, else the first of the `others`. */
+function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: readonly ObservedNode[]): ObservedNode {
+  const [members, chosen] = [runningMembers(draft), wipedMemberOf(draft, choice)?.node];
+  const first = [...members.filter((one) => nameOf(one) === chosen), ...members, ...others].find((one) =>
+    includesNode(controlPlanesOf(draft), one),
+  );
+  if (first !== undefined) return first;
+  throw new IchorError('unreachable', 'no control plane answers', {
+    hint: 'Nothing was changed. `ichor discover` lists the machines that answer; set any new MACs or addresses in the cluster file.',
+  });
+}
+
+/** The only member that loses EPHEMERAL. Undefined if all do, or if there is nothing to choose. */
+export function wipedMemberOf(
+  draft: Draft,
+  choice: MemberChoice | undefined,
+): ReturnType<typeof chooseWipedMember> | undefined {
+  const members = runningMembers(draft).map(({ seen }) => seen);
+  return choice && canMembersLeave(draft) ? chooseWipedMember(draft.input, members, choice) : undefined;
+}
+
+function runningMembers(draft: Draft): readonly ObservedNode[] {
+  return controlPlanesOf(draft).filter(({ seen }) => seen.reached.kind === 'secure' && hasEtcd(seen));
+}
+
+function canMembersLeave(draft: Draft): boolean {
+  const members = runningMembers(draft);
+  return (
+    etcdAlarms(draft.input.observation).length === 0 &&
+    members.every((one) => isVoter(one.seen) && draft.inventory.etcd.membersWith(nameOf(one)) === members.length)
+  );
 }
 
 /** True if one of these machines is the cluster endpoint. A node that reboots while the endpoint is down may not find the cluster again. */
@@ -165,11 +195,8 @@ function askForConsents(draft: Draft, { from }: RestoreSource, gone: readonly st
 
 /** In a healthy etcd, all members but the last leave gracefully. The last member, or every member of an unhealthy etcd, must be wiped. */
 function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], first: ObservedNode): void {
-  const members = running.filter(({ seen }) => hasEtcd(seen));
-  const canLeave =
-    etcdAlarms(draft.input.observation).length === 0 &&
-    members.every((one) => isVoter(one.seen) && draft.inventory.etcd.membersWith(nameOf(one)) === members.length);
-  const leaving = canLeave ? members.filter(({ node }) => node !== first.node) : [];
+  const members = runningMembers(draft);
+  const leaving = canMembersLeave(draft) ? members.filter(({ node }) => node !== first.node) : [];
   const left: string[] = [];
   for (const { node } of leaving) {
     emptyEtcd.add(draft, {
@@ -240,6 +267,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
 function addReboot(draft: Draft, node: NodeSpec, waitsFor: readonly string[]): void {
   rebootWatchers.add(draft, {
     node: node.name,
+    args: { role: node.role },
     because: 'its kubelet and pods have cached data from before the restore',
     impact: 'reboot',
     waitsFor,

@@ -56,6 +56,8 @@ interface Recovery {
   readonly planes: readonly string[];
   /** The control planes that the user has declared lost. */
   readonly gone: readonly string[];
+  /** Control planes run now. They all reboot before etcd is restored, and start no pod until then. */
+  readonly stopsPods: boolean;
   readonly snapshot: string;
   readonly revision: number | undefined;
   readonly because: string;
@@ -63,10 +65,11 @@ interface Recovery {
   readonly after: readonly string[];
 }
 
-export function addRecovery(draft: Draft, { first, planes, gone, snapshot, revision, because, after }: Recovery): void {
+export function addRecovery(draft: Draft, recovery: Recovery): void {
+  const { first, planes, gone, stopsPods, snapshot, revision, because, after } = recovery;
   recoverEtcd.add(draft, {
     node: first.name,
-    args: { snapshot, revision, controlPlanes: planes, confirmed: gone },
+    args: { snapshot, revision, controlPlanes: planes, confirmed: gone, stopsPods: stopsPods || undefined },
     because,
     preconditions: ['no control plane has etcd data or membership'],
     waitsFor: plannedStepIds(draft, [

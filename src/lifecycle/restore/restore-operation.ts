@@ -19,9 +19,10 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import type { Plan } from '../core/plan/plan.ts';
 import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.ts';
 import { openNode } from '../core/step/change-node.ts';
-import type { PlanInput } from '../core/step/draft.ts';
+import { draftOf, type PlanInput } from '../core/step/draft.ts';
 import { checkBackupFits, type ControlPlaneSetup } from './backup-fit.ts';
-import { planRestore, type RestoreSource } from './plan-restore.ts';
+import { readMemberChoice, type MemberChoice } from './wiped-member.ts';
+import { planRestore, wipedMemberOf, type RestoreSource } from './plan-restore.ts';
 import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 import { volumesAfterInstall } from '../volumes/index.ts';
 
@@ -31,6 +32,7 @@ export interface RestoreFacts {
   /** The data is still on the surviving control planes, and this run saves it. */
   readonly isUnsaved?: boolean;
   readonly planes: readonly ControlPlaneSetup[];
+  readonly choice?: MemberChoice | undefined;
 }
 
 export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Operation<RestoreFacts> {
@@ -46,9 +48,11 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     read: async (deps, input, signal) => ({
       look: await requireIntactDatabase(snapshot),
       planes: await readControlPlanes(deps, input, signal),
+      choice: await readMemberChoice(deps.tools, input, signal),
     }),
     plan: (input, facts) => planWith(input, facts, { path, isRecovery: false }),
-    note: (input, { look }) => lossText(input, look),
+    note: (input, { look, choice }) =>
+      [wipedMemberOf(draftOf(input), choice)?.note ?? [], lossText(input, look)].flat().join(' '),
     snapshot,
     end,
   };
@@ -86,7 +90,7 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
 
 function planWith(
   input: PlanInput,
-  { look, planes, isUnsaved = false }: RestoreFacts,
+  { look, planes, choice, isUnsaved = false }: RestoreFacts,
   { path, isRecovery }: Pick<RestoreSource, 'path' | 'isRecovery'>,
 ): Plan {
   const { contents } = look;
@@ -95,6 +99,7 @@ function planWith(
   return planRestore(input, {
     path,
     isRecovery,
+    choice,
     revision: isUnsaved ? undefined : look.revision,
     from: isUnsaved ? 'of the surviving control planes' : sourceText(look),
     hasAlarm: contents.alarms.includes('NOSPACE'),

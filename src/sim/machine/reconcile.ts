@@ -125,7 +125,12 @@ export function storePulledImage(turn: Turn, image: string): void {
 
 function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   const run = runOf(turn);
-  if (run.etcd === 'waiting' && hasQuorum(cluster.etcd) && canDiscoverPeers(run, cluster) && !hasJob(turn, 'etcd-join'))
+  if (
+    run.etcd === 'waiting' &&
+    hasQuorum(cluster.etcd) &&
+    canDiscoverPeers(turn, cluster) &&
+    !hasJob(turn, 'etcd-join')
+  )
     startJob(turn, 'etcd-join', turn.latencies.etcdJoin);
   if (
     run.etcd === 'running' &&
@@ -155,14 +160,15 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
-/** Members find each other through discovery or the endpoint. An endpoint other than Talos' VIP is assumed to work. */
-function canDiscoverPeers({ config }: Run, { kubernetes }: ClusterState): boolean {
+/** Members find each other through discovery or the endpoint. An endpoint other than Talos' VIP or the node itself is assumed to work. */
+function canDiscoverPeers(turn: Turn, { kubernetes }: ClusterState): boolean {
+  const { config } = runOf(turn);
   if (config === undefined) return false;
   const { isDiscoveryOn, endpoint = '', network } = config.facts;
   const vip = network.vip?.ip;
-  return (
-    isDiscoveryOn || vip === undefined || !endpoint.includes(`//${vip}:`) || kubernetes.vips[vip]?.owner !== undefined
-  );
+  if (isDiscoveryOn) return true;
+  if (vip !== undefined && endpoint.includes(`//${vip}:`)) return kubernetes.vips[vip]?.owner !== undefined;
+  return !ownAddresses(turn).some((ip) => endpoint.includes(`//${ip}:`));
 }
 
 export function staticPodStarted(turn: Turn, pod: Component): void {

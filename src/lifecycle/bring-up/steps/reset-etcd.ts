@@ -17,9 +17,8 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   deadlineMs: 30 * 60_000,
   outcome: ({ args }) => ({
     does: ['erase its etcd data', 'reboot'],
-    ...(args.endsEtcd && {
-      unavailable: 'the Kubernetes API, until etcd is restored',
-    }),
+    // `recover-etcd` names the outage of a restore.
+    ...(args.endsEtcd && { unavailable: false }),
   }),
   traits: ({ args }) => ({
     destroys: args,

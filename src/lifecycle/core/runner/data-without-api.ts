@@ -31,7 +31,7 @@ export async function wipedDataWithoutApi(
 }
 
 /** Uses the newest readable database. etcd's file can be read without quorum, and also after a reboot, when no pod runs. */
-async function readStoredLoad({ nodes }: Observation, access: Access): Promise<ClusterLoad | undefined> {
+export async function readStoredLoad({ nodes }: Observation, access: Access): Promise<ClusterLoad | undefined> {
   let newest: { readonly revision: number; readonly load: ClusterLoad | undefined } | undefined;
   for (const { node: name } of nodes.filter(hasEtcd)) {
     try {

@@ -76,11 +76,34 @@ export function wipedClaimFindings(step: Step, load: ClusterLoad, observation: O
   ];
 }
 
+/** How many claims, host folders and last Longhorn replicas the node loses with EPHEMERAL. A claim without a known path counts. */
+export function countDataOnEphemeral(name: string, load: ClusterLoad, observation: Observation): number {
+  const node = nodeObjectName(name, observation);
+  const isWiped = pathMatcher({ volumes: ['EPHEMERAL'], disks: [] }, nodeIn(observation, name)?.facts);
+  const paths = claimsOn(node, load).map((claim) => load.claimPaths?.get(claim) ?? '');
+  const claims = paths.filter((path) => path === '' || isWiped(path));
+  return claims.length + hostPathUsers(node, load, isWiped).size + lastReplicas(load, node, isWiped).length;
+}
+
 /** Reports the host folders that the step wipes, with the pods that use them directly or through a volume that is bound to no node. */
 function wipedHostPathFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
   const node = nodeObjectName(name, observation);
   const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
+  const users = hostPathUsers(node, load, isWiped);
+  const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
+  return volumeWarningFactory(name, name)(
+    'the data in these folders is wiped',
+    named.toSorted(),
+    copyHint(name, [...users.keys()], observation),
+  );
+}
+
+function hostPathUsers(
+  node: string,
+  load: ClusterLoad,
+  isWiped: (path: string) => boolean,
+): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
   // Longhorn's folders hold replicas, which are reported only if they are the last ones.
   for (const pod of load.pods.filter((one) => one.node === node && one.namespace !== 'longhorn-system')) {
@@ -90,12 +113,7 @@ function wipedHostPathFindings(step: Step, load: ClusterLoad, observation: Obser
     const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => load.claimPaths?.get(claim) ?? [])];
     for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));
   }
-  const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
-  return volumeWarningFactory(name, name)(
-    'the data in these folders is wiped',
-    named.toSorted(),
-    copyHint(name, [...users.keys()], observation),
-  );
+  return users;
 }
 
 /** For when the pods are unknown. `folders` is undefined if the node could not list its folders either. */
@@ -168,10 +186,18 @@ function volumeWarningFactory(
 
 /** Returns a predicate that is true if the step wipes a given directory or device on the node. */
 function wipedPathMatcher(step: Step, facts: NodeFacts | undefined): (path: string) => boolean {
-  const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const { wipes, erasesEphemeral } = traitsOf(step);
-  const ids = erasesEphemeral ? ['EPHEMERAL'] : (wipes?.volumes ?? []);
-  const disks = wipes?.disks ?? [];
+  return pathMatcher(
+    { volumes: erasesEphemeral ? ['EPHEMERAL'] : (wipes?.volumes ?? []), disks: wipes?.disks ?? [] },
+    facts,
+  );
+}
+
+function pathMatcher(
+  { volumes: ids, disks }: Readonly<Record<'volumes' | 'disks', readonly string[]>>,
+  facts: NodeFacts | undefined,
+): (path: string) => boolean {
+  const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const devices = ((facts && valueOf(facts.disks)) ?? [])
     .filter(({ devPath }) => disks.includes(devPath))
     .flatMap(({ devPath, symlinks = [] }) => [devPath, ...symlinks]);

@@ -6,7 +6,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { defineStep, failed, type Judgement } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
 
-type RecoverStep = NodeStep<BootstrapArguments & { snapshot: string; revision?: number }>;
+type RecoverStep = NodeStep<BootstrapArguments & { snapshot: string; revision?: number; stopsPods?: true }>;
 
 export const recoverEtcd = defineStep<RecoverStep>({
   ...bootstrapEtcd,
@@ -16,6 +16,7 @@ export const recoverEtcd = defineStep<RecoverStep>({
     goal: 'recover etcd',
     isOfCluster: true,
     does: [`restore etcd on ${node} from ${args.snapshot}`],
+    unavailable: args.stopsPods && 'the Kubernetes API and every pod on the control planes, until the cluster is back',
   }),
   describe: (step) => `restore etcd on ${step.node} from ${step.args.snapshot}`,
   judge,

@@ -42,14 +42,18 @@ export const emptyEtcd = defineStep<NodeStep>({
  * Reboots a node to clear stale caches after a restore. Talos does not bump the restored revision, so API watchers silently keep their old
  * cache until they restart.
  */
-export const rebootWatchers = defineStep<NodeStep>({
+export const rebootWatchers = defineStep<NodeStep<{ role?: string }>>({
   kind: 'reboot-watchers',
   scope: 'node',
   reads: ['stage', 'bootId'],
   deadlineMs: 30 * 60_000,
   traits: () => ({ sharesOutage: true, drains: false }),
   describe: ({ node }) => `reboot ${node}, so that its kubelet and pods forget the replaced data`,
-  outcome: () => ({ does: ['reboot without a drain'], unavailable: 'the pods of each node, while it reboots' }),
+  // The outage of the control planes lasts longer, and `recover-etcd` names it.
+  outcome: ({ args }) => ({
+    does: ['reboot without a drain'],
+    unavailable: args.role !== 'controlplane' && 'every pod on each worker, while it reboots',
+  }),
   judge({ node }, observation, before) {
     const seen = nodeIn(observation, node);
     if (seen?.reached.kind !== 'secure')
