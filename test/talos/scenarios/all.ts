@@ -1,6 +1,6 @@
 /** Every scenario, in an order in which most take over the real cluster of the one before. */
 import type { Scenario } from '../lab/scenario.ts';
-import { backupAndRestore, restoreMajority } from './backups.ts';
+import { backupAndRestore, restoreLeast, restoreMajority } from './backups.ts';
 import { bootstrapChain } from './bootstrap-chain.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { cniMigration } from './cni-migration.ts';
@@ -29,6 +29,7 @@ import {
   manifestSetting,
   rebootSetting,
 } from './settings.ts';
+import { stagedConfig } from './staged.ts';
 import { storageReboots } from './storage-reboots.ts';
 import { abandonedRotation, outdatedBundle } from './two-checkouts.ts';
 import { kubernetesUpgrade, rewrite } from './upgrades.ts';
@@ -54,6 +55,7 @@ export const SCENARIOS: readonly Scenario[] = [
   bringUp,
   liveSettings,
   secretVariables,
+  stagedConfig,
   networkKept,
   kubernetesUpgrade,
   importCluster,
@@ -82,6 +84,7 @@ export const SCENARIOS: readonly Scenario[] = [
   recovery,
   rebuild,
   rebuildNode,
+  restoreLeast,
   restoreMajority,
   rotateThree,
 

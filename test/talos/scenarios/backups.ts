@@ -35,6 +35,29 @@ export const backupAndRestore: Scenario = {
   },
 };
 
+export const restoreLeast: Scenario = {
+  name: 'restore-least',
+  title: 'a restore of three healthy control planes erases one without data',
+  on: { controlPlanes: 3 },
+  async run(lab) {
+    const base = lab.file;
+    const location = await takeBackup(lab);
+    await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
+    for (const [path, object] of Object.entries(objectsWithData('cp-1'))) await lab.witness.put(path, object);
+
+    const plan = await lab.ichor(`restore ${location} --dry-run`, 2);
+    expect(plan.text).toContain('--confirm erase:cp-2');
+    expect(plan.text).toMatch(/every pod on the control\s+planes/);
+    expect(plan.text).not.toContain('/var/lib/db');
+    const named = await lab.ichor(`restore ${location} --dry-run --confirm erase:cp-1`, 2);
+    expect(named.text).toContain('/var/lib/db (of kube-system/db)');
+    await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-2`);
+
+    await expectRestored(lab);
+    lab.write(base);
+  },
+};
+
 export const restoreMajority: Scenario = {
   name: 'restore-majority',
   makesFaults: true,

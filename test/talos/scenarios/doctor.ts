@@ -196,7 +196,7 @@ async function sendConfigs(lab: Lab, ...flags: readonly string[]): Promise<void>
   for (const node of lab.nodes) await talosctl(lab, node, 'apply-config', ...flags, `--file=configs/${node}.yaml`);
 }
 
-function talosctl(lab: Lab, node: string, ...args: readonly string[]): Promise<string> {
+export function talosctl(lab: Lab, node: string, ...args: readonly string[]): Promise<string> {
   return lab.real.output('timeout', '60', 'talosctl', '-e', addressOf(node), '-n', addressOf(node), ...args);
 }
 
