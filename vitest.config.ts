@@ -1,6 +1,8 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { SAMPLE } from './test/support/sample.ts';
+import { stagesOfUnitTest } from './tools/stages/unit-parts.ts';
 import { LongestFirst } from './tools/test-order.ts';
 
 const common = {
@@ -22,7 +24,15 @@ const inProcess = { ...common, pool: 'threads' as const };
  * there are. Vitest wants a group of their own for projects with another number of workers.
  */
 const withProcesses = { ...common, maxWorkers: 3, sequence: { groupOrder: 1 } };
-const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'];
+const { ICHOR_UNIT_PART: part } = process.env;
+const UNIT =
+  part === undefined
+    ? ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}']
+    : ['src', 'tools']
+        .flatMap((folder) =>
+          readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),
+        )
+        .filter((file) => /\.test\.[jt]s$/.test(file) && stagesOfUnitTest(readFileSync(file, 'utf8')).includes(part));
 /** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
 const quick = {
   test: {
@@ -43,8 +53,21 @@ export default defineConfig({
     sequence: { sequencer: LongestFirst },
     projects: [
       { test: { name: 'unit', include: UNIT, ...inProcess, ...unitTimeouts } },
-      { test: { name: 'contract', include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'], ...inProcess } },
-      { test: { name: 'e2e', include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'], globalSetup: ['test/support/build-cli.js'], ...withProcesses } },
+      {
+        test: {
+          name: 'contract',
+          include: ['test/contract/**/*.test.ts', 'test/conformance/**/*.test.ts'],
+          ...inProcess,
+        },
+      },
+      {
+        test: {
+          name: 'e2e',
+          include: ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'],
+          globalSetup: ['test/support/build-cli.js'],
+          ...withProcesses,
+        },
+      },
       { test: { name: 'real', include: ['test/real/**/*.test.ts', 'test/talos/cluster/*.test.ts'], ...withProcesses } },
       ...(process.argv.includes('--project=quick') ? [quick] : []),
       ...(process.env['ICHOR_SCENARIOS'] === undefined ? [] : [realCluster]),

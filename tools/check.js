@@ -1,7 +1,6 @@
-// `npm run check`: what CI demands besides the tests. `--static` leaves out what needs a build.
-import { existsSync } from 'node:fs';
+// The checks of the stage `static`: format, types, generated files and lint.
 import { join } from 'node:path';
-import { ensurePackages, root, run } from './install.js';
+import { ensurePackages, root } from './install.js';
 import { execute } from './stages/commands.js';
 
 ensurePackages();
@@ -22,9 +21,3 @@ await Promise.all([
   check('the generated files', ['node', 'tools/generated.js']),
 ]);
 await check('the lint rules', [bin('oxlint'), '--quiet', ...FOLDERS]);
-if (!process.argv.includes('--static')) {
-  run('node', ['tools/test.js', 'quick']);
-  run(bin('publint'), ['--strict']);
-  run(bin('attw'), ['--pack', '.', '--profile', 'esm-only']);
-  if (existsSync(join(root, 'knip.json'))) run(bin('knip'), []);
-}

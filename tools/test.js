@@ -1,8 +1,8 @@
-// `npm test [-- [STAGE …] [--all] [--from STAGE] [--keep-going]]` runs the stages of tools/stages/stages.js, and stops at the first that fails.
+// `npm test [-- [STAGE …] [--all | --ci] [--from STAGE] [--keep-going]]` runs the stages of tools/stages/stages.js, and stops at the first that fails.
 // `npm test -- FILE …` passes its arguments to Vitest.
 import { ensurePackages, run } from './install.js';
 import { chooseStages, runStages } from './stages/sequence.js';
-import { STAGES, VITEST } from './stages/stages.js';
+import { selectionNotes, STAGES, VITEST } from './stages/stages.js';
 import { renderSummary } from './stages/summary.js';
 
 const say = (text) => process.stdout.write(`${text}\n`);
@@ -11,10 +11,12 @@ const request = readRequest();
 ensurePackages();
 if (request === undefined) run('node', [...VITEST, ...args]);
 else {
-  for (const stage of request.chosen) stage.startEarly?.();
+  for (const stage of request.chosen) stage.startEarly?.(request);
   const results = await runStages(request, say);
   const code = results.every(({ state }) => state === 'passed') ? 0 : 1;
-  process.stdout.write(`${renderSummary(results, request.leftOut)}\n`, () => process.exit(code));
+  process.stdout.write(`${renderSummary(results, request.leftOut, selectionNotes(request))}\n`, () =>
+    process.exit(code),
+  );
 }
 
 function readRequest() {

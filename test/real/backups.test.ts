@@ -23,7 +23,7 @@ const KEYS = { accessKeyId: 'test-key', secretAccessKey: 'test-secret' };
 const fetch = proxiedFetch(() => undefined, rootCertificates[0]);
 const signal = new AbortController().signal;
 
-describe.skipIf(weed === undefined || etcd === undefined)('backups with real programs', () => {
+describe.skipIf(weed === undefined)('backups with real programs', () => {
   let world: BackedUp;
   let server: ChildProcess;
   let endpoint = '';
@@ -125,43 +125,50 @@ describe.skipIf(weed === undefined || etcd === undefined)('backups with real pro
     expect((await world.offline('backup verify cut.zst')).stderr).toContain('is truncated');
   });
 
-  test('a real etcd serves as many keys from its own snapshot as Ichor counts, after deletions and a compaction', async () => {
-    const bytes = gunzipSync(readFileSync('test/fixtures/etcd/snapshot.db.gz'));
-    const snapshot = await verifySnapshot([bytes], 'stream', { countsObjects: true });
-    if (snapshot.kind !== 'whole') throw new Error(snapshot.why);
-    // The index that a new member must not see lies across the ends of chunks.
-    const pieces = bytes
-      .toString('latin1')
-      .split(/(?<=consistent_i)|(?<=consistent_index.{3})/s)
-      .map((text) => Buffer.from(text, 'latin1'));
+  test.skipIf(etcd === undefined)(
+    'a real etcd serves as many keys from its own snapshot as Ichor counts, after deletions and a compaction',
+    async () => {
+      const bytes = gunzipSync(readFileSync('test/fixtures/etcd/snapshot.db.gz'));
+      const snapshot = await verifySnapshot([bytes], 'stream', { countsObjects: true });
+      if (snapshot.kind !== 'whole') throw new Error(snapshot.why);
+      // The index that a new member must not see lies across the ends of chunks.
+      const pieces = bytes
+        .toString('latin1')
+        .split(/(?<=consistent_i)|(?<=consistent_index.{3})/s)
+        .map((text) => Buffer.from(text, 'latin1'));
 
-    const served = await tryInEtcd({
-      program: etcd ?? '',
-      chunks: Readable.from(pieces),
-      snapshot,
-      keys: [],
-      clock: wallClock,
-      signal,
-    });
+      const served = await tryInEtcd({
+        program: etcd ?? '',
+        chunks: Readable.from(pieces),
+        snapshot,
+        keys: [],
+        clock: wallClock,
+        signal,
+      });
 
-    expect(Object.values(snapshot.contents.objects ?? {}).reduce((sum, count) => sum + count)).toBe(served.count);
-    expect([served.count, snapshot.contents.etcd]).toEqual([81, '3.6.0']);
-  });
+      expect(Object.values(snapshot.contents.objects ?? {}).reduce((sum, count) => sum + count)).toBe(served.count);
+      expect([served.count, snapshot.contents.etcd]).toEqual([81, '3.6.0']);
+    },
+  );
 
   // @proves S2-66
-  test('a rehearsal starts the etcd on the PATH, and fails with its words where that does not start', async () => {
-    const location = await world.backup();
-    for (const folder of ['good', 'bad']) mkdirSync(world.path(folder));
-    symlinkSync(etcd ?? '', world.path('good/etcd'));
-    writeFileSync(world.path('bad/etcd'), '#!/bin/sh\necho "panic: invalid downgrade" >&2\n', { mode: 0o755 });
-    const rehearse = (folder: string) => world.offline(`restore ${location} --rehearse`, { PATH: world.path(folder) });
+  test.skipIf(etcd === undefined)(
+    'a rehearsal starts the etcd on the PATH, and fails with its words where that does not start',
+    async () => {
+      const location = await world.backup();
+      for (const folder of ['good', 'bad']) mkdirSync(world.path(folder));
+      symlinkSync(etcd ?? '', world.path('good/etcd'));
+      writeFileSync(world.path('bad/etcd'), '#!/bin/sh\necho "panic: invalid downgrade" >&2\n', { mode: 0o755 });
+      const rehearse = (folder: string) =>
+        world.offline(`restore ${location} --rehearse`, { PATH: world.path(folder) });
 
-    expect(await rehearse('good')).toMatchObject({
-      code: 0,
-      stdout: expect.stringMatching(/etcd 3\.6\.\d+ started from it/),
-    });
-    expect(await rehearse('bad')).toMatchObject({ code: 3, stderr: expect.stringContaining('invalid downgrade') });
-  });
+      expect(await rehearse('good')).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/etcd 3\.6\.\d+ started from it/),
+      });
+      expect(await rehearse('bad')).toMatchObject({ code: 3, stderr: expect.stringContaining('invalid downgrade') });
+    },
+  );
 });
 
 async function freePorts(names: readonly string[]): Promise<Record<string, number>> {

@@ -24,6 +24,7 @@ import { loadSound } from './cluster-file.ts';
 import type { RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { traitsOf } from '../../src/lifecycle/core/step/step-kind.ts';
 import { pollSeldom } from './poll-seldom.ts';
+import { isSelected } from './selection.ts';
 
 /** Simulated machines have the names of their first nodes. `mac` says whose network card the node has. */
 interface Row {
@@ -135,6 +136,12 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
   const cells = Object.entries(mistakesAbout(node, peer, otherRole)).flatMap(([name, mistake]) =>
     Object.keys(STATES).flatMap((state) => [true, false].map((answers) => ({ name, mistake, state, answers }))),
   );
+  // A selection runs each mistake and operation in one of the states.
+  const variants = Object.keys(STATES).length * 2;
+  const operationsOf = (index: number) =>
+    OPERATION_NAMES.filter((_, operation) =>
+      isSelected({ row: Math.floor(index / variants) + operation, variant: index % variants, variants }),
+    );
   describe.each(cells)(`${node}: $name, the old machine $state, Kubernetes answers: $answers`, (cell) => {
     const { nodes, named, meant, disputed } = cell.mistake;
     const text = fileOf(nodes);
@@ -146,7 +153,7 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       return saveWorld(world);
     });
 
-    test.each(OPERATION_NAMES)('%s', async (name) => {
+    test.each(operationsOf(cells.indexOf(cell)))('%s', async (name) => {
       // A rotation is the slowest operation, so the mistakes take the secrets in turn.
       const rotates = name === 'rotate' ? ROTATED[Math.floor(cells.indexOf(cell) / 2) % ROTATED.length] : undefined;
       const options = {

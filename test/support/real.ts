@@ -25,7 +25,8 @@ export interface RealOptions {
 }
 
 /**
- * The path of a built program, or undefined. With CI=true or ICHOR_TEST_REAL=1 its absence is an error: a green run must have run it.
+ * The path of a built program, or undefined. With CI=true or ICHOR_TEST_REAL=1 its absence is an error: a green run must have run it. If
+ * ICHOR_BUILT lists the Go programs that the run has built, the others may be absent.
  */
 export function real(name: string, options: RealOptions = {}): string | undefined {
   const env = options.env ?? process.env;
@@ -40,7 +41,9 @@ export function real(name: string, options: RealOptions = {}): string | undefine
     note(env, 'ICHOR_TOOK_PART', name);
     return path;
   }
-  if (env['CI'] === 'true' || env['ICHOR_TEST_REAL'] === '1') {
+  const isOptional =
+    env['ICHOR_BUILT']?.split(' ').includes(name) === false && goPrograms(options).some((one) => one.name === name);
+  if (!isOptional && (env['CI'] === 'true' || env['ICHOR_TEST_REAL'] === '1')) {
     throw new Error(`the real program ${name} is not built: ${howToBuild(name)}`);
   }
   noteSkip(`needs ${name}, which is not built: ${howToBuild(name)}`, env);

@@ -22,9 +22,8 @@ export async function execute([command, ...args], env = {}, niceness = undefined
   if (code !== 0) throw new Error(`\`${child.spawnargs.join(' ')}\` ended with ${signal ?? `exit code ${code}`}.`);
 }
 
-/** Runs at a lower priority. A failure is reported only when the result is awaited. */
-export function executeInBackground(command, niceness) {
-  const result = execute(command, {}, niceness);
+/** A failure is reported only when the result is awaited. */
+export function inBackground(result) {
   result.catch(() => undefined);
   return result;
 }

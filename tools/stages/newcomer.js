@@ -15,8 +15,8 @@ const NOBODY = '65534';
 const OFFLINE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
 const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
 
-/** `path` is where Node.js and the other programs are looked for. */
-export async function testAsNewcomer(path, vitest) {
+/** `path` is where Node.js and the other programs are looked for. CI leaves out what its other stages have run. */
+export async function testAsNewcomer(path, vitest, isCi) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'ichor-newcomer-')));
   const remove = () => rmSync(home, { recursive: true, force: true });
   process.once('exit', remove);
@@ -38,7 +38,7 @@ export async function testAsNewcomer(path, vitest) {
       ...command,
     ]);
 
-  await run('npm', 'test');
+  await (isCi ? run('env', 'ICHOR_UNIT_PART=newcomer', 'npm', 'test', '--', 'quick') : run('npm', 'test'));
   const tests = ['env', `ICHOR_E2E_CLI=${home}/ichor/dist/cli/main.cjs`, 'node', ...vitest];
   // These need real programs, so each must skip. The others are only loaded: no test has an empty name.
   await run(...tests, '--project=real');

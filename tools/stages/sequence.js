@@ -1,7 +1,12 @@
 // Chooses the stages that a command line asks for, and runs them in order.
 import { parseArgs } from 'node:util';
 
-const OPTIONS = { all: { type: 'boolean' }, from: { type: 'string' }, 'keep-going': { type: 'boolean' } };
+const OPTIONS = {
+  all: { type: 'boolean' },
+  ci: { type: 'boolean' },
+  from: { type: 'string' },
+  'keep-going': { type: 'boolean' },
+};
 
 /** Undefined if the arguments name no stage and no option of ours: then they are meant for Vitest. Throws on wrong usage. */
 export function chooseStages(stages, args) {
@@ -9,25 +14,26 @@ export function chooseStages(stages, args) {
   const isOurs = (arg) => names.includes(arg) || Object.keys(OPTIONS).some((key) => arg.split('=')[0] === `--${key}`);
   if (args.length > 0 && !isOurs(args[0])) return undefined;
   const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
-  const { from = names[0], all = false } = values;
+  const { from = names[0], all = false, ci = false } = values;
   const unknown = [from, ...positionals].find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`There is no stage ${unknown}. The stages are: ${names.join(', ')}.`);
   const chosen = stages.slice(names.indexOf(from)).filter(({ name, onRequest, isSample }) => {
     if (positionals.length > 0) return positionals.includes(name);
-    return all ? !isSample : onRequest === undefined;
+    return all || ci ? !isSample : onRequest === undefined;
   });
   if (chosen.length === 0) throw new Error(`No chosen stage is left from ${from} on. Name the stages, or add --all.`);
   const leftOut = stages.filter((stage) => stage.onRequest !== undefined && !chosen.includes(stage));
-  return { chosen, leftOut, keepsGoing: values['keep-going'] === true };
+  return { chosen, leftOut, keepsGoing: values['keep-going'] === true, isAll: all, isCi: ci && !all };
 }
 
-/** A stage fails by rejecting. Resolves with a result for each stage, including those that did not run. */
-export async function runStages({ chosen, keepsGoing }, say) {
+/** A stage gets the request, and fails by rejecting. Resolves with a result for each stage, including those that did not run. */
+export async function runStages(request, say) {
+  const { chosen, keepsGoing } = request;
   const results = [];
   for (const group of inGroups(chosen)) {
     const isStopped = !keepsGoing && results.some(({ state }) => state === 'FAILED');
     if (isStopped) results.push(...group.map(({ name }) => ({ name, state: 'not run' })));
-    else results.push(...(await Promise.all(group.map((stage) => runStage(stage, say)))));
+    else results.push(...(await Promise.all(group.map((stage) => runStage(stage, request, say)))));
   }
   return results;
 }
@@ -43,12 +49,12 @@ function inGroups(stages) {
   return groups;
 }
 
-async function runStage({ name, run }, say) {
+async function runStage({ name, run }, request, say) {
   say(`\n=== Stage ${name} ===`);
   const start = performance.now();
   let state = 'passed';
   try {
-    await run();
+    await run(request);
   } catch (reason) {
     say(reason.message);
     state = 'FAILED';

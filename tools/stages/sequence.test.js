@@ -15,6 +15,7 @@ test.each([
   ['', 'static passed, unit FAILED, e2e not run'],
   ['--keep-going', 'static passed, unit FAILED, e2e passed'],
   ['talos static', 'static passed, talos passed'],
+  ['--ci --from e2e', 'e2e passed, talos passed'],
   ['--all e2e', 'e2e passed'],
   ['--all --from e2e', 'e2e passed, talos passed'],
 ])('`npm test -- %s` ends with: %s', async (line, expected) => {

@@ -1,7 +1,9 @@
 // The stages of `npm test` and CI, quickest first. Each prepares what it needs, so that it can run alone.
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../install.js';
-import { execute, executeInBackground } from './commands.js';
+import { execute, inBackground } from './commands.js';
 import { testAsNewcomer } from './newcomer.js';
 import { REPORT_FILES } from './summary.js';
 
@@ -28,70 +30,134 @@ const OLD_NODE_SUITES = [
 /** tools/ci.js passes on the PATH that it had before it added Node.js 24. */
 const OLD_NODE_PATH = process.env.ICHOR_OLD_NODE_PATH ?? process.env.PATH;
 
-/** If so, the real programs are set up, and a test fails when its program is missing. */
-const isRealRequired = process.env.CI === 'true' || process.env.ICHOR_TEST_REAL === '1';
+/** What real Talos runs. */
+const TALOS_PROGRAMS = [
+  'machined-1.14.1',
+  'etcd-of-talos-1.14.1',
+  'talosctl-1.14.1',
+  'containerd',
+  'containerd-shim-runc-v2',
+  'node-parts',
+];
+/** kwok plays the nodes in the suites of the ready-made Kubernetes and Helm. */
+const CI_PROGRAMS = [...TALOS_PROGRAMS, 'kwok-0.8.0'];
+const ORACLES = readdirSync(join(root, 'test/real/programs')).filter((name) => /^(oracle|talos-documents)-/.test(name));
 
-const installPrograms = onlyOnce(() => isRealRequired && execute([...SETUP, '--packages']));
-const buildPrograms = onlyOnce(() => isRealRequired && executeInBackground([...SETUP, '--builds'], 10));
+/** If so, the real programs are set up, and a test fails when its program is missing. */
+function isRealRequired({ isAll, isCi }) {
+  return isAll || isCi || process.env.CI === 'true' || process.env.ICHOR_TEST_REAL === '1';
+}
+
+const installPrograms = onlyOnce((request) => isRealRequired(request) && execute([...SETUP, '--packages']));
+const buildTalos = building(() => TALOS_PROGRAMS);
+const buildOracles = building(({ isCi }) => (isCi ? [] : ORACLES));
+const buildOthers = building(({ isCi }) => (isCi ? CI_PROGRAMS : ['--builds']));
 const buildCli = onlyOnce(() => execute(['node', 'tools/build.js', '--cli']));
 /** Fifty schedules of each property, in the time in which other stages wait for processes and sockets. */
 const runSchedules = onlyOnce(() =>
-  executeInBackground(['node', 'tools/fault-schedules.js', '300', '--from', '0'], 19),
+  inBackground(execute(['node', 'tools/fault-schedules.js', '300', '--from', '0'], {}, 19)),
 );
 
 /**
- * Plain `npm test` runs the stages without `onRequest`, and prints that text of the others. `--all` leaves out a stage that `isSample`, since the others
- * include it. `startEarly` begins background work before the first stage.
+ * Plain `npm test` runs the stages without `onRequest`, and prints that text of the others. `--all` and `--ci` leave out a stage that `isSample`, since the
+ * others include it. `startEarly` begins background work before the first stage. `projects` are those of Vitest that the stage runs whole with `--all`.
  */
 export const STAGES = [
-  { name: 'static', run: inOrder(() => execute(['node', 'tools/check.js', '--static']), buildCli) },
-  { name: 'quick', isSample: true, run: inOrder(installPrograms, buildCli, projects(['quick'])) },
+  { name: 'static', run: inOrder(() => execute(['node', 'tools/check.js']), buildCli) },
+  { name: 'quick', isSample: true, ...testing(['quick'], [installPrograms, buildCli]) },
+  {
+    name: 'package',
+    onRequest: 'unused files and exports (knip), and the package as npm packs it (publint, attw)',
+    run: inOrder(
+      () => execute([bin('knip')]),
+      () => execute(['node', 'tools/prepare.js']),
+      () => execute([bin('publint'), '--strict']),
+      () => execute([bin('attw'), '--pack', '.', '--profile', 'esm-only']),
+    ),
+  },
   {
     name: 'unit',
     onRequest: 'the unit tests alone; with more random cases in CI',
-    run: inOrder(installPrograms, projects(['unit'])),
+    ...testing(['unit'], [installPrograms]),
   },
   {
     name: 'newcomer',
     onRequest: 'plain `npm test` in a copy, without root, network or real programs',
-    run: inOrder(installPrograms, () => testAsNewcomer(OLD_NODE_PATH, VITEST)),
+    run: inOrder(installPrograms, ({ isCi }) => testAsNewcomer(OLD_NODE_PATH, VITEST, isCi)),
   },
   {
-    name: 'contract',
-    onRequest: "all of test/contract, with every row of the tables; the comparisons with Talos' libraries",
-    startEarly: buildPrograms,
-    run: inOrder(installPrograms, buildCli, buildPrograms, projects(['contract'], 5)),
+    name: 'talos',
+    onRequest: 'scenarios on real Talos, which need root and cgroup v1',
+    startEarly: buildTalos,
+    projects: ['talos'],
+    run: inOrder(installPrograms, buildTalos, () => execute(['node', 'tools/test-talos.js', 'ci'], REPORT_FILES)),
   },
   // The real cluster leaves half of the processor time unused, and tests on a virtual clock do not mind being slowed.
   {
-    name: 'talos',
-    runsBeside: 'contract',
-    onRequest: 'scenarios on real Talos, which need root and cgroup v1',
-    run: inOrder(installPrograms, buildPrograms, () => execute(['node', 'tools/test-talos.js', 'ci'], REPORT_FILES)),
+    name: 'contract',
+    runsBeside: 'talos',
+    onRequest: "all of test/contract, with every row of the tables; the comparisons with Talos' libraries",
+    startEarly: buildOracles,
+    ...testing(['contract'], [installPrograms, buildCli, buildOracles], 5),
   },
   // These two projects share a stage because one keeps the processors busy while the other waits.
   {
     name: 'e2e',
     onRequest: 'all of test/e2e, the guides, all simulated scenarios, and the tests with real programs',
-    startEarly: buildPrograms,
-    run: inOrder(installPrograms, buildCli, buildPrograms, projects(['e2e', 'real'])),
+    startEarly: buildOthers,
+    ...testing(['e2e', 'real'], [installPrograms, buildCli, buildOthers]),
   },
   {
     name: 'old-node',
     onRequest: 'the tests of files, keys and sockets on an older Node.js',
-    run: inOrder(installPrograms, buildPrograms, testOnOldNode),
+    run: inOrder(installPrograms, testOnOldNode),
   },
   // Last, so that the schedules use the time in which all other stages wait.
   { name: 'faults', onRequest: '300 fault schedules', startEarly: runSchedules, run: runSchedules },
 ];
 
-function projects(names, niceness = undefined) {
-  const env = {
-    ...REPORT_FILES,
-    ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
-    ...(isRealRequired && { ICHOR_TEST_REAL: '1' }),
+/** What CI's selection has left out, beyond the suites that are skipped by name. */
+export function selectionNotes({ isCi, chosen }) {
+  if (!isCi || !chosen.some(({ name }) => name === 'contract')) return [];
+  return [
+    `The mistaken-* tables ran each row in one of six states: \`ICHOR_SELECTION=${commit()} npm test -- contract/mistaken\` repeats them.`,
+  ];
+}
+
+function commit() {
+  return execFileSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' }).slice(0, 8);
+}
+
+function bin(name) {
+  return join(root, 'node_modules/.bin', name);
+}
+
+function testing(projects, preparations, niceness = undefined) {
+  const run = (request) => {
+    const env = {
+      ...REPORT_FILES,
+      ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
+      ...(isRealRequired(request) && { ICHOR_TEST_REAL: '1' }),
+      ...(request.isCi && { ICHOR_BUILT: CI_PROGRAMS.join(' '), ICHOR_SELECTION: commit(), ICHOR_UNIT_PART: 'unit' }),
+    };
+    return execute(['node', ...VITEST, ...projects.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
   };
-  return () => execute(['node', ...VITEST, ...names.map((name) => `--project=${name}`), ...REPORTERS], env, niceness);
+  return { projects, run: inOrder(...preparations, run) };
+}
+
+/** The last build that was asked for. Builds run one after another in the background, and the last one removes Go's cache. */
+let lastBuild;
+
+function building(namesFor) {
+  return onlyOnce((request) => {
+    const names = isRealRequired(request) ? namesFor(request) : [];
+    if (names.length === 0) return undefined;
+    const build = Promise.allSettled([lastBuild]).then(() =>
+      execute([...SETUP, ...names], build === lastBuild ? {} : { ICHOR_KEEP_GOCACHE: '1' }, 10),
+    );
+    lastBuild = build;
+    return inBackground(build);
+  });
 }
 
 async function testOnOldNode() {
@@ -102,12 +168,12 @@ async function testOnOldNode() {
 }
 
 function inOrder(...tasks) {
-  return async () => {
-    for (const task of tasks) await task();
+  return async (request) => {
+    for (const task of tasks) await task(request);
   };
 }
 
 function onlyOnce(task) {
   let result;
-  return () => (result ??= task());
+  return (request) => (result ??= task(request));
 }

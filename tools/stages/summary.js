@@ -11,7 +11,7 @@ export const REPORT_FILES = Object.fromEntries(
   ['ICHOR_SKIPS', 'ICHOR_TOOK_PART', 'ICHOR_FILE_TIMES', 'ICHOR_FAILURES'].map((name) => [name, join(folder, name)]),
 );
 
-export function renderSummary(results, leftOut) {
+export function renderSummary(results, leftOut, notes = []) {
   const slowest = readLines(REPORT_FILES.ICHOR_FILE_TIMES)
     .map((line) => line.split('\t'))
     .sort(([left], [right]) => Number(right) - Number(left))
@@ -21,6 +21,7 @@ export function renderSummary(results, leftOut) {
   return [
     ...(slowest.length === 0 ? [] : ['The ten slowest test files, in seconds:', ...slowest, programs]),
     ...readLines(REPORT_FILES.ICHOR_SKIPS).map((line) => `SKIPPED ${line}`),
+    ...notes,
     ...(leftOut.length === 0 ? [] : ['Only `npm test -- --all` or `npm test -- STAGE` runs:']),
     ...leftOut.map(({ name, onRequest }) => `  ${name.padEnd(10)}${onRequest}`),
     ...readLines(REPORT_FILES.ICHOR_FAILURES).map((line) => `FAILED ${line}`),
