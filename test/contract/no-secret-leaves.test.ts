@@ -1,8 +1,13 @@
-/** Each kind of reference × each output. The canaries are resolved as for real machines, since a simulation would use sample values. */
-import { readdirSync, readFileSync } from 'node:fs';
+/** Each source of the schema, and each kind of reference × each output. The canaries are resolved as for real machines, since a simulation would use sample values. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { learnClusterSecrets } from '../../src/app/credentials/references.ts';
+import { secretSourcesOf } from '../../src/spec/secret-sources.ts';
+import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
+import { load, SOUND } from '../support/cluster-file.ts';
+import { OTHER_KEYS, possibleSources, SOURCE_ROWS } from '../support/secret-sources.ts';
 import type { Environment } from '../../src/app/environment/environment.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { ROUTES } from '../../src/server/ui/view.ts';
@@ -80,6 +85,41 @@ async function homeLab(kind: keyof typeof REFERENCES, more = '') {
 }
 
 const KINDS = Object.keys(REFERENCES) as (keyof typeof REFERENCES)[];
+
+const secretWith = (password: string): string =>
+  `apiVersion: v1\nkind: Secret\nmetadata: { name: login, namespace: default }\nstringData:\n  username: operator\n  password: ${password}\n`;
+
+test('every source of the schema has a row', () => {
+  expect([...Object.keys(SOURCE_ROWS), ...Object.keys(OTHER_KEYS)].toSorted()).toEqual(possibleSources().toSorted());
+});
+
+test.each(Object.entries(SOURCE_ROWS).flatMap(([key, rows]) => rows.map((row) => ({ key, ...row }))))(
+  'the source $key is known before any command uses it (%#)',
+  async ({ keys, isLocal = false, mayBeClear = false }) => {
+    const folder = new CommandFolder();
+    onTestFinished(() => folder.remove());
+    const env = { CANARY: 'canary4-Zq81', SOPS_AGE_KEY: await generateIdentity() };
+    const secret = secretWith(env.CANARY);
+    const text = keys.startsWith(' ') ? SOUND.replace('network:\n', `$&${keys}\n`) : `${SOUND}${keys}\n`;
+    const { understood: cluster, findings } = await load({ 'cluster.yaml': text, 'canary.yaml': secret });
+    if (cluster === undefined) throw new Error(JSON.stringify(findings));
+    const shown = async (): Promise<string> => {
+      const { context } = silentContext(folder.path(), env);
+      await learnClusterSecrets(context, cluster);
+      return context.redactor.redact(`operator quoted ${env.CANARY}`);
+    };
+    const hidden = 'operator quoted <redacted>';
+
+    expect(JSON.stringify(secretSourcesOf(cluster))).toMatch(/CANARY|canary\.yaml/);
+    writeFileSync(folder.path('canary.yaml'), secret);
+    if (mayBeClear) expect(await shown()).toBe(hidden);
+    const recipient = await identityToRecipient(env.SOPS_AGE_KEY);
+    await folder.run(['secrets', 'encrypt', 'canary.yaml', '--age', recipient], env);
+    expect(readFileSync(folder.path('canary.yaml'), 'utf8')).not.toMatch(CANARY);
+    // A BMC's login may come from a password manager, which must not prompt for a command that does not need it.
+    expect((await shown()) === hidden).toBe(!isLocal);
+  },
+);
 
 test.each(KINDS)('a variable from %s reaches the node and no output, and what was saved still works', async (kind) => {
   const { ichor, type, read, setValues, simulation, state } = await homeLab(kind);
@@ -173,17 +213,18 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
   const credentials = `{ username: me, password: ${REFERENCES[kind]('GIT')} }`;
   const lab = await homeLab(
     kind,
-    `gitops: { flux: { repo: "https://git.example/ops", credentials: ${credentials}, manifests: [flux.txt] } }\n`,
+    `gitops: { flux: { repo: "https://git.example/ops", credentials: ${credentials}, manifests: [flux.txt] } }\nbootstrap: { secrets: [login.yaml] }\n`,
   );
   const { ichor, read, simulation } = lab;
   lab.write(
     'clusters/flux.txt',
     standInManifests('https://github.com/fluxcd/flux2/releases/download/v2.8.8/install.yaml', 'kube-system'),
   );
+  lab.write('clusters/login.yaml', secretWith('canary7-Zq81-chain'));
   await lab.setValues({ DOMAIN: 'canary1.example', GIT: 'canary2 p@ss' });
   await ichor('apply --yes', 0);
   const token = parseBundle(read('clusters/home.secrets.yaml')).secrets.bootstraptoken;
-  const message = `quoted ${token} canary1.example canary2 p@ss canary2%20p%40ss ${btoa('canary2 p@ss')} https://u:canary3@host`;
+  const message = `quoted ${token} canary1.example canary2 p@ss canary2%20p%40ss ${btoa('canary2 p@ss')} https://u:canary3@host canary7-Zq81-chain`;
   const status = { conditions: [{ type: 'Ready', status: 'False', reason: 'InstallFailed', message }] };
   const failing = object('HelmRelease flux-system/web', { spec: {}, status });
   for (const [place, one] of [

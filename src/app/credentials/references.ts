@@ -1,20 +1,23 @@
 /** Resolves the secret references of a cluster file, and tells the host's redactor what is secret and what is public. */
 import { dirname, resolve } from 'node:path';
 import type { Redactor } from '../../secrets/redact.ts';
-import { createSecretResolver, type SecretResolver } from '../../secrets/reference.ts';
+import { createSecretResolver, type SecretResolver, type SecretResolverOptions } from '../../secrets/reference.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
-import { gitOpsOf } from '../../spec/gitops.ts';
-import { wantedIp, type Cluster, type SecretReference } from '../../spec/model.ts';
-import { secretsOf } from '../../spec/node-features.ts';
-import { parseSecretReference } from '../../spec/secret-reference.ts';
+import { wantedIp, type Cluster } from '../../spec/model.ts';
+import { secretSourcesOf, type SecretSource } from '../../spec/secret-sources.ts';
+import { readManifestFile } from './secret-files.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import type { Host } from '../environment/host.ts';
 import type { FindChartLogin } from '../../addons/helm/login.ts';
 
 export type SecretHost = Pick<Host, 'cwd' | 'env' | 'signal' | 'redactor'>;
 
+function systemSourcesOf(host: SecretHost, { file }: Pick<Cluster, 'file'>): SecretResolverOptions {
+  return createSystemSources({ ...host, folder: dirname(resolve(host.cwd, file)) });
+}
+
 export function resolverOf(host: SecretHost, cluster: Pick<Cluster, 'file'>): SecretResolver {
-  const sources = createSystemSources({ ...host, folder: dirname(resolve(host.cwd, cluster.file)) });
+  const sources = systemSourcesOf(host, cluster);
   // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
   return createSecretResolver({ ...sources, folder: resolve(host.cwd) }, host.redactor);
 }
@@ -30,7 +33,7 @@ const informedRedactors = memoizeByObject<Cluster, WeakSet<Redactor>>(() => new 
 
 /**
  * Lets the redactor learn the secrets that the cluster holds and may quote, even if this command sends none. It does so once for a loaded file.
- * A reference that cannot be resolved on this computer is skipped, since a repair must not depend on it.
+ * A source that cannot be read on this computer is skipped, since a repair must not depend on it.
  */
 export async function learnClusterSecrets(
   host: SecretHost,
@@ -38,23 +41,14 @@ export async function learnClusterSecrets(
   resolver: SecretResolver = resolverOf(host, cluster),
 ): Promise<void> {
   if (informedRedactors(cluster).has(host.redactor)) return;
-  // Resolving an ephemeral reference may create a new key.
-  for (const reference of sentReferences(cluster))
-    if (reference.isEphemeral !== true) await resolver.resolve(reference).catch(() => undefined);
+  const sources = systemSourcesOf(host, cluster);
+  const learn = async (source: SecretSource): Promise<void> => {
+    if (source.kind !== 'reference') await readManifestFile(host, source, sources);
+    // Resolving an ephemeral reference may create a new key.
+    else if (source.isSent && source.reference.isEphemeral !== true) await resolver.resolve(source.reference);
+  };
+  for (const source of secretSourcesOf(cluster)) await learn(source).catch(() => undefined);
   informedRedactors(cluster).add(host.redactor);
-}
-
-/** The references whose values Ichor puts into machine configs or Secrets. */
-function sentReferences(cluster: Cluster): readonly SecretReference[] {
-  const { argocd, flux } = gitOpsOf(cluster);
-  const hasBackupJob = cluster.features.some(({ name }) => name === 'etcd-backup');
-  return [
-    ...secretsOf(cluster).map(({ reference }) => reference),
-    ...[argocd, flux].flatMap((tool) => [tool?.credentials?.password, tool?.credentials?.sshKey]),
-    ...(argocd?.pullSecrets ?? []).map(({ password }) => password),
-    flux?.ageKey,
-    hasBackupJob ? parseSecretReference(cluster.backup?.s3.secretAccessKey, cluster.file) : undefined,
-  ].filter((reference) => reference !== undefined);
 }
 
 /** What the file says in the clear, and what commands, ids and paths are made of. */

@@ -13,7 +13,7 @@ import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { KubernetesCredentials, KubernetesTarget, Manifest } from '../../kubernetes/port.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
 import { request } from '../../images/http.ts';
-import { decryptSops, isSopsText } from '../../secrets/sops/file.ts';
+import { isSopsText } from '../../secrets/sops/file.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import { standInManifests, withOperators } from '../../sim/cluster/stand-ins.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -25,7 +25,8 @@ import { simulatedKeptSecretsPath } from '../backups/kept-secrets.ts';
 import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 import { resolverOf, chartLoginsOf } from '../credentials/references.ts';
 import { crdManifestStandIn } from '../../sim/cluster/chain-stand-ins.ts';
-import { texts } from '../../kubernetes/objects.ts';
+import { manifestSource } from '../../spec/secret-sources.ts';
+import { readManifestFile } from '../credentials/secret-files.ts';
 import { wallClock } from '../../base/system.ts';
 
 export function apiAccess(
@@ -82,13 +83,7 @@ export function addonSources(
     },
     async readFile(place, signal) {
       if (confinement !== undefined) refuseFinding(manifestLocationFinding(confinement, place));
-      if (!isAddress(place)) {
-        const text = await readTextFile(resolve(host.cwd, place), place);
-        const opened = isSopsText(text) ? await decryptSops(text, place, await sources.identities()) : text;
-        if (cluster.bootstrap?.secrets.some(({ file }) => file === place))
-          host.redactor.add(secretValuesIn(opened, place));
-        return opened;
-      }
+      if (!isAddress(place)) return readManifestFile(host, manifestSource(cluster, place), sources);
       const response = await request(webFetch(host), place, { signal });
       if (response.ok) return response.text();
       await response.body?.cancel();
@@ -151,15 +146,6 @@ export const simulatedAddons: AddonSources = {
 
 function simulatedCall({ args, source }: HelmCommand): readonly [args: HelmCommand['args'], values: Fields] {
   return [source?.role === undefined ? args : [...args, `--${ROLE_FLAG}=${source.role}`], source?.values ?? {}];
-}
-
-/** Keys with which a Secret for Flux or Argo CD describes its repository. Their values, such as `git`, must stay readable. */
-const PUBLIC_KEYS: ReadonlySet<string> = new Set(['username', 'type', 'name', 'project', 'known_hosts']);
-
-function secretValuesIn(text: string, place: string): readonly string[] {
-  return readManifests(text, place)
-    .flatMap((object) => (object.kind === 'Secret' ? Object.entries(texts(object, 'data')) : []))
-    .flatMap(([key, value]) => (PUBLIC_KEYS.has(key) ? [] : Buffer.from(value, 'base64').toString()));
 }
 
 function isAddress(place: string): boolean {
