@@ -115,7 +115,17 @@ const PASSWORD = /(?:password|passphrase)["']?[ \t]*[:=][ \t]*["']?(?![$<{|>])[^
 /** Replaces the logins and tokens that a message or log line quotes. Placeholders such as `token=${TOKEN}` stay. */
 export function replaceQuotedSecrets(text: string, replacement: string): string {
   if (!/@|=|":|Bearer |Basic |tskey-|AGE-SECRET|eyJ/.test(text)) return text;
-  return QUOTED_SECRETS.reduce((rest, pattern) => rest.replaceAll(pattern, `$1${replacement}`), text);
+  const rest = QUOTED_SECRETS.reduce((left, pattern) => left.replaceAll(pattern, `$1${replacement}`), text);
+  return rest.replaceAll(ASSIGNED_SECRET, (whole: string, key: string, at: number) =>
+    namesSecretObject(rest, at) ? whole : key + replacement,
+  );
+}
+
+/** True where a Kubernetes log names a Secret, as in `secret="media/plex-claim"`. `client_secret=` or an unquoted value is never such a name. */
+function namesSecretObject(text: string, at: number): boolean {
+  const field = /(?<=^|\s)secret=\\?"[a-z\d][a-z\d-]{0,62}\/[a-z\d][a-z\d.-]{0,252}\\?"/y;
+  field.lastIndex = at;
+  return field.test(text);
 }
 
 /** The first group is the text before the secret. */
@@ -124,8 +134,9 @@ const QUOTED_SECRETS: readonly RegExp[] = [
   /((?<!ssh):\/\/|ssh:\/\/[^/\s"@:]+:)(?!USER\b)[^/\s"]+(?=@)/g,
   /\b(Bearer |Basic )(?![a-z]+\b(?![+/=-]))[\w+/.=-]{8,}/g,
   /()\b(?:tskey-[a-z]+-[\w-]{6,}|AGE-SECRET-KEY-[\w-]{20,}|eyJ[\w-]+\.[\w-]+\.[\w-]+)/g,
-  /((?:password|passwd|token|secret|api_?key|authkey|signature)(?:=\\?"?|\\?": ?\\?"))(?![(<$…]|true\b|false\b)[^\s&"`\\]+/gi,
 ];
+const ASSIGNED_SECRET =
+  /((?:password|passwd|token|secret|api_?key|authkey|signature)(?:=\\?"?|\\?": ?\\?"))(?![(<$…]|true\b|false\b)[^\s&"`\\]+/gi;
 
 export interface DetectedSecret {
   readonly text: string;
