@@ -1,4 +1,5 @@
 /** The interface to an add-on's external inputs: Helm, files, secrets and Git. */
+import type { Finding } from '../spec/finding.ts';
 import type { RepositoryWants } from '../spec/gitops.ts';
 import type { SecretReference } from '../spec/model.ts';
 import type { GitFiles } from './git/held-chart.ts';
@@ -15,6 +16,8 @@ export interface AddonSources {
   readonly helmImage: string;
   /** Reads a URL, or a path relative to the cluster file. */
   readFile(place: string, signal: AbortSignal): Promise<string>;
+  /** The warning for a file of Secrets that Git would commit in the clear. Absent in a simulation. */
+  readonly checkSecretFile?: (file: string, signal: AbortSignal) => Promise<Finding | undefined>;
   /** The value of a reference to a secret. */
   secret(reference: SecretReference): Promise<string>;
   /** The user's environment variables; absent in a simulation. */

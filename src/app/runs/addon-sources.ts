@@ -26,6 +26,7 @@ import type { SocketConnectorOptions } from '../../kubernetes/sockets.ts';
 import { resolverOf, chartLoginsOf } from '../credentials/references.ts';
 import { crdManifestStandIn } from '../../sim/cluster/chain-stand-ins.ts';
 import { manifestSource } from '../../spec/secret-sources.ts';
+import { clearSecretProblem } from '../credentials/clear-secrets.ts';
 import { readManifestFile } from '../credentials/secret-files.ts';
 import { wallClock } from '../../base/system.ts';
 
@@ -60,6 +61,7 @@ export function addonSources(
   return {
     env: host.env,
     secret: (reference) => secrets.resolve(reference),
+    checkSecretFile: (file, signal) => clearSecretProblem({ ...host, signal }, file),
     password: () => Buffer.from(host.random.bytes(24)).toString('base64url'),
     helm,
     template: (command, signal) => helm(command, undefined, signal),

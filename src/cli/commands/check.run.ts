@@ -21,6 +21,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...linted,
     ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
+    ...(await chainSecretFindings(this, understood)),
   ]);
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
@@ -68,6 +69,12 @@ async function expiryFindings(cluster: Cluster | undefined): Promise<readonly Fi
   if (cluster === undefined || cluster.features.length === 0) return [];
   const { featureExpiryFindings } = await import('../../spec/lint/features.ts');
   return featureExpiryFindings(cluster, wallClock.date());
+}
+
+async function chainSecretFindings(context: IchorContext, cluster: Cluster | undefined): Promise<readonly Finding[]> {
+  if (cluster?.bootstrap === undefined) return [];
+  const { clearSecretFindings } = await import('../../app/credentials/clear-secrets.ts');
+  return clearSecretFindings(context, cluster);
 }
 
 /** Validates the configs as Talos would. The cluster file must have no errors. */

@@ -13,6 +13,12 @@ export const BOOTSTRAP_RULES = {
     'Correct the path or the file, or list the releases in `bootstrap`.',
     { breaks: ['bootstrap'] },
   ],
+  'bootstrap-secret-in-clear': [
+    'warning',
+    'A Secret of the chain is not encrypted, and Git does not ignore its file. A run that would install it on real machines stops.',
+    'Encrypt the file with SOPS, or have Git ignore it.',
+    'in-plan',
+  ],
   'helmfile-hooks': [
     'notice',
     'A release of a helmfile has `hooks`, which Ichor does not run.',

@@ -114,11 +114,12 @@ export function predictedFailures({ findings }: Plan, steps: readonly Step[]): r
   if (step === undefined) return [];
   const messages = new Set(failures.map(({ message }) => message));
   const hints = new Set(failures.flatMap(({ hint }) => hint ?? []));
+  const lead = failures.some(({ rule }) => predictsFailure(RULES.get(rule))) ? 'a step would fail' : 'a step is unsafe';
   return [
     {
       invariant: 'predicted-failure',
       step,
-      message: `a step would fail: ${[...messages].join('; ')}`,
+      message: `${lead}: ${[...messages].join('; ')}`,
       hint: [...hints, acceptanceHint(failures)].join(' '),
     },
   ];

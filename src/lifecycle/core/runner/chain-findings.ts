@@ -3,6 +3,7 @@ import { checkChain } from './check-chain.ts';
 import { Forecast } from '../../../addons/chain/forecast.ts';
 import type { Recipe } from '../../../addons/recipe.ts';
 import { recipeFromGit, recipesOf } from '../../../addons/recipes.ts';
+import type { AddonSources } from '../../../addons/sources.ts';
 import { servedApis } from '../../../kubernetes/addons/kinds.ts';
 import type { PlatformObservation } from '../../../observe/facts/observation.ts';
 import { configOf } from '../../../render/configured.ts';
@@ -29,7 +30,9 @@ export async function readChainFindings(
   // A rebuild writes the saved Secrets anew.
   const chain = recipesOf(cluster).filter(({ follows, onlyMissing }) => follows !== undefined && !onlyMissing);
   const due = chain.filter((recipe) => platform === undefined || isDue(recipe, platform));
-  if (due.length === 0) return [];
+  // Also those that are not due: a plan may restore a deleted Secret.
+  const inClear = await clearSecretFindings(chain, addons.sources, signal);
+  if (due.length === 0) return inClear;
   const complete = async (recipe: Recipe): Promise<Recipe> => {
     // The plan warns by itself if the CNI of `network.cni` cannot be read from Git.
     const inGit = recipe.name === 'cni' ? await tools.cniInGit?.(signal).catch(() => undefined) : undefined;
@@ -39,10 +42,25 @@ export async function readChainFindings(
   const forecast = await startForecast(deps, platform, signal);
   const { sources } = addons;
   const findings = [
+    ...inClear,
     ...(await checkChain(due, { sources, kubernetes: cluster.kubernetes, forecast, complete, signal })),
     ...(platform === undefined ? await ageKeyFindings(deps, forecast, signal) : []),
   ];
   return findings.filter((one, index) => findings.findIndex(({ message }) => message === one.message) === index);
+}
+
+async function clearSecretFindings(
+  chain: readonly Recipe[],
+  { checkSecretFile }: AddonSources,
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  for (const { name, item, source } of chain)
+    for (const file of item?.role === 'secrets' && source.kind === 'files' ? source.places : []) {
+      const finding = await checkSecretFile?.(file, signal);
+      if (finding !== undefined) findings.push({ ...finding, addon: name, certain: 'always' });
+    }
+  return findings;
 }
 
 async function ageKeyFindings(

@@ -1,0 +1,80 @@
+/** Finds Secrets of the bootstrap chain that Git would commit in the clear. It decrypts nothing, and quotes no value. */
+import { basename, dirname, resolve } from 'node:path';
+import { run } from '../../addons/git/repository.ts';
+import { messageOf } from '../../base/errors.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { readManifests } from '../../kubernetes/addons/manifests.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import { markAccepted } from '../../spec/accept.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { findingAt } from '../../spec/lint/rule.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { Host } from '../environment/host.ts';
+import { findRepositoryRoot, realPathOf } from '../project/repository.ts';
+import { secretDataOf } from './secret-files.ts';
+
+type GitHost = Pick<Host, 'cwd' | 'env' | 'signal'>;
+
+/** Lists a file if it is tracked, or if `git add` would take it. */
+const LIST_FILE = [
+  '--literal-pathspecs',
+  '-c',
+  'core.fsmonitor=false',
+  'ls-files',
+  '-z',
+  '--cached',
+  '--others',
+  '--exclude-standard',
+  '--',
+];
+
+export async function clearSecretFindings(host: GitHost, cluster: Cluster): Promise<readonly Finding[]> {
+  const findings: Finding[] = [];
+  for (const [index, { file }] of (cluster.bootstrap?.secrets ?? []).entries()) {
+    const problem = await clearSecretProblem(host, file);
+    if (problem !== undefined) findings.push(findingAt(cluster, problem, ['bootstrap', 'secrets', index]));
+  }
+  return markAccepted(cluster, findings);
+}
+
+export async function clearSecretProblem(host: GitHost, file: string): Promise<Finding | undefined> {
+  const path = realPathOf(resolve(host.cwd, file));
+  const names = clearSecretsIn(path);
+  const why = names.length === 0 ? undefined : await whyExposed(host, path);
+  if (why === undefined) return undefined;
+  return {
+    ...byRule('bootstrap-secret-in-clear'),
+    message: `${file} has the ${names.length === 1 ? 'Secret' : 'Secrets'} ${names.join(', ')} in the clear, and ${why}`,
+    hint: `Run \`sops encrypt --in-place ${shellWord(file)}\`, or untrack the file and add it to .gitignore. If it was ever pushed, change its secrets.`,
+  };
+}
+
+/** Judges each value, since a SOPS rule may have left `data` or `stringData` out. */
+function clearSecretsIn(path: string): readonly string[] {
+  const isClear = (value: string): boolean =>
+    value !== '' && ![value, Buffer.from(value, 'base64').toString()].some((text) => text.startsWith('ENC['));
+  try {
+    return readManifests(readTextFile(path, path), path)
+      .filter((object) => secretDataOf(object).some(isClear))
+      .map(({ metadata }) => metadata.name);
+  } catch {
+    // It is encrypted whole, or else missing or invalid, which other rules report.
+    return [];
+  }
+}
+
+/** Undefined if Git ignores the file, or if no repository contains it. */
+async function whyExposed({ env: given, signal }: GitHost, path: string): Promise<string | undefined> {
+  const folder = dirname(path);
+  if (findRepositoryRoot(folder) === undefined) return undefined;
+  // A hook sets these for the top of its own repository.
+  const env = { ...given, GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined };
+  try {
+    const listed = await run('git', ['-C', folder, ...LIST_FILE, basename(path)], { env, signal });
+    return listed === '' ? undefined : 'Git does not ignore it';
+  } catch (reason) {
+    signal.throwIfAborted();
+    return `Git cannot say whether it ignores it: ${messageOf(reason)}`;
+  }
+}
