@@ -209,7 +209,8 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
       },
     ];
   }
-  if (volume !== undefined || options['volume'] === undefined) return [];
+  if (volume !== undefined) return [];
+  if (options['volume'] === undefined) return unusedVolumeRemarks(node);
   return [
     {
       ...byRule('unknown-volume'),
@@ -219,6 +220,22 @@ function longhornLint({ options, node }: FeatureUse): readonly FeatureRemark[] {
           ? 'The node has no volumes.'
           : `The node has ${node.volumes.map((known) => known.name).join(', ')}.`,
       option: 'volume',
+    },
+  ];
+}
+
+/** Only warns: Longhorn may have replicas in the folder already, and choosing the volume for it would unmount that folder. */
+function unusedVolumeRemarks(node: FeatureUse['node']): readonly FeatureRemark[] {
+  const names = node.volumes.flatMap(({ name, kind }) => (kind === 'user' || kind === 'existing' ? name : []));
+  const hasOwnDisks =
+    node.isPatched('default-disks-config') || (node.isPatched('mountpoint') && node.isPatched('/var/lib/longhorn'));
+  if (names.length === 0 || hasOwnDisks) return [];
+  const likely = names.find((name) => name.includes('longhorn')) ?? names[0];
+  return [
+    {
+      ...byRule('longhorn-on-ephemeral'),
+      message: `Longhorn’s default disk on \`${node.name}\` is /var/lib/longhorn, on EPHEMERAL, and not the volume ${names.map((name) => `\`${name}\``).join(' or ')}: a reset, rebuild or restore erases the replicas there`,
+      hint: `Set \`features.longhorn.volume: ${likely}\`. That moves no data: where Longhorn runs already, first add /var/mnt/${likely} as a disk in Longhorn, and evict the old one.`,
     },
   ];
 }

@@ -8,7 +8,7 @@ import {
   type LiveObject,
 } from '../port.ts';
 import { budgetOf } from './budgets.ts';
-import { replicatedVolumes } from './longhorn.ts';
+import { replicaPlaces, replicatedVolumes } from './longhorn.ts';
 import { placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
@@ -22,26 +22,30 @@ export async function readLoad(
 ): Promise<ClusterLoad> {
   const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
     session.objects.list({ apiVersion, plural }, { timeoutMs: LIST_TIMEOUT_MS, ...options });
-  const [nodes, pods, budgets, volumes, longhorn, replicas] = await Promise.all([
+  const [nodes, pods, budgets, volumes, longhorn, replicas, longhornNodes] = await Promise.all([
     session.nodes(options),
     list('v1', 'pods'),
     list('policy/v1', 'poddisruptionbudgets'),
     list('v1', 'persistentvolumes'),
     list('longhorn.io/v1beta2', 'volumes'),
     list('longhorn.io/v1beta2', 'replicas'),
+    list('longhorn.io/v1beta2', 'nodes'),
   ]);
-  return loadOf(nodes, { pods, budgets, volumes, longhorn, replicas });
+  return loadOf(nodes, { pods, budgets, volumes, longhorn, replicas, longhornNodes });
 }
 
-type LoadObjects = Readonly<Record<'pods' | 'budgets' | 'volumes' | 'longhorn' | 'replicas', readonly LiveObject[]>>;
+type LoadObjects = Readonly<
+  Record<'pods' | 'budgets' | 'volumes' | 'longhorn' | 'replicas' | 'longhornNodes', readonly LiveObject[]>
+>;
 
 export function loadOf(
   nodes: readonly KubernetesNode[],
-  { pods, budgets, volumes, longhorn, replicas }: LoadObjects,
+  { pods, budgets, volumes, longhorn, replicas, longhornNodes }: LoadObjects,
 ): ClusterLoad {
   const nodeOf = ({ label, host }: LocalClaim): string =>
     nodes.find(({ labels }) => labels[label] === host)?.name ?? host;
   const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
+  const replicated = replicatedVolumes(longhorn, replicas);
   return {
     pods: pods.map(placedPod),
     budgets: budgets.map(budgetOf),
@@ -54,7 +58,8 @@ export function loadOf(
       room: { cpu: quantity(allocatable['cpu']), memory: quantity(allocatable['memory']) },
     })),
     localClaims: new Map(local.map((one) => [one.claim, nodeOf(one)])),
-    replicated: replicatedVolumes(longhorn, replicas),
+    replicated,
+    replicaPlaces: replicaPlaces(longhornNodes, replicated),
     claimPaths: claimPaths(volumes),
   };
 }

@@ -1,12 +1,18 @@
-/** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica). */
+/** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica, Node). */
 import { map, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
+
+/** A disk of Longhorn: a folder or device on a node. */
+export interface ReplicaPlace {
+  readonly node: string;
+  readonly path: string;
+}
 
 export interface ReplicatedVolume {
   /** The volume's name, with its claim if it has one. */
   readonly name: string;
   /** The replicas that hold a complete copy. */
-  readonly replicas: readonly { readonly node: string; readonly path: string }[];
+  readonly replicas: readonly ReplicaPlace[];
 }
 
 export function replicatedVolumes(
@@ -28,4 +34,22 @@ export function replicatedVolumes(
         .map((spec) => ({ node: text(spec, 'nodeID') ?? '', path: text(spec, 'diskPath') ?? '' })),
     };
   });
+}
+
+/** The disks that have replicas, or may get one before a wipe. `nodes` are Longhorn's own Node objects. */
+export function replicaPlaces(
+  nodes: readonly LiveObject[],
+  volumes: readonly ReplicatedVolume[],
+): readonly ReplicaPlace[] {
+  const open = nodes.flatMap((node) => {
+    const disks = map(map(node, 'spec'), 'disks');
+    return Object.keys(disks)
+      .map((name) => map(disks, name))
+      .filter((disk) => disk['allowScheduling'] !== false)
+      .map((disk) => ({ node: node.metadata.name, path: text(disk, 'path') ?? '' }));
+  });
+  const places = [...open, ...volumes.flatMap(({ replicas }) => replicas)]
+    .map(({ node, path }) => ({ node, path: path.replace(/\/+$/, '') }))
+    .filter(({ path }) => path !== '');
+  return [...new Map(places.map((place) => [`${place.node} ${place.path}`, place])).values()];
 }

@@ -42,6 +42,7 @@ const PREFIXES = {
   volumes: '/registry/persistentvolumes/',
   longhorn: '/registry/longhorn.io/volumes/',
   replicas: '/registry/longhorn.io/replicas/',
+  longhornNodes: '/registry/longhorn.io/nodes/',
 } as const;
 
 const PROTOBUF_MAGIC = 'k8s\0';
@@ -72,6 +73,7 @@ export function storedLoad(entries: ReadonlyMap<string, string | undefined>): Cl
     volumes: under(PREFIXES.volumes),
     longhorn: under(PREFIXES.longhorn),
     replicas: under(PREFIXES.replicas),
+    longhornNodes: under(PREFIXES.longhornNodes),
   });
 }
 

@@ -109,6 +109,12 @@ export const FEATURE_RULES = {
     'From Talos 1.14 on, Longhorn needs a user volume.',
     'Declare a volume named `longhorn`.',
   ],
+  'longhorn-on-ephemeral': [
+    'warning',
+    'Longhorn keeps its replicas on EPHEMERAL, although the node has a data volume.',
+    'Name the volume in `features.longhorn.volume`. Move existing replicas in Longhorn first.',
+    { breaks: ['install'] },
+  ],
   'longhorn-raw-volume': ['error', "Longhorn's v2 engine needs a raw volume.", 'Declare one with `kind: raw`.'],
   'mirror-without-endpoint': ['warning', 'A registry mirror has no endpoint.', 'Add one.', 'advice'],
   'nebula-shared-identity': ['error', 'Several nodes would share one Nebula certificate.', 'Give each node its own.'],

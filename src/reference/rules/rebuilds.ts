@@ -26,6 +26,11 @@ export const REBUILD_RULES = {
     'The Secrets under `keep` are saved before the cluster is destroyed.',
     'Keep the file with the saved Secrets.',
   ],
+  'replicas-wiped': [
+    'notice',
+    'The run erases a folder or device in which Longhorn keeps replicas.',
+    'Check that each volume has a replica elsewhere, or a backup.',
+  ],
   'volumes-lost': [
     'warning',
     'The run erases the data of persistent volumes or hostPath folders on the node.',

@@ -98,7 +98,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'longhorn',
-    what: 'Once its manager is installed, Longhorn has its own Node objects. Disk pressure marks such a node and all its disks as not Ready. The driver creates the StorageClass, and the uninstall job fails without the confirmation setting.',
+    what: 'Once its manager is installed, Longhorn has its own Node objects, with the disks that the annotation of each Node names. Disk pressure marks such a node and all its disks as not Ready. The driver creates the StorageClass, and the uninstall job fails without the confirmation setting.',
     mark: 'read in source',
     source: 'longhorn/longhorn-manager controller/node_controller.go, app/driver.go, app/uninstall.go',
   },

@@ -52,6 +52,7 @@ function longhornNode(snapshot: ClusterSnapshot, node: KubernetesNode, namespace
     apiVersion: 'longhorn.io/v1beta2',
     kind: 'Node',
     metadata: { name: node.name, namespace },
+    spec: { disks: Object.fromEntries(disks.map(([name, { diskPath }]) => [name, { path: diskPath }])) },
     status: {
       conditions: [condition('Ready', notReady?.reason, notReady?.message)],
       diskStatus: Object.fromEntries(disks),
@@ -72,8 +73,10 @@ function notReadyReason(
   return { reason: 'KubernetesNodeNotReady', message: `Kubernetes node ${node.name} not ready: NodeStatusUnknown` };
 }
 
-/** The mount points of volumes with "longhorn" in their name, or else Longhorn's default folder. */
+/** The disks of the Node's annotation. Without one, the mount points of volumes with "longhorn" in their name, or else the default folder. */
 function disksOf({ world }: ClusterSnapshot, node: KubernetesNode): readonly string[] {
+  const annotated = node.annotations['node.longhorn.io/default-disks-config'];
+  if (annotated !== undefined) return [...annotated.matchAll(/"path":\s*"([^"]+)"/g)].map(([, path = '']) => path);
   const machine = world.machines[node.machine];
   const own = (machine === undefined ? [] : volumeViews(machine)).flatMap(({ id, target }) =>
     id.includes('longhorn') && target !== undefined ? [target] : [],

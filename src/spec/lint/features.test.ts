@@ -144,3 +144,41 @@ test('containerd 1 tables in a config fragment give one warning', async () => {
   expect(await rulesOf('io.containerd.grpc.v1.cri')).toEqual(['cri-fragment']);
   expect(await rulesOf('io.containerd.cri.v1.runtime')).toEqual([]);
 });
+
+describe('Longhorn on EPHEMERAL', () => {
+  const DATA = 'longhorn-data: { disk: { serial: D1 }, minSize: 100GiB }';
+  const patch = (text: string): string => `patches: [${text}]`;
+  const PATCHED =
+    '{ apiVersion: v1alpha1, kind: UserVolumeConfig, name: longhorn, provisioning: { diskSelector: { match: "!system_disk" }, minSize: 1GiB } }';
+
+  test.each([
+    ['a volume of another name', `volumes: { ${DATA} }`, '', 'longhorn-data'],
+    ['a volume from a patch', patch(PATCHED), '', 'longhorn'],
+    ['the option `volume`', `volumes: { ${DATA} }`, 'volume: longhorn-data', undefined],
+    ['its own volume', `volumes: { ${DATA}, longhorn: { disk: { serial: D2 }, size: 9GiB } }`, '', undefined],
+    ['no data volume', 'volumes: { EPHEMERAL: { maxSize: 60GiB } }', '', undefined],
+    [
+      'disks that a patch chooses',
+      `volumes: { ${DATA} }, ${patch('{ machine: { nodeAnnotations: { node.longhorn.io/default-disks-config: "[]" } } }')}`,
+      '',
+      undefined,
+    ],
+    [
+      'a disk at its folder',
+      `volumes: { ${DATA} }, ${patch('{ machine: { disks: [{ device: /dev/sdc, partitions: [{ mountpoint: /var/lib/longhorn }] }] } }')}`,
+      '',
+      undefined,
+    ],
+  ])('with %s', async (_, keys, options, unused) => {
+    const text = SOUND.replace('role: worker,', `$& ${keys},`);
+    const { cluster, findings } = await load(`${text}features: { longhorn: { nodes: [w-1], ${options} } }\n`);
+    const warning = {
+      severity: 'warning',
+      message: expect.stringMatching(`/var/lib/longhorn, on EPHEMERAL.*\`${unused}\``),
+      hint: expect.stringContaining(`features.longhorn.volume: ${unused}`),
+    };
+
+    expect(cluster).toBeDefined();
+    expect(findings.filter(({ rule }) => rule === 'longhorn-on-ephemeral')).toMatchObject(unused ? [warning] : []);
+  });
+});

@@ -23,7 +23,8 @@ export async function wipedDataWithoutApi(
 ): Promise<readonly Finding[]> {
   if (steps.length === 0) return [];
   const load = await readStoredLoad(observation, access);
-  if (load !== undefined) return steps.flatMap((step) => wipedClaimFindings(step, load, observation));
+  if (load !== undefined)
+    return steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index)));
   const findings = steps.map(async (step) =>
     wipedFolderFindings(step, await readFolders(step.node ?? '', access), observation),
   );

@@ -1,6 +1,7 @@
-/** Finds the claims and host folders whose data a step destroys, by matching Talos' volumes and disks to their paths. */
+/** Finds the claims, host folders and Longhorn replicas whose data a step destroys, by matching Talos' volumes and disks to their paths. */
 import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import type { ReplicaPlace } from '../../../kubernetes/drain/longhorn.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -22,9 +23,11 @@ export function lostDataFindings(
   load: ClusterLoad,
   observation: Observation,
 ): readonly Finding[] {
-  const wiped = wiping.flatMap((step) => {
+  const wiped = wiping.flatMap((step, index) => {
     const isDeleted = deleting.some(({ node }) => node === step.node);
-    return isDeleted ? wipedHostPathFindings(step, load, observation) : wipedClaimFindings(step, load, observation);
+    return isDeleted
+      ? [...wipedHostPathFindings(step, load, observation), ...replicaPlaceFindings(step, load, observation)]
+      : wipedClaimFindings(step, load, observation, wiping.slice(0, index));
   });
   return [...wiped, ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load, observation))];
 }
@@ -44,13 +47,19 @@ function deletedNodeClaimFindings(step: Step, load: ClusterLoad, observation: Ob
     ),
     ...warn(
       LAST_REPLICA,
-      lastReplicas(load, node, () => true),
+      lastReplicas(load, (replica) => replica.node === node),
       MORE_REPLICAS,
     ),
   ];
 }
 
-export function wipedClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
+/** `earlier` are the plan's wipes before this one, with which it may erase all replicas of a volume. */
+export function wipedClaimFindings(
+  step: Step,
+  load: ClusterLoad,
+  observation: Observation,
+  earlier: readonly Step[] = [],
+): readonly Finding[] {
   const name = step.node ?? '';
   const node = nodeObjectName(name, observation);
   const isWiped = wipedPathMatcher(step, nodeIn(observation, name)?.facts);
@@ -59,6 +68,7 @@ export function wipedClaimFindings(step: Step, load: ClusterLoad, observation: O
   const wiped = claims.filter((claim) => pathOf(claim) !== '' && isWiped(pathOf(claim)));
   // A CSI driver does not report a volume's path.
   const unknown = claims.filter((claim) => pathOf(claim) === '');
+  const gone = earlier.filter(endsReplication).map((one) => wipedReplicaMatcher(one, observation));
   const warn = volumeWarningFactory(name, name);
   return [
     ...wipedHostPathFindings(step, load, observation),
@@ -72,7 +82,8 @@ export function wipedClaimFindings(step: Step, load: ClusterLoad, observation: O
       describeClaims(unknown, load),
       'Copy the data first if you need it. The claims stay bound.',
     ),
-    ...warn(LAST_REPLICA, lastReplicas(load, node, isWiped), MORE_REPLICAS),
+    ...replicaPlaceFindings(step, load, observation),
+    ...warn(LAST_REPLICA, lastReplicas(load, wipedReplicaMatcher(step, observation), gone), MORE_REPLICAS),
   ];
 }
 
@@ -82,7 +93,39 @@ export function countDataOnEphemeral(name: string, load: ClusterLoad, observatio
   const isWiped = pathMatcher({ volumes: ['EPHEMERAL'], disks: [] }, nodeIn(observation, name)?.facts);
   const paths = claimsOn(node, load).map((claim) => load.claimPaths?.get(claim) ?? '');
   const claims = paths.filter((path) => path === '' || isWiped(path));
-  return claims.length + hostPathUsers(node, load, isWiped).size + lastReplicas(load, node, isWiped).length;
+  const replicas = lastReplicas(load, (replica) => replica.node === node && isWiped(replica.path));
+  return claims.length + hostPathUsers(node, load, isWiped).size + replicas.length;
+}
+
+/** Names Longhorn's disks that the step wipes, each with the Talos volume on which it lies. */
+function replicaPlaceFindings(
+  step: Step,
+  { replicaPlaces = [] }: ClusterLoad,
+  observation: Observation,
+): readonly Finding[] {
+  const node = step.node ?? '';
+  const facts = nodeIn(observation, node)?.facts;
+  const places = replicaPlaces.filter(wipedReplicaMatcher(step, observation)).map(({ path }) => {
+    const volume = volumeAt(path, (facts && valueOf(facts.volumes)) ?? []);
+    return volume === undefined ? path : `${path}, on ${volume.id}`;
+  });
+  if (places.length === 0) return [];
+  const message = `${node}: Longhorn keeps its replicas in ${places.join(', and in ')}, and they are wiped`;
+  return [{ ...byRule('replicas-wiped'), message, node }];
+}
+
+type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
+
+function wipedReplicaMatcher(step: Step, observation: Observation): ReplicaMatcher {
+  const node = nodeObjectName(step.node ?? '', observation);
+  const isWiped = wipedPathMatcher(step, nodeIn(observation, step.node ?? '')?.facts);
+  return (replica) => replica.node === node && isWiped(replica.path);
+}
+
+/** Longhorn cannot rebuild a replica after such a step. After any other wipe, the storage gate waits until it has. */
+function endsReplication(step: Step): boolean {
+  const { givesUpQuorum, erasesEphemeral } = traitsOf(step);
+  return givesUpQuorum === true || erasesEphemeral === true;
 }
 
 /** Reports the host folders that the step wipes, with the pods that use them directly or through a volume that is bound to no node. */
@@ -105,7 +148,7 @@ function hostPathUsers(
   isWiped: (path: string) => boolean,
 ): ReadonlyMap<string, ReadonlySet<string>> {
   const users = new Map<string, Set<string>>();
-  // Longhorn's folders hold replicas, which are reported only if they are the last ones.
+  // Longhorn's folders hold replicas, which are reported by themselves.
   for (const pod of load.pods.filter((one) => one.node === node && one.namespace !== 'longhorn-system')) {
     const unpinned = pod.claims
       .map((claim) => `${pod.namespace}/${claim}`)
@@ -157,14 +200,16 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
 const LAST_REPLICA = 'these Longhorn volumes lose their last complete replica';
 const MORE_REPLICAS = 'Give these volumes a replica on another node first, or back them up.';
 
+/** The volumes that lose all replicas which the earlier wipes have left. */
 function lastReplicas(
   { replicated = [] }: ClusterLoad,
-  node: string | undefined,
-  isLost: (path: string) => boolean,
+  isLost: ReplicaMatcher,
+  gone: readonly ReplicaMatcher[] = [],
 ): readonly string[] {
-  return replicated
-    .filter(({ replicas }) => replicas.length > 0 && replicas.every((one) => one.node === node && isLost(one.path)))
-    .map(({ name }) => name);
+  return replicated.flatMap(({ name, replicas }) => {
+    const left = replicas.filter((replica) => !gone.some((isGone) => isGone(replica)));
+    return left.length > 0 && left.every(isLost) ? name : [];
+  });
 }
 
 function volumeWarningFactory(
