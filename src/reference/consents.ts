@@ -19,7 +19,9 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'destroy:CLUSTER/system-disks': [
     "Destroying the whole cluster, erasing every system disk that the plan lists, and rebooting the rebuilt nodes for their upgrade. It covers no data disk. In a terminal, type the cluster's name instead.",
   ],
-  'skip:way-back/NODE': ['A wipe although Ichor cannot verify that the machine will come back in maintenance mode.'],
+  'skip:way-back/NODE': [
+    'A wipe although Ichor cannot verify that the machine will come back in maintenance mode, or a reset after which it cannot be installed.',
+  ],
   'reboot:NODE': [
     'A reboot to apply a changed setting or new VM hardware, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
     'NODE',

@@ -76,6 +76,8 @@ export interface BootImage {
   /** The content of files that its own extensions bring, by path. */
   readonly files?: Readonly<Record<string, string>>;
   readonly extensions?: readonly string[];
+  /** False if Secure Boot firmware refuses the image. Absent for a custom image, which is taken to be signed. */
+  readonly isSigned?: boolean;
   /** Tells apart the images of one version on a disk with systemd-boot. */
   readonly entryIndex?: number;
   /** META values of a boot medium. */
@@ -131,6 +133,8 @@ export interface MachineDefinition {
   readonly bootOrder: readonly BootSource[];
   /** Its disk boots with systemd-boot, which shows the image of the next boot. Otherwise it behaves like GRUB. */
   readonly hasSystemdBoot?: boolean;
+  /** The firmware enforces Secure Boot, so it starts no unsigned image. */
+  readonly hasSecureBoot?: boolean;
   /** If false, every reboot goes through the firmware. */
   readonly canKexec?: boolean;
   /** Arguments that a boot server adds to the image's own: `talos.config=…`. They are not stored on the disk. */

@@ -116,9 +116,15 @@ function machineFor(cluster: Cluster, node: NodeSpec, options: MachinesOptions):
       ...(node.meta && { meta: node.meta }),
     },
     bootOrder: ['disk', 'media'],
+    ...(asksForSecureBoot(cluster, node) && { hasSecureBoot: true }),
     ...(node.dnsName !== undefined && { dnsName: node.dnsName }),
   };
   return node.platform === 'container' ? asContainer(machine, node) : machine;
+}
+
+function asksForSecureBoot(cluster: Cluster, node: NodeSpec): boolean {
+  const installer = configOf(cluster, node)?.installer ?? node.image.installer ?? '';
+  return node.image.secureboot || installer.includes('installer-secureboot/');
 }
 
 /** A container runs the plain release, has no hardware, and gets its address from its runtime. */

@@ -13,6 +13,7 @@ import { restartEtcd } from './steps/restart-etcd.ts';
 import { restartKubelet } from './steps/restart-kubelet.ts';
 import { waitConfigured } from './steps/wait-configured.ts';
 
+export { assertBootable, installerIn, secureBootFindings } from './secure-boot.ts';
 export { planArrival } from './arrival.ts';
 export { findUnusedBackup } from './backup-findings.ts';
 export { bootMediaFindings, resetMediaFindings, unknownKinds } from './boot-media.ts';

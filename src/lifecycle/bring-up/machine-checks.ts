@@ -33,9 +33,11 @@ import {
   nodeIdFindings,
   resolveInstallDisk,
   volumeFindings,
+  willInstall,
   type InstallingNode,
 } from '../volumes/index.ts';
 import { etcdFindings } from './etcd-checks.ts';
+import { installerIn, secureBootFindings } from './secure-boot.ts';
 
 export function observationFindings(
   cluster: Cluster,
@@ -54,6 +56,7 @@ export function observationFindings(
           ...identityFindings(node, observed),
           ...containerFindings(node, observed),
           ...diskFindings(cluster, { node, observed, config: rendered.get(node.name)?.config ?? '' }),
+          ...installerFindings(node, observed, rendered.get(node.name)?.config ?? ''),
           ...linkFindings(cluster, node, observed),
           ...outdatedSubnetFindings(node, observed, rendered.get(node.name)?.config ?? ''),
           ...usedAddressFindings(cluster, node, observed),
@@ -114,6 +117,11 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
       hint: `Recreate the container from ghcr.io/siderolabs/talos:${node.talos} with the same volumes, one node at a time, and run this again. Or set \`talos: ${runs}\`.`,
     }),
   ];
+}
+
+function installerFindings(node: NodeSpec, observed: NodeObservation, config: string): readonly Finding[] {
+  const isInstalledNext = observed.reached.kind === 'maintenance' && willInstall(node, observed);
+  return isInstalledNext ? secureBootFindings(node, observed, installerIn(config)) : [];
 }
 
 /** Checks a machine's disks before its config is sent. */

@@ -21,7 +21,7 @@ import { publishConsents } from '../core/plan/pulled-images.ts';
 import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
 import { newerReleaseFindings, upgrade, upgradeNoteFindings } from '../talos-upgrade/index.ts';
-import { buildAnew, resetNode } from '../teardown/index.ts';
+import { buildAnew, nextInstallFindings, resetNode } from '../teardown/index.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
 import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
 import { optional } from '../../base/record.ts';
@@ -55,8 +55,13 @@ export function withoutAddonUpdates(plan: Plan): Plan {
 export function announceBuild(draft: Draft, only: string | undefined): readonly Finding[] {
   const { input, steps } = draft;
   const plan = planAfterWipes(input, steps, only);
+  const ofInstalls = input.cluster.nodes.flatMap((node) => nextInstallFindings(draft, node));
+  // These come from the running node, so they know more than the plan for a predicted one.
+  const isToldAlready = (one: Finding): boolean =>
+    ofInstalls.some(({ rule, node }) => rule === one.rule && node === one.node);
   const errors = [
-    ...barringFindings(plan).filter(({ node }) => only === undefined || node === only),
+    ...ofInstalls.filter(({ severity }) => severity === 'error'),
+    ...barringFindings(plan).filter((one) => (only === undefined || one.node === only) && !isToldAlready(one)),
     ...input.cluster.nodes.flatMap((node) => unfitVolumes(draft, node)),
   ];
   if (errors.length > 0)
@@ -94,6 +99,8 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   return [
     // A failure of the build stops the wipes.
     ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),
+    ...ofInstalls,
+    ...plan.findings.filter((one) => one.rule === 'installer-signature' && !isToldAlready(one)),
     ...upgradeNoteFindings(input, new Map(rebuilt.map(({ name, talos }) => [name, talos])), only === undefined),
     ...newerReleaseFindings(input),
   ];
@@ -182,6 +189,7 @@ function inMaintenance(
       identity,
       links,
       virtualMachine,
+      ...optional('secureBoot', facts.secureBoot),
       disks: read(disks, WIPED),
       etcd: node.role === 'worker' ? unread(NO_ETCD_HERE) : read({ kind: 'none', service: 'not started' }, WIPED),
     },

@@ -2,7 +2,7 @@
 import { isContainer } from '../../catalog/platforms.ts';
 import { installerDrift, type WantedImage } from '../../images/drift.ts';
 import { installerState, installerRecord } from '../../observe/facts/installer.ts';
-import type { NodeObservation } from '../../observe/facts/observation.ts';
+import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { driftDifferences, lackedExtensions, type NodeImageDrift, lackedArguments } from '../config/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
@@ -16,6 +16,9 @@ import type { CatalogFinding } from '../../catalog/finding.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { ownArgumentsText } from '../../images/pinned-image.ts';
 import { shownArgument } from '../../observe/machine-config/redact.ts';
+import { parseInstallerImage } from '../../images/urls.ts';
+import { isInstallerImageChange } from '../../observe/machine-config/inert-differences.ts';
+import { enforcesSecureBoot } from '../../observe/facts/secure-boot.ts';
 
 /**
  * Plans a change of installer. If the running installer is unknown, the reboot needs its own consent, so that scripts written for earlier
@@ -89,6 +92,44 @@ export function installerArgumentFindings(node: NodeSpec, { installer, listed }:
       ...ownArgumentsText(node.name, needed.map(shownArgument)),
     }),
   ];
+}
+
+/** Says if an upgrade also changes how the machine boots. The machine's own report counts before the installer that its config names. */
+export function installerKindFindings(
+  node: NodeSpec,
+  { facts }: NodeObservation,
+  { installer }: WantedImage,
+): readonly Finding[] {
+  const to = parseInstallerImage(installer);
+  if (to.kind !== 'factory') return [];
+  const medium = valueOf(facts.bootMedium);
+  const from = parseInstallerImage(valueOf(facts.config)?.differences.find(isInstallerImageChange)?.from ?? installer);
+  const wasSigned = enforcesSecureBoot({ facts }) || (from.kind === 'factory' && from.secureboot);
+  const platform = medium?.platform ?? (from.kind === 'factory' ? from.platform : undefined);
+  const isKnown = from.kind !== 'custom' || enforcesSecureBoot({ facts });
+  const changes = [
+    isKnown &&
+      wasSigned !== to.secureboot && {
+        what: to.secureboot
+          ? 'from the plain installer to the signed installer for Secure Boot, which boots only by UEFI'
+          : 'from the signed installer to the plain one, which does not boot with Secure Boot',
+        key: '`image.secureboot`',
+      },
+    platform !== undefined &&
+      platform !== (to.platform ?? platform) && {
+        what: `from platform ${platform} to platform ${to.platform}, which decides where Talos looks for its network settings`,
+        key: '`platform`',
+      },
+  ];
+  return changes
+    .filter((change) => change !== false)
+    .map(({ what, key }) =>
+      findingAboutNode(node, {
+        ...byRule('installer-kind-changes'),
+        message: `${node.name}: the upgrade changes ${what}`,
+        hint: `If that is not meant, correct ${key}.`,
+      }),
+    );
 }
 
 /** Refuses a new version from the digest that installed the present one. `install:NODE` overrides a wrong record. */

@@ -32,12 +32,13 @@ import { barredNodes } from '../core/step/node-finding.ts';
 import type { Texts } from '../core/step/step.ts';
 import { installDiskMoved } from '../volumes/index.ts';
 import { ETCD_OBSTACLE, etcdObstacles } from './etcd-obstacles.ts';
-import { planInstaller, installerArgumentFindings, staleInstaller } from './installers.ts';
+import { planInstaller, installerArgumentFindings, installerKindFindings, staleInstaller } from './installers.ts';
 import { etcd36Obstacles } from './old-talos.ts';
 import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
 import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
 import { findBadDefault, planRevert } from './last-good-image.ts';
+import { secureBootFindings } from '../bring-up/index.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {
@@ -47,7 +48,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const observed = nodeIn(observation, node.name);
     const wanted = images?.get(node.name);
     if (observed === undefined || wanted === undefined || draft.barred.has(node.name)) continue;
-    planUpgradeAfterBoot(draft, node, observed, wanted);
+    findings.push(...planUpgradeAfterBoot(draft, node, observed, wanted));
     const reported = nodeImageDrift(observed, wanted);
     const found = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
     findings.push(...imageFindings(node, observed, wanted));
@@ -63,7 +64,9 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       ...overlayFindings(node, observed, wanted),
       ...unbootedImageFindings(node, observed),
     );
+    const signature = secureBootFindings(node, observed, wanted.installer);
     const refusals = [
+      ...signature.filter(({ severity }) => severity === 'error'),
       ...versionIncompatibilities(draft, observed, wanted),
       ...staleInstaller(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
@@ -77,12 +80,19 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const why = refusals.length > 0 ? refusalText(refusals) : whyRebootMustWait(draft, node);
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
-      findings.push(...bootServerFindings(node, wanted), ...installerArgumentFindings(node, wanted));
+      findings.push(
+        ...bootServerFindings(node, wanted),
+        ...installerArgumentFindings(node, wanted),
+        ...installerKindFindings(node, observed, wanted),
+        ...signature,
+      );
     } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), why });
   }
   // Bar these nodes from all steps, since their configs are rendered for a Talos version that they will not run.
   for (const name of barredNodes(
-    findings.filter(({ rule }) => ['talos-downgrade', 'installer-stale', ETCD_OBSTACLE].includes(rule)),
+    findings.filter(({ rule }) =>
+      ['talos-downgrade', 'installer-stale', 'installer-unsigned', ETCD_OBSTACLE].includes(rule),
+    ),
   ))
     draft.barred.add(name);
   return [...findings, ...onlyVoterFindings(draft)];
@@ -102,13 +112,20 @@ function mayRollBackAutomatically(draft: Draft, { node, facts }: NodeObservation
  * Announces the upgrade of a machine that first boots the Talos already on its disk, as after a reset. The step exists so that the user
  * approves the upgrade before the bring-up. The next round plans the real upgrade.
  */
-function planUpgradeAfterBoot(draft: Draft, node: NodeSpec, observed: NodeObservation, wanted: WantedImage): void {
+function planUpgradeAfterBoot(
+  draft: Draft,
+  node: NodeSpec,
+  observed: NodeObservation,
+  wanted: WantedImage,
+): readonly Finding[] {
   const installed = valueOf(observed.facts.systemDisk) == null ? undefined : valueOf(observed.facts.talos);
-  if (observed.reached.kind !== 'maintenance' || !wasPlanned(draft, `node-ready/${node.name}`)) return;
-  if (installed === undefined || compareVersions(installed, wanted.talos) > 0) return;
+  if (observed.reached.kind !== 'maintenance' || !wasPlanned(draft, `node-ready/${node.name}`)) return [];
+  if (installed === undefined || compareVersions(installed, wanted.talos) > 0) return [];
   const isOlder = compareVersions(installed, wanted.talos) < 0;
   const drift = isOlder ? undefined : installedDrift(observed, wanted);
-  if (!isOlder && drift === undefined) return;
+  if (!isOlder && drift === undefined) return [];
+  const signature = secureBootFindings(node, observed, wanted.installer);
+  if (signature.some(({ severity }) => severity === 'error')) return signature;
   upgrade.add(draft, {
     node: node.name,
     args: { ...upgradeArgs(draft, { node, observed, wanted, drift: drift ?? NO_DRIFT }), isAfterBoot: true },
@@ -119,6 +136,7 @@ function planUpgradeAfterBoot(draft: Draft, node: NodeSpec, observed: NodeObserv
     waitingFor: `${node.name} to run ${wanted.installer} and to be Ready`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.upgradeMetal : ESTIMATES_MS.upgradeVirtual,
   });
+  return signature;
 }
 
 /** Only Image Factory images report their schematic in maintenance mode. Other images are compared once the node is configured. */
@@ -256,7 +274,7 @@ function versionIncompatibilities(
   return [...skew, ...range].map((finding) => ({ ...finding, severity: 'error' as const }));
 }
 
-function refusalText(refusals: readonly CatalogFinding[]): string {
+function refusalText(refusals: readonly Pick<CatalogFinding, 'message' | 'hint'>[]): string {
   return refusals.map(({ message, hint }) => (hint === undefined ? message : `${message}. ${hint}`)).join('; ');
 }
 

@@ -7,6 +7,7 @@ import { externalCleanupHint, planRemove } from './plan-remove.ts';
 import { planReset, type ResetWork } from './plan-reset.ts';
 import { resetNode } from './steps/reset-node.ts';
 import { installAdvice } from '../core/plan/consequences.ts';
+import { checkNextInstall } from './next-install.ts';
 
 export function reset(
   work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,
@@ -23,7 +24,7 @@ export function reset(
       planOnNode(input, node, (draft) => {
         const findings = planReset(draft, { node, what, graceful, off });
         const needsInstall = resetNode.among(draft.steps).some(({ args }) => args.end !== 'back');
-        return [...findings, ...(needsInstall ? installAdvice(input, node) : [])];
+        return [...findings, ...checkNextInstall(draft, node), ...(needsInstall ? installAdvice(input, node) : [])];
       }),
     end({ plan }) {
       const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;

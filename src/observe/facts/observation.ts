@@ -205,6 +205,8 @@ export interface FactValues {
     readonly isSecureBoot?: boolean;
     readonly meta: readonly string[];
   };
+  /** Whether the firmware enforces Secure Boot. */
+  readonly secureBoot: boolean;
   /** The start time of each service and static pod, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
   /**
@@ -235,11 +237,12 @@ export interface HeldSecret {
 
 export type FactName = keyof FactValues;
 
-/** Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`. */
+/** Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`, and those from 0.4 lack `secureBoot`. */
 export type NodeFacts = {
-  readonly [Name in Exclude<FactName, 'bootEntries' | 'missingTime'>]: Fact<FactValues[Name]>;
+  readonly [Name in Exclude<FactName, 'bootEntries' | 'missingTime' | 'secureBoot'>]: Fact<FactValues[Name]>;
 } & {
   readonly bootEntries?: Fact<BootEntries>;
+  readonly secureBoot?: Fact<boolean>;
   readonly missingTime?: Fact<MissingTime | null>;
 };
 

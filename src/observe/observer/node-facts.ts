@@ -42,6 +42,7 @@ import { unbootedImageFact } from '../facts/installed-image.ts';
 import { ineffectiveFact } from '../facts/ineffective.ts';
 import { bootEntriesFact } from '../facts/boot-entries.ts';
 import { missingTimeFact } from '../facts/missing-time.ts';
+import { secureBootFact } from '../facts/secure-boot.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -139,6 +140,7 @@ const READERS: { readonly [Name in FactName]: Reader<Name> } = {
   ...configTrialFact,
   ...notInEffectFact,
   ...ineffectiveFact,
+  ...secureBootFact,
   ...etcdRoomFact,
   ...bundleMatchFact,
   ...rotationFact,

@@ -54,7 +54,12 @@ export const IMAGE_KEYS: KeyEntries = {
     'upgrade',
   ],
   'image.factory': ['The host or URL of the Image Factory.', '`factory.talos.dev`', 'factory.home.example', 'varies'],
-  'image.secureboot': ['Uses the Secure Boot images.', '`false`', 'true', 'install'],
+  'image.secureboot': [
+    'Uses the Secure Boot images. A machine that enforces Secure Boot is not installed or upgraded without them.',
+    '`false`',
+    'true',
+    'install',
+  ],
   'image.staticAddress': [
     "Puts the node's address, gateway, name servers and hostname into its boot media (META key 10), so that it needs no DHCP server. For `platform: metal`.",
     '`false`',

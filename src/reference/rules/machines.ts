@@ -107,6 +107,22 @@ export const MACHINE_RULES = {
     'Build the installer with them.',
     'in-plan',
   ],
+  'installer-unsigned': [
+    'error',
+    'The machine enforces Secure Boot, and would not start from the unsigned installer of the file.',
+    'Set `image.secureboot`, or turn Secure Boot off in the firmware.',
+  ],
+  'installer-signature': [
+    'notice',
+    'A machine that enforces Secure Boot gets your own installer, whose signature Ichor cannot check.',
+    'Sign it with a key that the firmware trusts.',
+  ],
+  'installer-kind-changes': [
+    'warning',
+    'The upgrade changes the platform of the installer, or whether it is signed for Secure Boot.',
+    'If that is not meant, correct `platform` or `image.secureboot`.',
+    'in-plan',
+  ],
   'installer-stale': [
     'error',
     '`talos` has changed, but your own installer has the digest that installed the running version.',

@@ -9,6 +9,13 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos block controllers; the recorded nodes had no disks',
   },
   {
+    name: 'secure-boot',
+    what: 'A machine whose node asks for Secure Boot when it is created enforces it from then on, and reports so in maintenance mode too. It does no kexec. Talos installs an unsigned image without complaint, and the firmware then starts nothing and tries no other boot entry. A custom installer is taken to be signed.',
+    mark: 'assumed',
+    source:
+      'siderolabs/talos 1.14.0-rc.1 bootloader/sdboot/sdboot.go, v1alpha1_sequencer_tasks.go; no Talos ran on such firmware',
+  },
+  {
     name: 'volumes',
     what: 'Declared volumes are found by label and grown once per boot. Their order of creation, choice of disk and error messages match Talos. A failed volume blocks the volumes after it.',
     mark: 'read in source',

@@ -221,5 +221,7 @@ export function imageOf(reference: string, running: BootImage, images: World['im
   const schematic = /\/(?:[a-z0-9]+-)?installer(?:-secureboot)?\/([0-9a-f]{64})$/.exec(name)?.[1];
   const talos = /^v\d+\.\d+/.test(tag) ? tag : running.talos;
   const content = images[reference] ?? images[schematic ?? name] ?? {};
-  return { talos, ...content, ...(schematic === undefined ? {} : { schematic }) };
+  const isPublished = schematic !== undefined || name === 'ghcr.io/siderolabs/installer';
+  const signature = isPublished && { isSigned: name.includes('installer-secureboot/') };
+  return { talos, ...signature, ...content, ...(schematic === undefined ? {} : { schematic }) };
 }

@@ -68,7 +68,7 @@ function canKexec(turn: Turn): boolean {
   const isSkipped = definition.arch === 'arm64' && run !== undefined && skipsKexecOnArm(run.version);
   const isRefused =
     run?.sequence?.options.powerCycle === true || run?.config?.facts.sysctls['kernel.kexec_load_disabled'] === '1';
-  return definition.canKexec !== false && !isSkipped && !isRefused;
+  return definition.canKexec !== false && definition.hasSecureBoot !== true && !isSkipped && !isRefused;
 }
 
 /** Marks the machine as down in its cluster, and discards its runtime state. */
@@ -131,9 +131,10 @@ export interface ServedBoot {
 }
 
 export function finishNetworkBoot(turn: Turn, served: ServedBoot | undefined): void {
-  const { asksNetwork, leases } = machineOf(turn);
+  const { asksNetwork, leases, definition } = machineOf(turn);
   updateMachine(turn, { asksNetwork: undefined });
-  if (served === undefined) {
+  // Only a signed image has its command line built in. Any other comes by iPXE, which is unsigned.
+  if (served === undefined || (definition.hasSecureBoot === true && served.commandLine !== undefined)) {
     bootInOrder(turn, asksNetwork?.otherwise ?? []);
     return;
   }
@@ -159,7 +160,7 @@ function bootInOrder(turn: Turn, order: readonly BootSource[]): void {
 }
 
 function boot(turn: Turn, choice: BootChoice): void {
-  if (panics(choice.image)) return;
+  if (panics(choice.image) || isRefusedByFirmware(machineOf(turn), choice.image)) return;
   const { nextLease } = machineOf(turn);
   if (nextLease !== undefined) {
     updateMachine(turn, {
@@ -215,6 +216,11 @@ function boot(turn: Turn, choice: BootChoice): void {
     startJob(turn, 'wipe-boot', turn.latencies.wipe);
   else if (!haltsIfInstalled(machine, choice)) acquireConfig(turn);
   refreshStatus(turn);
+}
+
+/** The machine then waits at the firmware's error message. The installer has replaced the boot loader too, so no menu is left. */
+function isRefusedByFirmware({ definition }: Machine, { isSigned }: BootImage): boolean {
+  return definition.hasSecureBoot === true && isSigned === false;
 }
 
 /** machined reads META at startup, and only then sees the fallback marker that an installer wrote. */

@@ -94,6 +94,7 @@ function isoFor(node: NodeSpec, { imageOf, isoOf }: SimulatedClusterOptions): Si
       ...own,
       extensions,
       kernelArgs,
+      isSigned: isoOf(node).includes('-secureboot.'),
       platform: node.platform,
       arch: node.image.arch,
     },

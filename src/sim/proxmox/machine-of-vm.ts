@@ -55,6 +55,8 @@ export function machineOfVm(config: VmConfig, context: VmContext): MachineDefini
     platform,
     ...(media === undefined ? {} : { media }),
     bootOrder: ['disk', 'media'],
+    // A signed image enrols its keys in an empty EFI disk.
+    ...(config['bios'] === 'ovmf' && image?.isSigned === true && { hasSecureBoot: true }),
     // Only the first NIC's network has a DHCP server.
     addresses: links
       .slice(0, 1)

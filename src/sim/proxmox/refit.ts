@@ -17,7 +17,9 @@ export function updateHardware(turn: Turn, defined: MachineDefinition, lost: rea
   // The cloud-init drive is written when the VM starts.
   const addresses = power ? before.addresses : definition.addresses;
   const isSame = JSON.stringify(addresses) === JSON.stringify(before.addresses);
-  updateMachine(turn, { definition: { ...definition, addresses }, ...(!isSame && { leases: addresses }) });
+  // The EFI disk keeps its keys, whatever image the VM gets later.
+  const firmware = before.hasSecureBoot === true && { hasSecureBoot: true };
+  updateMachine(turn, { definition: { ...definition, ...firmware, addresses }, ...(!isSame && { leases: addresses }) });
   if (definition.media !== undefined) registerImage(turn, definition.media);
 }
 

@@ -13,7 +13,7 @@ import { effectiveKubernetes, type EffectiveKubernetes } from './kubernetes.ts';
 import { mergeLinks, type EffectiveLink } from './links.ts';
 import { effectiveMesh, type EffectiveMesh } from './mesh.ts';
 import { effectiveRegistries, type EffectiveRegistries } from './registries.ts';
-import { effectiveVolumes, installTarget, type EffectiveVolume, type InstallTarget } from './storage.ts';
+import { installerOf, effectiveVolumes, installTarget, type EffectiveVolume, type InstallTarget } from './storage.ts';
 import type { ConfigRecord } from './accessors.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
 import { uniqueLists, type UniqueList } from './unique-lists.ts';
@@ -66,8 +66,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
       ? { ...link, dhcp: true, leases: ['ipv4' as const], isRouteLeased: true }
       : link,
   );
-  const installer =
-    textAt(legacy, 'machine', 'install', 'image') ?? textAt(one('UnattendedInstallConfig'), 'installer', 'image');
+  const installer = installerOf(config);
   return {
     hasUnknownKind: () =>
       documents

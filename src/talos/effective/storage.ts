@@ -43,6 +43,10 @@ function selectorOf(written: ConfigRecord): Readonly<Record<string, string>> {
   return Object.fromEntries(texts);
 }
 
+export function installerOf({ legacy, one }: Pick<ConfigDocuments, 'legacy' | 'one'>): string | undefined {
+  return textAt(legacy, 'machine', 'install', 'image') ?? textAt(one('UnattendedInstallConfig'), 'installer', 'image');
+}
+
 export function effectiveVolumes({ all }: Pick<ConfigDocuments, 'all'>): readonly EffectiveVolume[] {
   return VOLUME_KINDS.flatMap((kind) => all(kind).map((document) => volumeOf(kind, document)));
 }

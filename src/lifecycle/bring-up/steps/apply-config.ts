@@ -27,12 +27,13 @@ import { defineStep, done, due, GO, pending, type Admission, type Judgement } fr
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
 import { failOnWrongMachine } from '../../core/step/wrong-machine.ts';
 import { checkLinks } from '../../network/index.ts';
-import { installLosses, installsToDisk } from '../../volumes/index.ts';
+import { installLosses, installsToDisk, willInstall } from '../../volumes/index.ts';
 import { diskFindings } from '../machine-checks.ts';
 import { configFor } from '../older-install.ts';
 import { pendingReturn, INSTALL_DEADLINE_MS } from '../whereabouts.ts';
 import { assertTime } from '../no-time.ts';
 import { summarizeContents } from '../../../images/disks/foreign.ts';
+import { assertBootable, installerIn } from '../secure-boot.ts';
 
 /**
  * `without` lists new-cluster defaults that this cluster lacks. `rebuilds` adds a rebuild mark to the config. `mayRun` means that the
@@ -195,9 +196,10 @@ async function assertIdentity(
  */
 async function assertDisks(
   context: StepContext,
-  { name, session, reached, options }: OpenNode,
+  open: OpenNode,
   { config, identity }: { readonly config: string; readonly identity: MachineIdentity },
 ): Promise<string | undefined> {
+  const { name, session, reached, options } = open;
   const node = specOf(context, name);
   const seen = nodeIn(context.observation, name);
   if (!installsToDisk(node)) return undefined;
@@ -220,6 +222,7 @@ async function assertDisks(
   );
   if (blocker !== undefined)
     throw new IchorError('refused', blocker.message, blocker.hint === undefined ? {} : { hint: blocker.hint });
+  if (willInstall(node, observed)) await assertBootable(node, open, installerIn(config));
   const { losses, names, unread } = installLosses(node, observed, config);
   const missing = names.map((lost): ConsentToken => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
   if (losses.length > 0 && missing.length > 0)

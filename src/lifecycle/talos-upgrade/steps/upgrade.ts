@@ -20,7 +20,7 @@ import { configValues, isEmpty } from '../../../talos/config-values.ts';
 import { valueAt } from '../../../talos/effective/accessors.ts';
 import { nodeImageDrift, withPlannedChanges, type NodeImageDrift } from '../../config/index.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
-import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
+import { specOf, changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import { followSequence } from '../../core/step/follow-sequence.ts';
 import { checkNodeHealthy, BOOT_MENU, cameUpWithoutConfig, type RecoveryArguments } from '../../core/step/node-back.ts';
 import { rebootModeOf, sendPower } from '../../core/step/node-power.ts';
@@ -47,6 +47,7 @@ import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entri
 import { refuseBypassedDefault } from '../last-good-image.ts';
 import { stageInstaller } from './name-installer.ts';
 import { isInstallerImageChange } from '../../../observe/machine-config/inert-differences.ts';
+import { assertBootable } from '../../bring-up/index.ts';
 
 export type UpgradeStep = NodeStep<
   Partial<ConfigChanges> &
@@ -328,6 +329,7 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   if (seen !== undefined && waitsForDocuments(step, seen)) return sendAfterBoot(step, context, node);
   if (seen !== undefined) refuseBypassedDefault(seen);
   const installer = step.args.installer;
+  await assertBootable(specOf(context, node.name), node, installer);
   context.report(`${node.name} pulls ${installer}`);
   const image = await pullInstaller(node, installer);
   const isLegacy = await needsLegacyCall(node);

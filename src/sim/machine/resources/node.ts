@@ -54,10 +54,9 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
           bootedEntry: entryOf(run.image).toLowerCase(),
         })
       : [],
-  'SecurityStates.talos.dev': ({ run, machine }) =>
+  'SecurityStates.talos.dev': ({ machine }) =>
     singleResource('securitystate', 'runtime.SecurityStateController', {
-      // Assumed: the firmware is set up for the image that the machine was installed from.
-      secureBoot: run.config?.facts.install?.image?.includes('installer-secureboot') === true,
+      secureBoot: machine.definition.hasSecureBoot === true,
       selinuxState: 'enabled, permissive',
       fipsState: 'disabled',
       bootedWithUKI: machine.definition.hasSystemdBoot === true,
