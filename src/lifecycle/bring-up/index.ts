@@ -20,7 +20,7 @@ export { bootMediaFindings, resetMediaFindings, unknownKinds } from './boot-medi
 export { etcdVolumes } from './etcd-checks.ts';
 export { mayClusterExist } from './existing-cluster.ts';
 export { newClusterFindings } from './kept-machines.ts';
-export { observationFindings } from './machine-checks.ts';
+export { installDiskFindings, observationFindings } from './machine-checks.ts';
 export { noTimeFindings } from './no-time.ts';
 export { planBringUp } from './plan-bring-up.ts';
 export { applyConfig } from './steps/apply-config.ts';

@@ -29,6 +29,7 @@ import {
 } from '../network/index.ts';
 import { isOff, machineFindings, unseenMachines } from '../vms/index.ts';
 import {
+  contentLinkOf,
   diskSlotFindings,
   nodeIdFindings,
   resolveInstallDisk,
@@ -135,11 +136,13 @@ export function diskFindings(cluster: Cluster, installing: InstallingNode): read
   ];
 }
 
-function installDiskFindings({ node, observed, config }: InstallingNode): readonly Finding[] {
+export function installDiskFindings({ node, observed, config }: InstallingNode): readonly Finding[] {
   if (observed.reached.kind !== 'maintenance' || observed.facts.disks.kind === 'unread' || isContainer(node)) return [];
   const chosen = resolveInstallDisk(config, observed.facts.disks.value);
   switch (chosen.kind) {
     case 'missing':
+      // The install has removed that link, and a machine that keeps its Talos needs no install disk.
+      if (!willInstall(node, observed) && contentLinkOf(config) !== undefined) return [];
       return [
         findingAboutNode(node, {
           ...byRule('install-disk-missing'),

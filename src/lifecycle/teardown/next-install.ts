@@ -2,20 +2,66 @@
 import { IchorError } from '../../base/errors.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { installerIn, secureBootFindings } from '../bring-up/index.ts';
+import { installDiskFindings, installerIn, secureBootFindings } from '../bring-up/index.ts';
 import { confirmText } from '../core/consent/consent.ts';
 import { configOf, requestConsent, type Draft } from '../core/step/draft.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
 import { resetNode } from './steps/reset-node.ts';
+import { diskIdentity, renderIdentity } from '../../images/disks/identity.ts';
+import { read, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import { isContentLink } from '../../spec/lint/disk-choice.ts';
+import { findingAboutNode } from '../core/step/node-finding.ts';
+import { contentLinkOf, resolveInstallDisk, type InstallingNode } from '../volumes/index.ts';
 
 /** What stands in the way of the node's next install. Empty unless the draft wipes its system disk. */
 export function nextInstallFindings(draft: Draft, node: NodeSpec): readonly Finding[] {
   const isOwn = (step: { readonly node: string }): boolean => step.node === node.name;
   const reset = resetNode.among(draft.steps).find((step) => isOwn(step) && step.args.systemDisk);
-  if (reset === undefined && !replaceSystemDisk.among(draft.steps).some(isOwn)) return [];
+  const wipe = reset ?? replaceSystemDisk.among(draft.steps).find(isOwn);
+  if (wipe === undefined) return [];
   const { seen } = draft.inventory.binding(node.name);
   const config = configOf(draft, node.name);
-  return secureBootFindings(node, seen, installerIn(config));
+  const wiped = { node, config, observed: afterWipe(seen, wipe.args.lostDisks ?? []) };
+  const lostLink = lostLinkFindings(wiped, seen);
+  // A machine that is powered off, or a VM, may get other disks before its install.
+  const keepsDisks = reset !== undefined && reset.args.end !== 'off';
+  return [
+    ...secureBootFindings(node, seen, installerIn(config)),
+    ...(lostLink.length === 0 && keepsDisks ? installDiskFindings(wiped) : lostLink),
+  ];
+}
+
+/** The machine as an install will find it. A wiped disk loses the links that are named after its contents. */
+function afterWipe(seen: NodeObservation, lostDisks: readonly string[]): NodeObservation {
+  const source = 'it is wiped';
+  const disks = valueOf(seen.facts.disks)?.map((disk) =>
+    lostDisks.includes(disk.devPath)
+      ? { ...disk, symlinks: (disk.symlinks ?? []).filter((link) => !isContentLink(link)) }
+      : disk,
+  );
+  const facts = { ...seen.facts, systemDisk: read(null, source), ...(disks && { disks: read(disks, source) }) };
+  return { ...seen, reached: { kind: 'maintenance', address: '' }, facts };
+}
+
+function lostLinkFindings({ node, config, observed }: InstallingNode, running: NodeObservation): readonly Finding[] {
+  const [link, disks] = [contentLinkOf(config), valueOf(observed.facts.disks)];
+  if (link === undefined || disks === undefined) return [];
+  // The node has long listed its links, so `unread` means that its disks have none left.
+  if (!['missing', 'unread'].includes(resolveInstallDisk(config, disks).kind)) return [];
+  const system = disks.find(({ devPath }) => devPath === valueOf(running.facts.systemDisk)?.devPath);
+  const selector = system && renderIdentity(diskIdentity(system, disks) ?? system.devPath);
+  const cure =
+    selector === undefined
+      ? `Select the disk of ${node.name} by its serial number or WWID`
+      : `Write \`install: { disk: ${selector} }\` for ${node.name}, which selects the disk that it runs from`;
+  return [
+    findingAboutNode(node, {
+      ...byRule('install-disk-missing'),
+      message: `${node.name} selects its install disk by its contents (${link}), and no disk has that link after the wipe`,
+      hint: `${cure}. If a patch overrides that, change the disk there.`,
+    }),
+  ];
 }
 
 /** For a reset. The user may mean to change the machine before its next install, so a consent turns the errors into warnings. */

@@ -9,7 +9,7 @@ import { wipeSystemVolumes } from './steps/wipe-system-volumes.ts';
 export { diskSlotFindings } from './disk-slots.ts';
 export { lockedFinding, nodeIdFindings } from './encryption-keys.ts';
 export { installLosses, installsToDisk, volumesAfterInstall, willInstall } from './install-data-loss.ts';
-export { installDiskText, resolveInstallDisk } from './install-disk.ts';
+export { contentLinkOf, installDiskText, resolveInstallDisk } from './install-disk.ts';
 export { planVolumes } from './plan-volumes.ts';
 export { hasSystemVolumesLeft, planSystemVolumeWipe } from './steps/wipe-system-volumes.ts';
 export { installDiskMoved, volumeFindings, type InstallingNode } from './volume-checks.ts';

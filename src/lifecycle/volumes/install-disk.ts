@@ -7,6 +7,7 @@ import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import type { DiskSelector } from '../../spec/model.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
 import { installTargetOf } from './install-target.ts';
+import { contentLinkIn } from '../../spec/lint/disk-choice.ts';
 
 export type InstallDisk =
   | { readonly kind: 'found'; readonly disk: ObservedDisk }
@@ -33,6 +34,13 @@ export function resolveInstallDisk(config: string, disks: readonly ObservedDisk[
     case 'selector':
       return resolveSelector(target.selector, disks);
   }
+}
+
+/** The link by which the config selects its install disk, if it is one that the disk loses with its contents. */
+export function contentLinkOf(config: string): string | undefined {
+  const target = installTargetOf(config);
+  if (target.kind === 'path') return contentLinkIn(target);
+  return target.kind === 'expression' ? contentLinkIn({ expression: target.match }) : undefined;
 }
 
 /** Describes the install disk and its current contents for the user. Undefined if the disk is not certain. */

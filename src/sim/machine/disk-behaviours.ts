@@ -16,6 +16,12 @@ export const DISK_BEHAVIOURS: readonly Behaviour[] = [
       'siderolabs/talos 1.14.0-rc.1 bootloader/sdboot/sdboot.go, v1alpha1_sequencer_tasks.go; no Talos ran on such firmware',
   },
   {
+    name: 'content-links',
+    what: 'A disk loses its links by label and by UUID when it is wiped, or when Talos is installed on it. A machine with Talos on its disk accepts a config that names such a link.',
+    mark: 'assumed',
+    source: 'udev derives these links from the file system or the partition table, which the installer replaces',
+  },
+  {
     name: 'volumes',
     what: 'Declared volumes are found by label and grown once per boot. Their order of creation, choice of disk and error messages match Talos. A failed volume blocks the volumes after it.',
     mark: 'read in source',

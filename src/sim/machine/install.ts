@@ -22,6 +22,7 @@ import {
 } from './turn.ts';
 import { settleVolumes } from './volumes.ts';
 import { asNextEntry } from './boot-loader.ts';
+import { withoutContentLinks } from './disk-links.ts';
 
 /** Starts the install sequence. Returns false if there is nothing to install, so that the boot continues. */
 export function startInstall(turn: Turn): boolean {
@@ -183,6 +184,7 @@ function writeSystemDisk(turn: Turn, { disk, image }: { readonly disk: string; r
   const run = runOf(turn);
   const config = run.stored ?? run.config?.text;
   updateMachine(turn, {
+    definition: withoutContentLinks(machineOf(turn).definition, disk),
     installation: { disk, current: image, images: [], ...(config === undefined ? {} : { config }) },
     contents: { ...machineOf(turn).contents, [disk]: freshSystemDisk(turn, disk, image) },
   });

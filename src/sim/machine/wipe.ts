@@ -3,6 +3,7 @@ import { BLANK, replacePartition, withoutPartition } from './disk-content.ts';
 import type { Installation } from './state.ts';
 import { machineOf, updateMachine, type Turn } from './turn.ts';
 import { contentOf, findPartition, type FoundPartition } from './volumes.ts';
+import { withoutContentLinks } from './disk-links.ts';
 
 /** Wipes the system disk and META, leaving the disk unbootable. */
 export function wipeSystemDisk(turn: Turn): void {
@@ -21,6 +22,7 @@ export function disksOfSystemVolumes(turn: Turn): readonly string[] {
 }
 
 export function wipeDisk(turn: Turn, disk: string): void {
+  updateMachine(turn, { definition: withoutContentLinks(machineOf(turn).definition, disk) });
   const { installation, ...rest } = machineOf(turn);
   const contents = { ...rest.contents, [disk]: BLANK };
   let left = installation?.disk === disk ? undefined : installation;

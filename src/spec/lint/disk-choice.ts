@@ -19,6 +19,10 @@ export function kernelNameIn({ path, expression }: DiskChoice): string | undefin
   return device !== undefined && KERNEL_NAME.test(device) ? device : undefined;
 }
 
+export function isContentLink(link: string): boolean {
+  return CONTENT_LINK.test(link);
+}
+
 export function contentLinkIn({ path, expression }: DiskChoice): string | undefined {
   return CONTENT_LINK.exec(path ?? expression ?? '')?.[0];
 }
