@@ -58,6 +58,7 @@ import { formerSecretsPass } from '../observe/observer/former-secrets.ts';
 import { retiredVariablesPass, type VariableDeps } from '../observe/observer/retired-variables.ts';
 import { withObjectGates } from './core/precautions/object-gates.ts';
 import { versionOwnersPass } from '../observe/observer/version-owners.ts';
+import type { BootServers } from './core/step/step-context.ts';
 
 export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'> {
   readonly runId: string;
@@ -66,6 +67,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   /** The sources of the add-ons' charts and manifests. */
   readonly addonSources?: AddonSources;
   readonly powerOf?: PowerLookup;
+  readonly bootServers?: BootServers;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean;
   readonly redactor: Redactor;
@@ -325,6 +327,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       clock: deps.clock,
       ...(deps.machines === undefined ? {} : { machines: deps.machines }),
       powerOf: deps.powerOf,
+      bootServers: deps.bootServers,
       kubernetes: () => observer.kubernetes.session(),
       expireNodes: () => observer.kubernetes.expire(),
       ...(gates === undefined ? {} : { gates }),

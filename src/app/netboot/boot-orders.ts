@@ -52,11 +52,11 @@ function refuseToWipe({ name, role, image }: NodeSpec): void {
   if (role === 'controlplane')
     throw new IchorError(
       'refused',
-      `${name} is a control plane, and its disk holds an etcd member's data. Run \`ichor reset ${name} system-disk\`, which removes the member before the wipe, then type \`boot ${name}\``,
+      `${name} is a control plane, and its disk holds an etcd member's data. Run \`ichor reset ${name} system-disk\`, which removes the member before the wipe`,
     );
   if (image.secureboot)
     throw new IchorError(
       'refused',
-      `${name} boots with Secure Boot, so the boot server cannot wipe its disk. Use \`ichor reset ${name} system-disk\`, then type \`boot ${name}\``,
+      `${name} boots with Secure Boot, so the boot server cannot wipe its disk. Use \`ichor reset ${name} system-disk\``,
     );
 }

@@ -19,6 +19,8 @@ test('a node that was ordered to netboot is not treated as installed after a ser
     diskOf: () => 'from-network',
     isRecorded: () => true,
     isOrdered: (node) => node === 'w-2',
+    resetOf: () => undefined,
+    catchUp: async () => undefined,
     latestBoots: () =>
       new Map([
         ['w-1', start('10.0.4.151')],

@@ -23,6 +23,10 @@ export interface BootWatchDeps {
   isRecorded(node: string): boolean;
   /** True if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
   isOrdered(node: string): boolean;
+  /** Identifies a run's announcement that it wipes the node, while the machine has not booted from the network since. */
+  resetOf(node: string): number | undefined;
+  /** Reads the newest records. */
+  catchUp(): Promise<unknown>;
   /** The latest boot of each node, from any of the cluster's boot servers. */
   latestBoots(): ReadonlyMap<string, BootStart>;
   /** Called when a node's stage changes. */
@@ -40,6 +44,8 @@ const POLL_INTERVAL_MS = 5_000;
 const SWEEP_MS = 60_000;
 const PARALLEL = 32;
 const MAX_BOOT_MS = 60 * 60_000;
+/** A run announces a wipe just before its call. A node that still runs from its disk after this time was not wiped. */
+const RESET_GRACE_MS = 2 * 60_000;
 
 export function watchBoots(deps: BootWatchDeps): BootWatch {
   const { clock, dialer, signal } = deps;
@@ -48,6 +54,7 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
   const stages = new Map<string, MachineStage>();
   /** The time of each node's last processed boot. */
   const processedBootTimes = new Map<string, number>();
+  const isAboutToBeWiped = createWipeTimer(deps, (node) => stages.delete(node));
   const probe = createTcpProbe(dialer, clock);
   const connector = createTalosConnector({ clock, dialer });
 
@@ -55,7 +62,12 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
     for (const address of new Set([expected.get(node.name), wantedIp(node)])) {
       if (address === undefined || (await probe.look(address, TALOS_API_PORT, signal)) !== 'open') continue;
       const stage = await stageAt({ ...deps, connector }, node, address);
-      if (stage === 'installed') expected.delete(node.name);
+      if (stage === 'installed') {
+        // The answer may predate a wipe that this server has not read of yet.
+        await deps.catchUp();
+        if (isAboutToBeWiped(node.name)) continue;
+        expected.delete(node.name);
+      }
       if (stage === undefined || stages.get(node.name) === stage) continue;
       stages.set(node.name, stage);
       await deps.onStage(node.name, address, stage);
@@ -83,7 +95,11 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
       const shouldPoll = (name: string): boolean =>
         isFirst ? deps.diskOf(name) === 'from-network' && !deps.isOrdered(name) : !deps.isRecorded(name);
       if (isSweep) sweptAt = monotonic(clock);
-      const nodes = deps.cluster().nodes.filter(({ name }) => expected.has(name) || (isSweep && shouldPoll(name)));
+      // An announced wipe may never have happened, or the machine may have been installed from another medium since.
+      const mayRunAgain = (name: string): boolean => deps.resetOf(name) !== undefined && !isAboutToBeWiped(name);
+      const nodes = deps
+        .cluster()
+        .nodes.filter(({ name }) => expected.has(name) || (isSweep && (mayRunAgain(name) || shouldPoll(name))));
       for (let from = 0; from < nodes.length && !signal.aborted; from += PARALLEL)
         await Promise.all(nodes.slice(from, from + PARALLEL).map((node) => poll(node).catch(() => undefined)));
       await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined);
@@ -96,6 +112,19 @@ export function watchBoots(deps: BootWatchDeps): BootWatch {
       stages.delete(node);
     },
     ended: run(),
+  };
+}
+
+/** Returns whether a wipe of the node was announced recently. The time counts from when this server first saw it, since clocks may differ. */
+function createWipeTimer({ clock, resetOf }: BootWatchDeps, onNew: (node: string) => void): (node: string) => boolean {
+  const resets = new Map<string, { readonly id: number; readonly seenAt: number }>();
+  return (node) => {
+    const [id, known] = [resetOf(node), resets.get(node)];
+    if (id === undefined) return false;
+    if (known?.id === id) return monotonic(clock) - known.seenAt < RESET_GRACE_MS;
+    resets.set(node, { id, seenAt: monotonic(clock) });
+    onNew(node);
+    return true;
   };
 }
 

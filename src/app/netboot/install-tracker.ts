@@ -123,6 +123,8 @@ class JournaledInstallTracker implements InstallTracker {
       diskOf: diskStates.stateOf,
       isRecorded: diskStates.isRecorded,
       isOrdered: diskStates.isOrdered,
+      resetOf: diskStates.resetOf,
+      catchUp: this.catchUp,
       onStage: async (node, address, stage) => {
         onStage(node, address, stage);
         if (stage === 'installed') await this.#warnIfWriteFails(diskStates.set(node, 'installed'));

@@ -38,6 +38,7 @@ import { openMachines } from './proxmox.ts';
 import { learnClusterSecrets, resolverOf } from '../credentials/references.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
 import { variablesIn } from '../../spec/patch-variables.ts';
+import { openBootServers } from './boot-servers.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -83,7 +84,6 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     reach.close();
     throw reason;
   });
-  const { store } = environment;
   const machines = openMachines(host, cluster, environment);
   // Skip gates in a simulation: they query real services, which know nothing about simulated machines.
   const gates = environment.simulated === undefined ? declaredGates(host, cluster) : undefined;
@@ -103,6 +103,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     reach,
     ...(machines === undefined ? {} : { machines }),
     powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, environment, machines }),
+    bootServers: openBootServers(environment, { name: cluster.name, id: bundle.cluster.id }),
     ...bundleDeps(host, request),
     ...configs,
     images: wantedImages(cluster),
@@ -117,14 +118,14 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     parallel: PARALLEL,
     runId: Buffer.from(host.random.bytes(8)).toString('hex'),
     ...eventDeps(host, request),
-    notes: store.notes(cluster.name),
+    notes: environment.store.notes(cluster.name),
     ...(gates === undefined
       ? { isSimulated: environment.simulated !== undefined }
       : { gates, gateCommands: declaredCommands(host, cluster) }),
     writeKept: (secrets) => writeKeptSecrets(host, { cluster, simulated: environment.simulated }, secrets),
     snapshots: openSnapshots(host, request, bundle),
     listBackups: (signal) => listKnownBackups({ ...host, signal }, cluster, environment),
-    locks: store.locks,
+    locks: environment.store.locks,
     owner: { pid: process.pid, host: hostname(), since: wallClock.now(), command: request.command },
     confirmed: request.confirmed ?? [],
     rebootMode: request.rebootMode,

@@ -55,3 +55,4 @@ export const CORE_STEPS: readonly StepDefinition[] = [
   uncordon,
   verifyBackup,
 ];
+export type { BootServers } from './step/step-context.ts';

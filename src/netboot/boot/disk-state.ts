@@ -1,5 +1,5 @@
 /**
- * The state of each node's disk, as reported by the node or set by the user. It is persisted so that a restarted or second server gives the
+ * The state of each node's disk, as reported by the node, set by the user, or announced by a run that wipes it. It is persisted so that a restarted or second server gives the
  * same answer, even if the machine is off and cannot be queried.
  */
 import * as z from 'zod';
@@ -32,6 +32,10 @@ export interface DiskStateStore {
   /** Records that the machine has fetched the image that wipes its disk. */
   recordWipe(node: string): Promise<void>;
   wipeCount(node: string): number;
+  /** Records that a run is about to wipe the node's system disk. Writes nothing for a node that no boot server knows, which netboots anyway. */
+  announceReset(node: string): Promise<void>;
+  /** The time of that announcement, until the machine boots from the network or another state is recorded. */
+  resetOf(node: string): number | undefined;
   /** Returns the node's pending one-time boot request. It overrides the disk state until it is served, cancelled or expires. */
   singleBootOf(node: string): SingleBoot | undefined;
   orderSingleBoot(node: string, state: DiskState, until: number): Promise<void>;
@@ -59,7 +63,14 @@ const RUN_ID = 'netboot';
 
 const about = { cluster: z.string(), node: z.string(), time: z.number() };
 const record = z.discriminatedUnion('kind', [
-  z.object({ ...about, kind: z.enum(DISK_STATES), isOrdered: z.boolean().optional(), isWiped: z.boolean().optional() }),
+  z.object({
+    ...about,
+    kind: z.enum(DISK_STATES),
+    isOrdered: z.boolean().optional(),
+    isWiped: z.boolean().optional(),
+    // Boot servers of older Ichor versions ignore this field, and take the record for an order.
+    isReset: z.boolean().optional(),
+  }),
   // Boot servers of older Ichor versions skip the three `single-boot` record kinds, so they ignore one-time boot requests.
   z.object({ ...about, kind: z.literal('single-boot'), state: z.enum(DISK_STATES), until: z.number() }),
   z.object({ ...about, kind: z.literal('single-boot-taken'), until: z.number() }),
@@ -82,6 +93,7 @@ interface NodeBootState {
   readonly start?: BootStart;
   readonly single?: SingleBoot | undefined;
   readonly wipes?: number;
+  readonly resetAt?: number | undefined;
 }
 
 export interface DiskStateStoreOptions {
@@ -130,13 +142,23 @@ class JournalDiskStateStore implements DiskStateStore {
   }
 
   async order(node: string, state: DiskState): Promise<void> {
-    const isUnchanged = this.stateOf(node) === state && this.isOrdered(node) && this.singleBootOf(node) === undefined;
+    const isUnchanged =
+      this.stateOf(node) === state &&
+      this.isOrdered(node) &&
+      this.singleBootOf(node) === undefined &&
+      this.resetOf(node) === undefined;
     if (!isUnchanged) await this.#appendRecord(node, { kind: state, isOrdered: true });
   }
 
   recordWipe(node: string): Promise<void> {
     return this.#appendRecord(node, { kind: 'from-network', isOrdered: true, isWiped: true });
   }
+
+  async announceReset(node: string): Promise<void> {
+    if (this.#nodes.has(node)) await this.#appendRecord(node, { kind: 'from-network', isOrdered: true, isReset: true });
+  }
+
+  readonly resetOf = (node: string): number | undefined => this.#nodes.get(node)?.resetAt;
 
   wipeCount(node: string): number {
     return this.#nodes.get(node)?.wipes ?? 0;
@@ -215,6 +237,7 @@ function changesFromRecord(kept: DiskStateRecord, { single, wipes = 0 }: NodeBoo
       return {
         start: { address: kept.address, time: kept.time },
         isOrdered: false,
+        resetAt: undefined,
         single: single?.state === 'from-network' ? undefined : single,
       };
     case 'single-boot':
@@ -227,6 +250,7 @@ function changesFromRecord(kept: DiskStateRecord, { single, wipes = 0 }: NodeBoo
       return {
         state: kept.kind,
         isOrdered: kept.isOrdered === true,
+        resetAt: kept.isReset === true ? kept.time : undefined,
         // A state set by the user cancels the one-time boot. An observed state cancels a one-time wipe, since a running node is not dead.
         single: kept.isOrdered === true || single?.state === 'wipe' ? undefined : single,
         wipes: wipes + (kept.isWiped === true ? 1 : 0),

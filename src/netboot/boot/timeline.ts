@@ -87,7 +87,7 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
   if (unknown.length > MAX_UNKNOWN_MACHINES) timelines.delete(unknown[0]?.[0] ?? '');
 }
 
-const NOT_ANSWERED = 'not answered';
+export const NOT_ANSWERED = 'not answered';
 
 /** A request after a longer gap counts as a new boot. */
 const SAME_START_MS = 60_000;

@@ -66,10 +66,10 @@ export class StepReport {
   }
 
   /** `cause` is the problem that the node reports. It is also emitted once as a warning with its hint, since logs omit most waits. */
-  wait(condition: string, cause?: WaitCause, isQueued = false): void {
+  wait(condition: string, cause?: WaitCause, isQueued = false, note?: string): void {
     const now = monotonic(this.#engine.clock);
     if (this.#wait?.what !== condition) this.#wait = { what: condition, since: now };
-    const what = singleLine(this.#waitText(condition, cause));
+    const what = singleLine(`${this.#waitText(condition, cause)}${note === undefined ? '' : `; ${note}`}`);
     const shown =
       this.#displayedTimer?.isQueued === isQueued ? this.#displayedTimer : { isQueued, since: now, at: -Infinity };
     const { since } = shown;

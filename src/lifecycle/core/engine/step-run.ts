@@ -18,7 +18,7 @@ import { StepReport } from './step-report.ts';
 import { refusalError, WaitCauses, type WaitCause } from './wait-cause.ts';
 import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
-import type { ActionOutcome, Clearing } from '../step/step-context.ts';
+import type { ActionOutcome, BootServers, Clearing } from '../step/step-context.ts';
 import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
 import { SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
@@ -40,6 +40,8 @@ export interface StepRunDeps {
 const SETTLE_MS = 5_000;
 /** How long to recheck quorum before refusing the step, since a member with a lost or late response counts as down. */
 const QUORUM_RECHECK_MS = 20_000;
+/** A boot server's answer from up to this long ago may explain why a machine is silent. */
+const EARLIER_BOOT_MS = 60 * 60_000;
 const HEAD_START_PAUSE_MS = 50;
 /** The minimum downtime before a node counts as overdue, however short the step's estimate. */
 const MIN_OVERDUE_MS = 3 * 60_000;
@@ -48,6 +50,8 @@ const MIN_OVERDUE_MS = 3 * 60_000;
 interface Wait {
   readonly what: string;
   readonly hint?: string;
+  /** Shown after `what`. It may change without restarting `patienceMs`. */
+  readonly note?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
   /** Present while the step waits for its turn. True if it waits for steps of this run, which does not count towards its deadline. */
@@ -77,6 +81,7 @@ export class StepRun {
   readonly #ownerWait = new OwnerWait();
   #lastSeen = '';
   readonly #causes: WaitCauses;
+  readonly #bootAnswer: ReturnType<BootServers['follow']> | undefined;
   /** When something was last seen to change. */
   #changedAt: number;
   /** When the quorum check began to fail. */
@@ -95,6 +100,10 @@ export class StepRun {
     this.#changedAt = this.#startedAt;
     this.#report = new StepReport(deps.engine, deps.step, deps.kind);
     this.#causes = new WaitCauses(deps.engine.tools, deps.step);
+    // The boot that such a step waits for may have begun before the run.
+    const { milestone, preparesPlan } = traitsOf(deps.step);
+    const lookBackMs = milestone === 'answers' || preparesPlan === true ? EARLIER_BOOT_MS : 0;
+    this.#bootAnswer = deps.engine.tools.bootServers?.follow(deps.step.node ?? '', lookBackMs);
     const report = (message: string, kind?: 'notice'): void => this.#report.progress(message, kind);
     const { engine, budgets, disruptions, step } = deps;
     this.#clearing = new NodeClearing({ ...engine, budgets, disruptions, node: step.node ?? '', report });
@@ -133,12 +142,12 @@ export class StepRun {
         await this.#queue(signal);
         continue;
       }
-      const { wait } = turn;
+      const wait = this.#withBootAnswer(turn.wait);
       const cause = wait.isQueued === true ? undefined : await this.#causes.current(this.#latestObservation, signal);
       if (cause?.isFinal === true && !this.#isDue) return this.#report.fail(refusalError(cause));
       const spent = monotonic(engine.clock) - this.#startedAt;
       if (spent >= kind.deadlineMs) return this.#report.fail(this.#deadlineError(wait, spent, cause));
-      this.#report.wait(wait.what, cause, wait.isQueued !== undefined);
+      this.#report.wait(wait.what, cause, wait.isQueued !== undefined, wait.note);
       const awayMs = Math.min(
         spent,
         monotonic(engine.clock) - (this.#observationBeforeCall ? monotonicTime(this.#observationBeforeCall) : 0),
@@ -152,6 +161,13 @@ export class StepRun {
       await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
       if (wait.isQueued === true || this.#ownerWait.isWaiting) this.#startedAt += monotonic(engine.clock) - polledAt;
     }
+  }
+
+  /** The boot server is the only witness of a machine that does not answer yet. */
+  #withBootAnswer(wait: Wait): Wait {
+    const seen = this.#latestObservation && nodeIn(this.#latestObservation, this.#deps.step.node ?? '');
+    const answer = seen?.reached.kind === 'unreachable' && wait.isQueued === undefined && this.#bootAnswer?.();
+    return answer ? { ...wait, note: answer.text, hint: `${answer.hint} ${wait.hint ?? ''}`.trim() } : wait;
   }
 
   /** Workers do not even poll during the head start, since a hundred of them would delay the control planes. */
@@ -412,7 +428,7 @@ export class StepRun {
   #deadlineError(wait: Wait, spent: number, cause: WaitCause | undefined): IchorError {
     return createError(
       wait.isFault === true ? 'failed' : 'deadline',
-      `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}${cause === undefined ? '' : ` (${cause.message})`}`,
+      `${this.#report.title}: after ${Math.round(spent / 1000)} s still waiting for ${wait.what}${wait.note === undefined ? '' : `; ${wait.note}`}${cause === undefined ? '' : ` (${cause.message})`}`,
       wait.hint ??
         cause?.hint ??
         this.#deps.engine.deadlineHint ??

@@ -10,6 +10,7 @@ import type { NodeStep } from './step.ts';
 import { changeNode, machinesOf, specOf, type OpenNode } from './change-node.ts';
 import { followSequence } from './follow-sequence.ts';
 import type { ActionOutcome, ManualTask, StepContext } from './step-context.ts';
+import { messageOf } from '../../../base/errors.ts';
 
 export type PowerRequest =
   /** `isPowerCycle` forces a reboot through the firmware. Otherwise `--reboot-mode` applies, or else the node's mode. */
@@ -34,8 +35,28 @@ export async function sendPower(node: OpenNode, context: StepContext, request: P
     );
   // `force` skips only Talos' own drain, which kills pods after a minute.
   else if (request.kind === 'shutdown') await session.shutdown({ force: true }, options);
-  else await followSequence(node, { name: 'reset', actorId: (await session.reset(request.reset, options)).actorId });
+  else {
+    if (wipesSystemDisk(request.reset)) await announceWipe(node.name, context);
+    await followSequence(node, { name: 'reset', actorId: (await session.reset(request.reset, options)).actorId });
+  }
   return { kind: 'accepted' };
+}
+
+/** Talos takes an empty list of partitions for the whole system disk. */
+function wipesSystemDisk({ partitions = [], mode }: ResetRequest): boolean {
+  return partitions.length === 0 && mode !== 'user-disks';
+}
+
+/** Comes before the call, so that the record exists even if the run is killed right after it. */
+async function announceWipe(node: string, { bootServers, report }: StepContext): Promise<void> {
+  await bootServers
+    ?.announceWipe(node)
+    .catch((reason: unknown) =>
+      report(
+        `warning: boot servers cannot be told of the wipe (${messageOf(reason)}). If \`ichor serve netboot\` runs, type \`boot ${node}\` in its terminal`,
+        'notice',
+      ),
+    );
 }
 
 export function rebootModeOf({ rebootMode, reach }: StepContext, node: string): RebootMode {

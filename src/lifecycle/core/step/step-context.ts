@@ -32,6 +32,14 @@ export interface GateCommands {
   readonly after?: GateCommand;
 }
 
+/** The cluster's boot servers, as far as they share this run's store. */
+export interface BootServers {
+  /** Makes them boot the node from the network, also if they start later. */
+  announceWipe(node: string): Promise<void>;
+  /** Returns a function that gives their last answer to the node. Answers from more than `lookBackMs` before this call are left out. */
+  follow(node: string, lookBackMs: number): () => { readonly text: string; readonly hint: string } | undefined;
+}
+
 /** The tools shared by all steps of a run. */
 export interface StepTools {
   readonly cluster: Cluster;
@@ -48,6 +56,7 @@ export interface StepTools {
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
   readonly powerOf?: PowerLookup | undefined;
+  readonly bootServers?: BootServers | undefined;
   /** Returns a session with the API server that answered last; undefined while none answers. */
   readonly kubernetes?: () => KubernetesSession | undefined;
   /** A new connection to an API server; the caller closes it. */

@@ -184,7 +184,14 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
     return done('it is wiped, and nothing answers: it can now boot only from the network or a USB drive');
   return pending(
     `${step.node} to come up in maintenance`,
-    'In maintenance mode the machine may have another address: `ichor discover` lists what answers on the network.',
+    [
+      ...(step.args.systemDisk
+        ? [
+            `Its disk is empty, so it must boot from a USB drive or the network. If \`ichor serve netboot\` runs on another computer, type \`boot ${step.node}\` in its terminal.`,
+          ]
+        : []),
+      'In maintenance mode the machine may have another address: `ichor discover` lists what answers on the network.',
+    ].join(' '),
   );
 }
 
