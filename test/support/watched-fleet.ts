@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import { simulatedFleet, type CommandOptions } from './simulated-fleet.ts';
+import { poll } from './poll.ts';
 
 export interface Received {
   readonly path: string;
@@ -61,7 +62,11 @@ export async function watchedFleet(
       lines
         .map((line) => JSON.parse(line))
         .filter((one) => one.event === event && (cluster ?? one.cluster) === one.cluster);
-    await fleet.clock.until(() => lines.some((line) => line.includes('"listening"')) || command.exit() !== undefined);
+    // The clock stands still meanwhile. Node.js 20 loads TypeScript on another thread, so an import looks like idle time to it.
+    const hasStarted = (): boolean =>
+      lines.some((line) => line.includes('"listening"')) || command.exit() !== undefined;
+    await poll('the watch to listen', hasStarted, { intervalMs: 5 });
+    await fleet.clock.until(hasStarted);
     if (command.exit() !== undefined) throw new Error(lines.join('\n'));
     const get = (path: string): Promise<Response> => fetch(`http://${logged('listening')[0].listen}${path}`);
     return {
