@@ -29,7 +29,8 @@ test.each([
   ['wipe', []],
   ['destroy', []],
 ] as const)('%s names the data of cp-1, with these nodes dead: %j', async (verb, dead) => {
-  const world = await edited(TEXT, {}, saved);
+  // Without this consent, a restore would spare cp-1.
+  const world = await edited(TEXT, { confirmed: ['erase:cp-1'] }, saved);
   // The backup is older than the pods, so it cannot be the source.
   const snapshot = createMemoryDatabaseFile('saved.db');
   await world.ask('cp-1', (session) => snapshot.save(session.etcdSnapshot({})));
