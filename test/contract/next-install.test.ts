@@ -73,3 +73,22 @@ test('a reset is refused for a disk that the machine lacks, unless the machine i
   });
   expect((await preview(world, WIPES[3][1])).plan.steps.map(({ id }) => id)).toContain('reset-node/w-1');
 });
+
+test("a run that waits in vain for a wiped machine ends with the boot server's answer, and with one piece of advice", async () => {
+  const wipes: string[] = [];
+  const bootServers = {
+    announceWipe: async (node: string) => void wipes.push(node),
+    follow: () => () => ({ text: 'the boot server said no', hint: 'Ask it why.' }),
+  };
+  const world = await edited(withDisk('{ serial: S21 }'), { bootServers, confirmed: ['erase:w-1', 'erase:w-1/sda'] });
+  const { definition } = worker(world);
+  world.simulation.act('w-1', (turn) => updateMachine(turn, { definition: { ...definition, bootOrder: ['disk'] } }));
+
+  await run(world, REBUILD);
+
+  expect(wipes).toEqual(['w-1']);
+  expect(world.events.find(({ kind }) => kind === 'step-failed')).toMatchObject({
+    message: expect.stringContaining('w-1 to come up in maintenance; the boot server said no'),
+    hint: 'Ask it why.',
+  });
+});

@@ -88,7 +88,7 @@ export interface WorldOptions
   extends
     Pick<RunRequest, 'onPlan' | 'askConsent' | 'onNote'>,
     Partial<Pick<LifecycleDeps, 'snapshots' | 'writeKept'>>,
-    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes'> {
+    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes' | 'bootServers'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   /** Runs get a new value for this secret, which the operation `rotate` needs. */
@@ -267,6 +267,7 @@ export async function operatorWorld(
       rendered,
       ...machines,
       powerOf: simulatedPower(cluster, simulation, { wiredAs: options.wiredAs, ...machines }),
+      ...(options.bootServers && { bootServers: options.bootServers }),
       images: wantedImages(cluster),
       addonSources: { ...simulatedAddons, ...options.addonSources },
       clock: clockOfRun(clock),

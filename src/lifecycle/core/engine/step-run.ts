@@ -167,7 +167,10 @@ export class StepRun {
   #withBootAnswer(wait: Wait): Wait {
     const seen = this.#latestObservation && nodeIn(this.#latestObservation, this.#deps.step.node ?? '');
     const answer = seen?.reached.kind === 'unreachable' && wait.isQueued === undefined && this.#bootAnswer?.();
-    return answer ? { ...wait, note: answer.text, hint: `${answer.hint} ${wait.hint ?? ''}`.trim() } : wait;
+    if (!answer) return wait;
+    // The hint of a reset guesses at what the answer tells for certain.
+    const own = traitsOf(this.#deps.step).resetsNode === true ? '' : (wait.hint ?? '');
+    return { ...wait, note: answer.text, hint: `${answer.hint} ${own}`.trim() };
   }
 
   /** Workers do not even poll during the head start, since a hundred of them would delay the control planes. */
