@@ -13,12 +13,18 @@ import { renderHelp } from './front-page.ts';
 import { withNodeAddressLookup, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
-import type { Output } from './output.ts';
+import { forCluster, type Output } from './output.ts';
 
 /** Runs a command line, given the arguments after `ichor`. */
 export async function runCommandLine(typed: readonly string[], context: IchorContext): Promise<void> {
   const words = withNodeFirst(typed);
-  await run(await applicationFor(words, context), words, { ...context, words });
+  const own: IchorContext = {
+    ...context,
+    words,
+    clusterFiles: new Set(),
+    say: (text) => context.say(forCluster(own, text)),
+  };
+  await run(await applicationFor(words, own), words, own);
 }
 
 /**

@@ -5,7 +5,7 @@ import { renderArgumentError } from './argument-errors.ts';
 import { Exit, exitCodeOf, renderFailure } from './failure.ts';
 import { equivalentCommandHint } from './other-verbs.ts';
 import { safeText } from './terminal/safe-text.ts';
-import { printJsonLine, type Output } from './output.ts';
+import { forCluster, printJsonLine, type Output } from './output.ts';
 import { wayInFromPath } from '../app/project/other-files.ts';
 
 export function failureTexts(
@@ -21,7 +21,7 @@ export function failureTexts(
   const printable = (text: string): string => safeText(context?.redactor.redact(text) ?? text, false);
   const reportFailure = (reason: unknown): string => {
     emitJsonError(errorOutput(reason));
-    return printable(renderFailure(reason));
+    return printable(forCluster(context ?? {}, renderFailure(reason)));
   };
   const wrongInput = (text: string): string => {
     const [message = '', hint] = text.replace(/^error: /, '').split('\n  hint: ');

@@ -4,6 +4,8 @@ import { hasColour, type IchorContext, type OutputStream } from './context.ts';
 import { safeJson, safeText } from './terminal/safe-text.ts';
 import { wrapText } from './terminal/wrap.ts';
 import { resolve } from 'node:path';
+import { defaultFile } from '../app/project/default-file.ts';
+import { withClusterNamed } from '../app/views/cluster-commands.ts';
 import { replaceFile } from '../base/written-file.ts';
 
 export type Output = Pick<IchorContext, 'process' | 'redactor'>;
@@ -22,13 +24,23 @@ export function stdoutColours(context: IchorContext): Colours {
 
 export function say(context: IchorContext, text: string): void {
   const { stderr } = context.process;
-  stderr.write(wrapFor(stderr, lineFor(context, stderr, text)));
+  stderr.write(wrapFor(stderr, lineFor(context, stderr, forCluster(context, text))));
 }
 
 /** Prints text, word-wrapped on a terminal. Use `print` for output that may be copied into a file. */
 export function printProse(context: IchorContext, text: string): void {
   const { stdout } = context.process;
-  stdout.write(wrapFor(stdout, lineFor(context, stdout, text)));
+  stdout.write(wrapFor(stdout, lineFor(context, stdout, forCluster(context, text))));
+}
+
+/** Names the cluster in the commands of a message. A command that has read several cluster files names each one itself. */
+export function forCluster(
+  { clusterFiles, cwd = '.' }: Partial<Pick<IchorContext, 'clusterFiles' | 'cwd'>>,
+  text: string,
+): string {
+  const [file, ...others] = clusterFiles ?? [];
+  if (file === undefined || others.length > 0) return text;
+  return withClusterNamed(text, resolve(cwd, file) === resolve(cwd, defaultFile(cwd)) ? undefined : file);
 }
 
 /** The terminal's width, or undefined if the stream is not a terminal. */

@@ -14,6 +14,8 @@ export interface Host {
   say(text: string): void;
   /** Learns every secret that is read. All output passes through it. */
   readonly redactor: Redactor;
+  /** Collects the cluster files that are read, so that printed commands can name theirs. */
+  readonly clusterFiles?: Set<string>;
   /** Set if `cwd` is a Git checkout whose files are not trusted. See `confinement.ts`. */
   readonly confinement?: Confinement;
 }

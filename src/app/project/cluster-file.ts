@@ -32,6 +32,7 @@ export async function loadFile(
           : 'Check the path, or create the file with `ichor init`.',
     });
   }
+  host.clusterFiles?.add(file);
   // The loader reports other tools' text files as findings, but cannot read binary ones.
   const other =
     read === readTextFileIfThere && host.confinement === undefined ? recogniseFile(host.cwd, file) : undefined;

@@ -1,4 +1,5 @@
 /** Maps a cluster's causes, checks and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
+import { withClusterNamed } from '../views/cluster-commands.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { driftOf, driftText, isRollingOut } from './drift.ts';
@@ -38,7 +39,13 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
   const own: PollProblem[] = [];
   if (fileError !== undefined) own.push({ name: 'FileInvalid', severity: 'warning', ...summaryAndFix(fileError) });
   if (error !== undefined) own.push({ name: 'LookFailed', severity: 'critical', ...summaryAndFix(error) });
-  const seen = result === undefined ? [] : problemsIn(result, shellWord(file), isRollingOut(state));
+  const seen =
+    result === undefined
+      ? []
+      : problemsIn(result, shellWord(file), isRollingOut(state)).map((problem) => ({
+          ...problem,
+          fix: problem.fix && withClusterNamed(problem.fix, file),
+        }));
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );

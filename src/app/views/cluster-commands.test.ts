@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { withClusterNamed } from './cluster-commands.ts';
+
+test.each([
+  ['Run `ichor apply`.', undefined, 'Run `ichor apply`.'],
+  ['Run `ichor apply`.', 'my lab.yaml', "Run `ichor apply -f 'my lab.yaml'`."],
+  ['`ichor reboot w-1 --confirm reboot:w-1`', 'b.yaml', '`ichor reboot w-1 --confirm reboot:w-1 -f b.yaml`'],
+  ['`kubectl uncordon w-1`', undefined, '`ichor kubectl -- uncordon w-1`'],
+  ['`kubectl apply -f a.yaml | less`', 'b.yaml', '`ichor kubectl -f b.yaml -- apply -f a.yaml | less`'],
+  ['`ichor render > all.txt`', 'b.yaml', '`ichor render -f b.yaml > all.txt`'],
+  [
+    'first:\n    ichor talosctl a -- copy /x - > x.gz',
+    'b.yaml',
+    'first:\n    ichor talosctl a -f b.yaml -- copy /x - > x.gz',
+  ],
+  ['`kubectl logs` fails', 'b.yaml', '`kubectl logs` fails'],
+  ['`kubectl --server https://a:6443 get nodes`', 'b.yaml', '`kubectl --server https://a:6443 get nodes`'],
+  ['`ichor plan b.yaml`, `ichor doctor --file b.yaml`', 'b.yaml', '`ichor plan b.yaml`, `ichor doctor --file b.yaml`'],
+  ['`ichor secrets set FILE KEY`', 'b.yaml', '`ichor secrets set FILE KEY`'],
+])('%j with the file %s is %j, also the second time', (text, file, named) => {
+  expect(withClusterNamed(text, file)).toBe(named);
+  expect(withClusterNamed(named, file)).toBe(named);
+});

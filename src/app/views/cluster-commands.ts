@@ -1,0 +1,32 @@
+/**
+ * Makes the commands in a message act on the cluster that it is about. Messages are written for the default cluster file and plain kubectl, which
+ * would act on another cluster with `-f`, or with another current context.
+ */
+import { shellWord } from '../../base/shell-word.ts';
+
+/** The commands that have no `--file`. A test holds this against the command line. */
+const WITHOUT_FILE =
+  /^ichor (init|import (?!live)|secrets (generate|import|check|encrypt|decrypt|set|rotate|recipients)|diff|watch|image (id|bundle (verify|serve))|export (alerts|dashboard|deployment)|config|completion|demo|help|-)/;
+
+/** `file` is undefined for the default file. Only commands in backticks, and indented lines that are one, are changed. */
+export function withClusterNamed(text: string, file: string | undefined): string {
+  return text
+    .replaceAll(/`((?:ichor|kubectl) [^`\n]+)`/g, (_, command: string) => `\`${commandFor(command, file)}\``)
+    .replaceAll(
+      /^( {2,})(ichor talosctl \S+ -- .*)$/gm,
+      (_, indent: string, command: string) => indent + commandFor(command, file),
+    );
+}
+
+export function commandFor(command: string, file: string | undefined): string {
+  if (command.startsWith('kubectl ')) {
+    // A verb alone is only mentioned, and `--server` names its cluster.
+    const isMentioned = command.split(' ').length < 3 || command.includes(' --server ');
+    return isMentioned ? command : commandFor(command.replace('kubectl', 'ichor kubectl --'), file);
+  }
+  if (file === undefined || WITHOUT_FILE.test(command)) return command;
+  const end = command.search(/ (--|[>|]|&&) |$/);
+  const own = command.slice(0, end);
+  const namesFile = / (-f|--file)[ =]/.test(own) || own.includes(` ${shellWord(file)}`);
+  return namesFile ? command : `${own} -f ${shellWord(file)}${command.slice(end)}`;
+}
