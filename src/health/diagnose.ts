@@ -7,6 +7,7 @@ import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
 import type { Condition } from './condition.ts';
 import { resolveRemedies, type RemedyCommand } from './remedy.ts';
+import { remedyByOrigin } from './setting-origin.ts';
 import { upgradeEvidence } from './older-reports.ts';
 
 export interface Fault {
@@ -48,7 +49,11 @@ export function diagnose(report: Evidence, rules: readonly Rule[] = RULES): read
   const all = rules
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
     .flatMap((rule) =>
-      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({ ...detection, rule })),
+      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({
+        ...detection,
+        ...optional('remedy', remedyByOrigin(rule, detection, evidence)),
+        rule,
+      })),
     )
     .toSorted((left, right) => rankOf(left) - rankOf(right));
   const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
@@ -127,7 +132,7 @@ function isError({ severity, rule }: RuleDetection): boolean {
 
 /** True if the fault `cause` can explain the fault `effect`. A warning never explains another fault. */
 function explains(cause: RuleDetection, effect: RuleDetection): boolean {
-  if (!isError(cause) || effect.rule.follows?.includes(cause.rule.component) !== true) return false;
+  if (!isError(cause) || (effect.follows ?? effect.rule.follows)?.includes(cause.rule.component) !== true) return false;
   if (cause.rule.component === effect.rule.component && isFallback(cause.rule)) return false;
   return sharesNode(cause, effect);
 }

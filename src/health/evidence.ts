@@ -91,6 +91,8 @@ export interface NodeEvidence extends Partial<NodeReadings> {
     readonly kernelArgs?: readonly string[];
     /** The file has a use for an attached boot medium, or Ichor sets the boot order itself. */
     readonly keepsBootMedium?: true;
+    /** The file's settings that can cause one of the node's faults, each with its file and line. Only the doctor reads them. */
+    readonly settings?: readonly { readonly name: string; readonly where: string }[];
   };
   readonly reached: Reached;
   readonly facts: Partial<FactValues>;
@@ -180,6 +182,8 @@ export interface RunningConfig {
   readonly hasFirewall: boolean;
   readonly mirrors: readonly string[];
   readonly etcdQuotaBytes: number;
+  /** The time of the last change, on the node's clock. Absent in reports from earlier Ichor releases. */
+  readonly changedAt?: number;
 }
 
 export interface KubernetesEvidence extends Partial<ObjectReadings> {

@@ -81,6 +81,11 @@ export interface Rule {
   readonly why: string;
   /** How to fix the fault. */
   readonly remedy: Remedy;
+  /**
+   * Matches the names of the machine config's settings that can cause the fault. `setting-origin.ts` then says where the setting comes from, and
+   * replaces `remedy` if no edit of the file would cure it.
+   */
+  readonly setting?: RegExp;
   /** Parts of error messages; `…` stands for anything. Case does not matter. */
   readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
   /** Absent if the fault shows only in a command's error message. */
@@ -106,6 +111,8 @@ export interface Detection {
   readonly severity?: Severity;
   readonly fails?: FailureScope | undefined;
   readonly normalDuring?: readonly Transition[];
+  /** Those of the rule's `follows` that can produce this very evidence. */
+  readonly follows?: readonly Component[];
   /** Distinguishes faults of the same rule: the name of a check or certificate. */
   readonly subject?: string;
   /** Builds the `ichor status` line for all nodes with this fault. Default: the message and the first line of evidence. */

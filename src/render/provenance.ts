@@ -110,6 +110,33 @@ export function replay(input: RenderInput): Replay {
   return { snapshots };
 }
 
+export interface FileSetting {
+  /** `v1alpha1`, `Kind` or `Kind/name` */
+  readonly document: string;
+  readonly path: string;
+  readonly where: SourcePosition;
+}
+
+/** The values of the final config that a line of the user's files has set. */
+export function settingsOfFile(replayed: Replay): readonly FileSetting[] {
+  return (replayed.snapshots.at(-1)?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value }) =>
+    leafPaths(value).flatMap((keys) => {
+      const layer = findSourceLayer(replayed, { kind, ...(name !== undefined && { name }) }, keys);
+      const where = layer?.kind === 'talos' ? undefined : layer?.origin?.where;
+      const path = keys
+        .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
+        .join('')
+        .slice(1);
+      return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path, where };
+    }),
+  );
+}
+
+function leafPaths(value: PlainValue | undefined): readonly (readonly (string | number)[])[] {
+  const keys = isList(value) ? [...value.keys()] : isRecord(value) ? Object.keys(value) : undefined;
+  return keys?.flatMap((key) => leafPaths(valueAt(value, [key])).map((rest) => [key, ...rest])) ?? [[]];
+}
+
 /** Finds the config layer that set the final value at a path. */
 export function findSourceLayer(
   { snapshots }: Replay,

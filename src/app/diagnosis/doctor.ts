@@ -7,6 +7,7 @@ import { decodePem } from '../../secrets/bundle.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { withLifecycle, type ClusterTarget } from '../runs/operate.ts';
+import { withFileSettings } from './file-settings.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import { readAndCheckTalosconfig } from '../credentials/talosconfig-check.ts';
 
@@ -40,6 +41,7 @@ export async function examine(
   } as const;
   return withLifecycle(host, session, async (lifecycle) => {
     const { evidence } = await lifecycle.status(host.signal, { isPatient: true });
-    return gatherEvidence(evidence, { ...options, sessions: lifecycle.sessions }, host.signal);
+    const gathered = await gatherEvidence(evidence, { ...options, sessions: lifecycle.sessions }, host.signal);
+    return withFileSettings(gathered, cluster, bundle);
   });
 }

@@ -41,7 +41,7 @@ const READERS: Readers<NodeReading> = {
   },
   async config({ session, options }) {
     const config = await readActiveMachineConfig(session, options);
-    return optional('config', config && runningConfig(config.text));
+    return optional('config', config && { ...runningConfig(config.text), changedAt: config.updatedMs });
   },
 };
 

@@ -9,6 +9,7 @@ export const etcdBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'etcd rejects an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
+  setting: /^(cluster\.etcd|Etcd\w*Config)\.extraArgs\./,
   remedy: [
     'Correct or remove the argument in the cluster file, and run ',
     conditional('ichor apply'),

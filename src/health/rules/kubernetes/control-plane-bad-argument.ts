@@ -9,6 +9,8 @@ export const controlPlaneBadArgument: Rule = {
   restates: ['no-diagnostics'],
   title: 'A control plane component rejects an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
+  setting:
+    /^(cluster\.(apiServer|controllerManager|scheduler)|Kube(APIServer|ControllerManager|Scheduler)Config)\.extraArgs\./,
   remedy: [
     'Correct or remove the argument in the cluster file, and run ',
     conditional('ichor apply'),

@@ -9,6 +9,7 @@ export const kubeletBadSetting: Rule = {
   restates: ['no-diagnostics'],
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
+  setting: /^(machine\.kubelet|KubeletConfig)\.(extraArgs|extraConfig|config)\./,
   remedy: [
     'Correct or remove the setting in the cluster file, and run ',
     conditional('ichor apply'),

@@ -1,5 +1,5 @@
-import type { Rule } from '../../rule.ts';
-import { inLogs } from '../../search.ts';
+import type { Component, Rule } from '../../rule.ts';
+import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 
 export const manifestFails: Rule = {
@@ -9,7 +9,23 @@ export const manifestFails: Rule = {
   reads: ['logs'],
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
+  setting: /^cluster\.(extra|inline)Manifests\b|^Kube(External|Inline)ManifestConfig\b/,
   remedy: ['Correct the manifest in the file, and run ', conditional('ichor apply'), '.'],
   texts: { talos: ['k8s.ExtraManifestController … error downloading', 'k8s.ManifestApplyController … error creating'] },
-  find: inLogs('controller-runtime'),
+  find: onNodes((node, _, matches) => {
+    // Talos retries a manifest within a minute or so. A line from before the last change may be about one that is gone.
+    const { changedAt = 0 } = node.config ?? {};
+    const lines = node.logs?.['controller-runtime']?.filter(({ at }) => at === 0 || at >= changedAt) ?? [];
+    const failures = logOf({ ...node, logs: { own: lines } }, 'own').filter(matches);
+    return {
+      evidence: lastQuotedLines(failures, 1).map((line) => `controller-runtime: ${line}`),
+      follows: possibleCauses(failures.at(-1) ?? ''),
+    };
+  }),
 };
+
+/** A download needs only the network, and a server that has answered was reached. */
+function possibleCauses(line: string): readonly Component[] {
+  if (!line.includes('error downloading')) return ['etcd', 'control-plane', 'api'];
+  return line.includes('bad response code') ? [] : ['gateway', 'dns'];
+}

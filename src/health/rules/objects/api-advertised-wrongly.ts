@@ -9,9 +9,10 @@ export const apiAdvertisedWrongly: Rule = {
   component: 'endpoint',
   follows: ['machine', 'link'],
   reads: ['objects', 'node-state'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot'],
   title: 'An API server advertises an address that no node has',
   why: 'Pods reach the API through the Service `kubernetes`, which sends a share of their connections to that address.',
+  setting: /\.advertise-address$/,
   remedy: ["Remove `advertise-address` from the API server's `extraArgs`, and run ", conditional('ichor apply'), '.'],
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];

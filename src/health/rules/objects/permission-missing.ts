@@ -1,6 +1,6 @@
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
-import { inspect } from '../../remedy.ts';
+import { conditional, inspect } from '../../remedy.ts';
 
 export const permissionMissing: Rule = {
   id: 'permission-missing',
@@ -11,9 +11,11 @@ export const permissionMissing: Rule = {
   title: 'A system component lacks a permission that it needs',
   why: 'A ClusterRole or its binding was changed or deleted. The component may keep running on stale data, but fails at its next start.',
   remedy: [
-    "Restore the role and its binding. An API server restores Kubernetes' default roles when it restarts, and ",
+    'If the role or binding is one of Talos and was deleted, ',
+    conditional('ichor apply'),
+    ' restores it. If it was changed, ',
     inspect('ichor talosctl CONTROL_PLANE -- get manifests -o yaml'),
-    ' shows those of Talos.',
+    " shows the original. An API server restores Kubernetes' default roles when it restarts.",
   ],
   find: onCluster(({ kubernetes }) => ({ evidence: kubernetes?.denials ?? [] })),
 };

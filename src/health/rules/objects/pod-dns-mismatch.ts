@@ -7,9 +7,10 @@ export const podDnsMismatch: Rule = {
   id: 'pod-dns-mismatch',
   component: 'services',
   reads: ['objects', 'connections', 'system-workloads'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
+  setting: /\bclusterDNS\b/,
   remedy: [
     "Correct the kubelet's `clusterDNS` and run ",
     conditional('ichor apply'),

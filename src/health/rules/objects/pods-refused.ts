@@ -20,7 +20,10 @@ export const podsRefused: Rule = {
       // Ignore two harmless refusals: a policy may rightly reject the sample pod, and a full quota frees up when an existing pod is replaced.
       const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
       if (hasOwnRule || isIntended) return [];
+      // A missing ServiceAccount may come from a start or a fault. A quota or a policy is somebody's decision.
+      const isDecided = !message.includes('service account') && !message.includes('serviceaccount');
       return {
+        ...(isDecided && { follows: [], normalDuring: [] }),
         severity: by === 'controller' || isSystem(object) ? 'error' : 'warning',
         evidence: [`${object}${by === 'dry-run' ? ' (dry run)' : ''}: ${refusalText(message)}`],
       };

@@ -7,9 +7,10 @@ export const forwardingOff: Rule = {
   id: 'forwarding-off',
   component: 'cni',
   reads: ['connections', 'system-workloads'],
-  normalDuring: ['boot', 'run'],
+  normalDuring: ['boot'],
   title: 'A kernel setting that pod traffic needs is off',
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
+  setting: /\.(ip_forward|bridge-nf-call-iptables)$/,
   remedy: [
     "Remove the setting from the node's sysctls, and run ",
     conditional('ichor apply'),
