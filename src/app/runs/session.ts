@@ -183,8 +183,9 @@ async function configsOf(
   // Simulated machines get no real secret.
   const usesSamples =
     request.environment.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
+  // With `samples` nothing is sent, so the user need not hear of them.
   const { features, ephemeral } = usesSamples
-    ? sampleFeatures(host, cluster)
+    ? sampleFeatures(request.configs === 'samples' ? { ...host, say: () => undefined } : host, cluster)
     : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent', resolver });
   if ('draft' in bundle) await scanDuringKeyGeneration(reach, host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
