@@ -115,7 +115,7 @@ export function isHealthy({
   readonly conditions: readonly Condition[];
   readonly causes: readonly Cause[];
 }): boolean {
-  return conditions.every(({ state }) => state !== 'failed') && causes.every(({ fails }) => fails === undefined);
+  return conditions.every(({ state }) => state !== 'failed') && causes.every(({ severity }) => severity !== 'error');
 }
 
 /** True if waiting longer would change nothing, since any remaining failure needs a person. */

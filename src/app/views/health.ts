@@ -34,10 +34,9 @@ export function healthOf({ observation: { nodes, kubernetes }, conditions, cause
   if (nodes.every(({ reached }) => reached.kind === 'maintenance'))
     return { word: 'not installed', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
-  const degraded = { word: 'degraded', tone: 'bad', count } as const;
-  if (!isHealthy({ conditions, causes })) return degraded;
+  if (!isHealthy({ conditions, causes })) return { word: 'degraded', tone: 'bad', count };
   if (ready < nodes.length) return { word: 'not ready', tone: 'warning', count };
-  return causes.some(({ severity }) => severity === 'error') ? degraded : { word: 'healthy', tone: 'good', count };
+  return { word: 'healthy', tone: 'good', count };
 }
 
 /** A cell contains `-` if its column does not apply to the node. */

@@ -66,6 +66,6 @@ export const statusCommand = buildCommand<StatusFlags, string[], IchorContext>({
   docs: docsOf(
     BRIEFS.status,
     'It reads the current state from the machines, and changes nothing.',
-    'Exit code 0: healthy. 3: a check fails, or a rule finds a serious fault. 5: no node is reachable.',
+    'Exit code 0: healthy. 3: a check fails, or a rule finds a fault. 5: no node is reachable.',
   ),
 });

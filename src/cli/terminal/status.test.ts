@@ -2,6 +2,9 @@ import pc from 'picocolors';
 import { expect, test } from 'vitest';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
+import { isHealthy } from '../../health/health.ts';
+import { read } from '../../observe/facts/observation.ts';
+import { RUNNING, secure, seen } from '../../../test/support/step-table.ts';
 import { renderConditions } from './conditions.ts';
 import { renderEvidence, renderStatus } from './status.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
@@ -77,4 +80,20 @@ test('facts that could not be read are shown as "unread"', () => {
   expect(renderStatus({ cluster, causes: [], observation, conditions: [], colours: pc.createColors(false) })).toMatch(
     /cp-1 +control plane +unread +unread +- +unread +10\.0\.4\.101 +unread/,
   );
+});
+
+test.each([
+  ['warning', undefined, 'healthy'],
+  ['error', undefined, 'degraded'],
+  ['error', 'status', 'degraded'],
+] as const)('a %s that fails %s is %s: the verdict, the marks and the exit code agree', (severity, fails, word) => {
+  const cause = { rule: 'api-server-down', nodes: [], message: '', summary: 'It is down.', why: '', remedy: '' };
+  const causes = [{ ...cause, severity, ...(fails && { fails }), evidence: [], consequences: [] }];
+  const node = secure('cp-1', RUNNING, { kubernetesNode: read({ ready: true }, 'test') } as never);
+  const view = { cluster, observation: seen(node), conditions: [], causes };
+
+  const screen = renderStatus({ ...view, colours: pc.createColors(false) });
+
+  expect(screen).toContain(`: ${word}, `);
+  expect([screen.includes('✗'), !isHealthy(view)]).toEqual([word === 'degraded', word === 'degraded']);
 });

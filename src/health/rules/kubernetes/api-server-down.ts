@@ -48,7 +48,7 @@ export const apiServerDown: Rule = {
     ),
     onNodes(
       ({ facts: { apiServer } }, { kubernetes }) =>
-        kubernetes !== undefined && apiServer?.isReady === false && { evidence: [apiServer.why] },
+        kubernetes !== undefined && apiServer?.isReady === false && { evidence: [apiServer.why], mayPass: true },
     ),
   ),
 };
