@@ -96,6 +96,14 @@ test('a reset that keeps Talos is not refused, and neither is one with the conse
   expect(await world.work({ ...reset, what: ['system-disk'] })).toMatchObject({ exit: 0 });
 });
 
+test('a file that has lost the line is told to restore it, and not to wipe the node', async () => {
+  const { plan } = await (await enforcing(FILE)).plan();
+
+  expect(plan.differences).toMatchObject([
+    { node: 'w-1', why: expect.stringContaining('image: { secureboot: true }') },
+  ]);
+});
+
 test('a running cluster with nothing to install is not blocked', async () => {
   const world = await enforcing(`${FILE}patches: [{ machine: { sysctls: { vm.swappiness: "1" } } }]\n`);
 

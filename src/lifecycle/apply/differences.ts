@@ -3,7 +3,7 @@ import { whyChangeMustWait, whyDisruptionMustWait } from '../../observe/facts/ho
 import { missingEndpoint, type MissingEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
-import { isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
+import { dropsSecureBoot, isInlineManifestChange } from '../../observe/machine-config/inert-differences.ts';
 import {
   disablesFlannel,
   isKubernetesImage,
@@ -192,6 +192,8 @@ function whyNotApplied(node: string, difference: ConfigDifference, blockers: Cha
     case 'installer':
       return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
+      if (dropsSecureBoot(difference))
+        return 'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
       return 'only a reinstall applies it: `ichor reset NODE system-disk`, then boot the machine into maintenance';
     case 'never':
       if (isHostname(difference) && difference.from !== undefined)

@@ -71,6 +71,15 @@ export function changesBoot(difference: Difference): boolean {
   return from.secureboot !== to.secureboot || (from.platform ?? to.platform) !== (to.platform ?? from.platform);
 }
 
+/** True if the node has a signed installer, and the file asks for an unsigned one. */
+export function dropsSecureBoot(difference: Difference): boolean {
+  const isSigned = (image = ''): boolean => {
+    const parsed = parseInstallerImage(image);
+    return parsed.kind === 'factory' && parsed.secureboot;
+  };
+  return changesBoot(difference) && isSigned(difference.from) && !isSigned(difference.to);
+}
+
 export function isInlineManifestChange({ document, path }: Difference): boolean {
   return document === 'v1alpha1'
     ? /^cluster\.inlineManifests\b/.test(path)
