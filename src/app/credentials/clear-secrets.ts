@@ -46,7 +46,7 @@ export async function clearSecretProblem(host: GitHost, file: string): Promise<F
   return {
     ...byRule('bootstrap-secret-in-clear'),
     message: `${file} has the ${names.length === 1 ? 'Secret' : 'Secrets'} ${names.join(', ')} in the clear, and ${why}`,
-    hint: `Run \`sops encrypt --in-place ${shellWord(file)}\`, or untrack the file and add it to .gitignore. If it was ever pushed, change its secrets.`,
+    hint: `Run \`sops encrypt --age RECIPIENT --encrypted-regex '^(data|stringData)$' --in-place ${shellWord(file)}\`, or untrack the file and add it to .gitignore. If it was ever pushed, change its secrets.`,
   };
 }
 

@@ -157,7 +157,7 @@ function talosCompatibilityProblems({ values }: ValuesContext): OptionalProblems
   ];
 }
 
-const STOP_FORWARDING = '`hostDNS.forwardKubeDNSToHost: false` in a patch';
+const STOP_FORWARDING = '`machine.features.hostDNS.forwardKubeDNSToHost: false` in a patch';
 
 function hostRoutingProblems({ cluster, kubernetes, values }: ValuesContext): OptionalProblems {
   const legacy = 'bpf.hostLegacyRouting';
