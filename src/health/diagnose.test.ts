@@ -119,7 +119,7 @@ describe('during a boot or a run', () => {
     ['a dead socket', socket('10.0.4.100'), socket('10.0.4.12'), 'mtu-too-large'],
     [
       'a failed volume',
-      volume('failed', 'no such attribute(s): system_disk'),
+      facts({ volumes: [{ id: 'STATE', phase: 'failed', error: 'no such attribute(s): system_disk' }] }),
       volume('failed', 'I/O error'),
       'volume-fails',
     ],

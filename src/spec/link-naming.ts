@@ -1,10 +1,12 @@
 /** How an installed node names its network cards. */
 import { hasPlainLinkNames } from '../catalog/platforms.ts';
 import type { NodeSpec } from './model.ts';
+import { ownInstaller } from './patched-installer.ts';
 
 /** `plain` is eth0, and `predictable` is eno1. A foreign image or a patch may set `net.ifnames` either way. */
-export function linkNamingOf({ platform, image, patches }: NodeSpec): 'plain' | 'predictable' | 'unknown' {
-  if ((image.installer ?? image.schematic) !== undefined || patches.some(({ text }) => text.includes('ifnames')))
+export function linkNamingOf(node: NodeSpec): 'plain' | 'predictable' | 'unknown' {
+  const { platform, image, patches } = node;
+  if ((ownInstaller(node) ?? image.schematic) !== undefined || patches.some(({ text }) => text.includes('ifnames')))
     return 'unknown';
   return hasPlainLinkNames(platform) || image.kernelArgs.includes('net.ifnames=0') ? 'plain' : 'predictable';
 }

@@ -174,14 +174,21 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
 const ALLOWS_CONTROL_PLANE_SCHEDULING =
   /allowSchedulingOn\w+"?:\s*true|kubernetes\.io\/control-plane"?:\s*\{?\s*"?\$patch/;
 
-function taintsOf(cluster: Cluster, { role, taints, patches }: NodeSpec): NonNullable<FeatureUse['node']['taints']> {
-  const isReserved =
-    role === 'controlplane' &&
-    !cluster.scheduleOnControlPlanes &&
-    !patches.some(({ text }) => ALLOWS_CONTROL_PLANE_SCHEDULING.test(text));
+/** False for a control plane that is tainted against workloads. For callers that run before a config is rendered. */
+export function takesWorkloads(cluster: Cluster, { role, patches }: NodeSpec): boolean {
+  return (
+    role === 'worker' ||
+    cluster.scheduleOnControlPlanes ||
+    patches.some(({ text }) => ALLOWS_CONTROL_PLANE_SCHEDULING.test(text))
+  );
+}
+
+function taintsOf(cluster: Cluster, node: NodeSpec): NonNullable<FeatureUse['node']['taints']> {
   return [
-    ...(isReserved ? [{ key: CONTROL_PLANE_TAINT, effect: 'NoSchedule' }] : []),
-    ...Object.entries(taints).flatMap(([key, { effect }]) => (effect === 'PreferNoSchedule' ? [] : { key, effect })),
+    ...(takesWorkloads(cluster, node) ? [] : [{ key: CONTROL_PLANE_TAINT, effect: 'NoSchedule' }]),
+    ...Object.entries(node.taints).flatMap(([key, { effect }]) =>
+      effect === 'PreferNoSchedule' ? [] : { key, effect },
+    ),
   ];
 }
 

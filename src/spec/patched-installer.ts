@@ -1,6 +1,14 @@
 /** Finds the installer image that a node's patches set. It ends up in the rendered config, so upgrades must use it. */
-import { mapAt, valueAt, type PatchFacts } from './patch-facts.ts';
+import { createPatchReader, mapAt, valueAt, type PatchFacts } from './patch-facts.ts';
 import type { NodeSpec } from './model.ts';
+
+const known = new WeakMap<NodeSpec, string | undefined>();
+
+/** The installer that the user names, by key or by patch. Ichor does not know what such an image contains. */
+export function ownInstaller(node: NodeSpec): string | undefined {
+  if (!known.has(node)) known.set(node, patchedInstaller(node, createPatchReader()) ?? node.image.installer);
+  return known.get(node);
+}
 
 /** Returns undefined if no patch sets an installer image. `read` is a patch reader, which parses shared patches once. */
 export function patchedInstaller(node: NodeSpec, read: (node: NodeSpec) => PatchFacts): string | undefined {

@@ -89,6 +89,24 @@ test.each([
   expect(plan.findings).toContainEqual(expect.objectContaining({ rule, severity: 'error' }));
 });
 
+test('a whole-disk volume is not sent if two disks match, and fails on the node if it selects by `system_disk`', async () => {
+  const withWholeDisk = async (match: string) => {
+    const patch = `{ apiVersion: v1alpha1, kind: UserVolumeConfig, name: data, volumeType: disk, provisioning: { diskSelector: { match: '${match}' } } }`;
+    return operatorWorld(FILE.replace('cp-1:\n', `$&    patches: [${patch}]\n`), { inside: (await running())() });
+  };
+  const { plan } = await (await withWholeDisk('disk.serial in ["blank", "linux"]')).plan();
+
+  expect(plan.steps).toEqual([]);
+  expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'volume-disk-ambiguous', severity: 'error' }));
+
+  const run = await withWholeDisk('disk.serial == "blank" && !system_disk');
+  const config = run.rendered.get('cp-1')?.config ?? '';
+  await run.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+  await run.clock.advance(30_000);
+
+  expect(volumeViews(machineOf(run))).toContainEqual(expect.objectContaining({ id: 'u-data', phase: 'failed' }));
+});
+
 test('a volume that has already failed on a used disk is cured', async () => {
   const run = await withVolumes(on('lvm'), { confirmed: ['erase:cp-1/nvme2n1'] });
   const config = run.rendered.get('cp-1')?.config ?? '';

@@ -59,8 +59,20 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
 function mergeFindings(verified: readonly Finding[], linted: readonly Finding[]): readonly Finding[] {
   const keyOf = ({ severity, where }: Finding): string => `${severity} ${where?.file}:${where?.line}:${where?.column}`;
   const reportedKeys = new Set(linted.map(keyOf));
-  return [...verified.filter((finding) => finding.where === undefined || !reportedKeys.has(keyOf(finding))), ...linted];
+  const fields = [...new Set(linted.flatMap(({ rule }) => FIELDS_OF_RULES.get(rule) ?? []))];
+  const isRepeated = (finding: Finding): boolean =>
+    (finding.where !== undefined && reportedKeys.has(keyOf(finding))) ||
+    (finding.rule.startsWith('talos-') && fields.some((field) => field.test(finding.message)));
+  return [...verified.filter((finding) => !isRepeated(finding)), ...linted];
 }
+
+/** The fields that a rule checks as Talos does. The rule knows their lines better, so the two positions may differ. */
+const FIELDS_OF_RULES: ReadonlyMap<string, RegExp> = new Map([
+  ['kubespan-without-discovery', /KubeSpan.*discovery/i],
+  ['label-form', /: (machine\.node(Labels|Taints)|KubeNodeConfig (labels|taints))\b/],
+  ['vip-on-worker', /: machine\.network\.interfaces\S*\.vip\b/],
+  ['volume-without-disk', /: \w+VolumeConfig \S+ provisioning(\.diskSelector\S*)?:/],
+]);
 
 function lintRendered(cluster: Cluster, rendered: ReadonlyMap<string, RenderedNode>): readonly Finding[] {
   return lintConfigs(cluster, new Map([...rendered].map(([name, { effective }]) => [name, effective])));

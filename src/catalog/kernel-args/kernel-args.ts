@@ -124,8 +124,9 @@ function lintArgument(argument: string, talos: string): readonly CatalogFinding[
   if (key === 'talos.experimental.wipe' && !isRemoval(argument)) {
     return [
       {
-        ...byRule('kernel-arg-wipes'),
-        message: `${argument} in an image wipes the disk at every boot`,
+        severity: 'error',
+        rule: 'kernel-arg-wipes',
+        message: `${argument} wipes the disk at every boot`,
         hint: 'Pass the argument for one boot only, at the boot menu or in a PXE script.',
         source: known.source,
       },
@@ -145,7 +146,8 @@ function lintEnforced(args: readonly string[]): readonly CatalogFinding[] {
     if (first === required || `${first}=` === required) return [];
     const removal = args.findLast((argument) => isRemoval(argument) && keyOf(argument) === key);
     return {
-      ...byRule('kernel-arg-enforced'),
+      severity: 'error',
+      rule: 'kernel-arg-enforced',
       message: `${removal}: Talos does not boot without ${required.replace(/=$/, '')}`,
       hint: 'Remove this entry from the kernel arguments.',
       source: BY_KEY.get(key)?.source ?? '',

@@ -315,7 +315,11 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'tpm-refuses': failed('failed to unseal op: TPM_RC_POLICY_FAIL'),
   'volume-locked': failed('error opening encrypted volume: context deadline exceeded'),
   'disk-locked': failed('failed to acquire shared lock while probing blockdevice'),
-  'volume-fails': both((phase) => volume(phase, 'input/output error'), 'failed', 'waiting'),
+  'volume-fails': [
+    volume('failed', 'error evaluating disk locator: no such attribute(s): system_disk'),
+    volume('waiting', 'input/output error'),
+    facts({ volumes: [{ id: 'STATE', phase: 'failed', error: 'no such attribute(s): system_disk' }] }),
+  ],
   'disk-full': [
     inside('facts.kubernetesNode', { hasDiskPressure: true }),
     node({ mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes: 20 * GIB }] }),

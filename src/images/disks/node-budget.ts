@@ -1,7 +1,7 @@
 /** The budgets of a node's disks, from either declared or observed disk sizes. */
 import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { featuresOf } from '../../spec/node-features.ts';
+import { featuresOf, takesWorkloads } from '../../spec/node-features.ts';
 import type { BootLayout } from '../../catalog/disks.ts';
 import { declaredVolumes } from '../../spec/node-volumes.ts';
 import { planDiskBudget, type BudgetRequest, type DiskBudget } from './budget.ts';
@@ -94,16 +94,15 @@ export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
 
 /** The space for images on an install disk of that size, what shares the space, and whether unused images are cleared in time. */
 export function installDiskUse(cluster: Cluster, node: NodeSpec, sizeBytes: bigint): Omit<InstallDiskUse, 'disk'> {
-  const { volumes, patches } = node;
   const { partitions } = planDiskBudget(budgetRequest(node, { sizeBytes, volumes: [], isSystem: true }));
   return {
-    hasWorkloads: node.role === 'worker' || cluster.scheduleOnControlPlanes,
+    hasWorkloads: takesWorkloads(cluster, node),
     ephemeralBytes: partitions.find(({ kind }) => kind === 'ephemeral')?.sizeBytes ?? 0n,
-    holdsStorage: volumes.some(
+    holdsStorage: declaredVolumes(node).some(
       ({ kind, disk }) => kind === 'user' && disk.match !== undefined && /(?<!!)system_disk/.test(disk.match),
     ),
     clearsImages:
-      patches.some(({ text }) => text.includes('imageGCHighThresholdPercent')) ||
+      node.patches.some(({ text }) => text.includes('imageGCHighThresholdPercent')) ||
       featuresOf(cluster, node).some(({ definition }) => definition.clearsImages === true),
   };
 }

@@ -3,7 +3,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { planDiskErasure } from './used-disk.ts';
-import type { VolumeNeed } from './volume-needs.ts';
+import { matchingDisks, type VolumeNeed } from './volume-needs.ts';
 import type { VolumeWork } from './volume-work.ts';
 
 /** The volumes that cannot be created, each with the reason. */
@@ -13,10 +13,16 @@ type Obstacles = ReadonlyMap<VolumeNeed, string>;
 export function planErasures(work: VolumeWork, needs: readonly VolumeNeed[]): Obstacles {
   const obstacles = new Map<VolumeNeed, string>();
   for (const need of needs) {
-    const why = planDiskErasure(work, need);
+    const why = whyNotOneDisk(work, need) ?? planDiskErasure(work, need);
     if (why !== undefined) obstacles.set(need, why);
   }
   return obstacles;
+}
+
+/** A whole-disk volume has no label, so Talos fails it if several disks match, even blank ones. */
+function whyNotOneDisk({ observed }: VolumeWork, { volume }: VolumeNeed): string | undefined {
+  const paths = volume.type === 'disk' ? (matchingDisks(volume, observed) ?? []) : [];
+  return paths.length > 1 ? `it takes a whole disk, and its selector matches ${paths.join(', ')}` : undefined;
 }
 
 /** Reserves space for the volumes that fit, and returns the others. */

@@ -48,7 +48,7 @@ function isNetworkVolume({ transport, name }: ObservedDisk): boolean {
 }
 
 /** A partition needs a GPT. A whole-disk volume needs its own format, and then finds its data again. */
-function hasWrongFormat({ partitions, contents }: ObservedDisk, { volume }: VolumeNeed): boolean {
+export function hasWrongFormat({ partitions, contents }: ObservedDisk, { volume }: VolumeNeed): boolean {
   const hasGpt = partitions?.length !== 0;
   if (volume.type !== 'disk') return !hasGpt;
   const found = contents.join().replace('extfs', 'ext4');

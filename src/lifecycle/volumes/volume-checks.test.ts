@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { installConfig } from '../../../test/support/install-config.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { volumeSettings } from '../../render/settings/volumes.ts';
 import type { NodeSpec, Volume } from '../../spec/model.ts';
 import { read, type NodeObservation, type ObservedDisk, type SystemDisk } from '../../observe/facts/observation.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
@@ -23,6 +25,9 @@ interface Seen {
   readonly disks?: readonly ObservedDisk[];
   readonly systemDisk?: SystemDisk | null;
   readonly kind?: 'maintenance' | 'secure';
+  /** What patches have added to the config. */
+  readonly documents?: readonly object[];
+  readonly userDisks?: readonly { readonly device: string }[];
 }
 
 function rulesOf(volumes: readonly Volume[], seen: Seen = {}, more: Partial<NodeSpec> = {}): readonly string[] {
@@ -48,7 +53,10 @@ function remarksOf(
       talos: read('v1.12.4', 'test'),
     },
   };
-  return volumeFindings(cluster, { node, observed, config: installConfig(node) });
+  const documents = [...volumeSettings(node).flatMap(({ fragments }) => fragments), ...(seen.documents ?? [])];
+  const install = parse(installConfig(node));
+  const config = [{ machine: { ...install.machine, disks: seen.userDisks } }, ...documents];
+  return volumeFindings(cluster, { node, observed, config: config.map((one) => stringify(one)).join('---\n') });
 }
 
 describe('disk checks on a machine in maintenance mode', () => {
@@ -84,6 +92,29 @@ describe('disk checks on a machine in maintenance mode', () => {
     ]);
   });
 
+  const XFS = { ...NVME, partitions: [], contents: ['xfs'], foreign: ['a file system on /dev/nvme0n1'] };
+
+  test.each<[string, string, ObservedDisk, string[]]>([
+    ['one blank disk', 'disk.serial == "N1"', NVME, []],
+    ['the disk that has its file system', 'disk.serial == "N1"', XFS, []],
+    ['a disk with another format', 'disk.serial == "N1"', { ...XFS, contents: ['zfs'] }, ['error volume-disk-foreign']],
+    ['two blank disks', 'disk.size > 1u', NVME, ['error volume-disk-ambiguous']],
+    ['no disk', 'disk.serial == "N2"', NVME, ['error volume-disk-missing']],
+    ['only the install disk', 'disk.serial == "S1"', NVME, ['error volume-disk-missing']],
+  ])('a whole-disk volume is judged if it matches %s', (_, match, second, rules) => {
+    const whole = { kind: 'UserVolumeConfig', name: 'a', volumeType: 'disk', provisioning: { diskSelector: { match } } };
+
+    expect(rulesOf([], { disks: [SDA, second], documents: [whole] })).toEqual(rules);
+  });
+
+  test.each([
+    ['/dev/nvme0n1', []],
+    ['/dev/md0', []],
+    ['/dev/sdb', ['error volume-disk-missing']],
+  ])('%s in `machine.disks` has the findings %j', (device, rules) => {
+    expect(rulesOf([], { userDisks: [{ device }] })).toEqual(rules);
+  });
+
   // @proves F0-19
   test('a boot disk that is small for its role is reported, with the largest image that fits', () => {
     const small = disk('sda', 32e9, { serial: 'S1', transport: 'ata' });
@@ -110,6 +141,15 @@ describe('disk checks on a machine in maintenance mode', () => {
 
     expect(rulesOf(volumes, { disks })).toContain('warning install-disk-tight');
     expect(rulesOf(volumes, { disks }, { patches })).not.toContain('warning install-disk-tight');
+  });
+
+  test('a volume on the boot disk counts in a patch too', () => {
+    const disks = [disk('sda', 64 * 2 ** 30, { serial: 'S1', transport: 'ata' })];
+    const text = 'kind: UserVolumeConfig\nname: a\nprovisioning: { diskSelector: { match: system_disk }, minSize: 5GB }';
+
+    expect(rulesOf([], { disks }, { patches: [{ text, origin: { layer: { kind: 'cluster' } } }] })).toContain(
+      'warning install-disk-tight',
+    );
   });
 
   test('an existing Talos install is a warning on the install disk, and an error on any other disk', () => {

@@ -6,12 +6,17 @@ import { shellWord } from '../../base/shell-word.ts';
 import { lintInstallDiskSize } from '../../images/disks/install-disk.ts';
 import { observedBudgets, installDiskUse } from '../../images/disks/node-budget.ts';
 import { describeResolvedDisk, resolveDiskSelector } from '../../images/disks/selector.ts';
+import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import { valueOf, type NodeObservation, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { diskExpression } from '../../render/disk-expression.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { Cluster, NodeSpec, Volume } from '../../spec/model.ts';
-import { declaredVolumes } from '../../spec/node-volumes.ts';
+import { kernelNameIn } from '../../spec/lint/disk-choice.ts';
+import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { resolveInstallDisk } from './install-disk.ts';
+import { hasWrongFormat } from './used-disk.ts';
 
 export type VolumeFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -33,10 +38,21 @@ export function volumeFindings(cluster: Cluster, installing: InstallingNode): re
     ...existingInstallFindings(node, observed, target),
     ...(target === undefined ? [] : sizeFindings(cluster, node, target)),
     ...budgetFindings(node, disks, target),
-    ...declaredVolumes(node)
-      .filter(({ isUnpartitioned }) => !isUnpartitioned)
-      .flatMap((volume) => selectorFindings(node, volume, { disks, target })),
+    ...declaredVolumes(config).flatMap((volume) => selectorFindings(node, volume, { disks, target })),
+    ...userDiskFindings(installing, disks),
   ];
+}
+
+/** Judges only kernel names, since a link or a RAID device may appear once Talos has its config. */
+function userDiskFindings({ node, config }: InstallingNode, disks: readonly ObservedDisk[]): readonly VolumeFinding[] {
+  if (!config.includes('disks')) return [];
+  return (effectiveConfig(configValues(config) ?? []).userDisks ?? [])
+    .filter((path) => kernelNameIn({ path }) !== undefined && !disks.some(({ devPath }) => devPath === path))
+    .map((path) => ({
+      ...byRule('volume-disk-missing'),
+      message: `${node.name}: \`machine.disks\` uses ${path}, which the machine does not have`,
+      hint: 'Correct its `device`. `ichor discover` lists the disks.',
+    }));
 }
 
 /** Reports a running node whose `install.disk` does not select its system disk, since the next install would go to the wrong disk. */
@@ -118,13 +134,18 @@ interface MachineDisks {
   readonly target: ObservedDisk | undefined;
 }
 
-function selectorFindings(node: NodeSpec, volume: Volume, { disks, target }: MachineDisks): readonly VolumeFinding[] {
-  if (volume.kind === 'system' || volume.kind === 'existing') return [];
-  const resolved = resolveDiskSelector(volume.disk, {
+function selectorFindings(node: NodeSpec, volume: DeclaredVolume, { disks, target }: MachineDisks): readonly VolumeFinding[] {
+  const { kind, match, document } = volume;
+  if (kind === 'system' || match === undefined) return [];
+  const name = document.replace(/.*\//, '');
+  const isWholeDisk = volume.type === 'disk';
+  // A message quotes the selector as the user wrote it.
+  const written = node.volumes.find((one) => one.name === name && diskExpression(one.disk) === match)?.disk;
+  const resolved = resolveDiskSelector(written ?? match, {
     disks,
     ...(target === undefined ? {} : { systemDisk: target.devPath }),
   });
-  const what = `${node.name}: volume \`${volume.name}\``;
+  const what = `${node.name}: volume \`${name}\``;
   switch (resolved.kind) {
     case 'none':
       return [
@@ -137,7 +158,7 @@ function selectorFindings(node: NodeSpec, volume: Volume, { disks, target }: Mac
     case 'many':
       return [
         {
-          severity: disks.some(
+          severity: isWholeDisk || disks.some(
             ({ devPath, foreign }) =>
               foreign !== undefined &&
               devPath !== target?.devPath &&
@@ -146,13 +167,22 @@ function selectorFindings(node: NodeSpec, volume: Volume, { disks, target }: Mac
             ? 'error'
             : 'warning',
           rule: 'volume-disk-ambiguous',
-          message: `${what}: ${describeResolvedDisk(resolved)}; Talos uses the first that has room`,
+          message: `${what}: ${describeResolvedDisk(resolved)}; ${isWholeDisk ? 'Talos fails a whole-disk volume unless exactly one does' : 'Talos uses the first that has room'}`,
           hint: 'Use the selector that `ichor discover` shows for the disk.',
         },
       ];
     case 'one': {
       const taken = disks.find(({ devPath }) => devPath === resolved.disk.devPath);
+      if (isWholeDisk && taken !== undefined && taken === target)
+        return [
+          {
+            ...byRule('volume-disk-missing'),
+            message: `${what} has no disk: it needs a whole one, and matches only the install disk ${taken.devPath}`,
+            hint: 'Select another disk, or remove `volumeType: disk`. `ichor discover` shows a selector for each disk.',
+          },
+        ];
       if (taken?.foreign === undefined || taken.devPath === target?.devPath) return [];
+      if (isWholeDisk && !hasWrongFormat(taken, { volume })) return [];
       return [
         {
           ...byRule('volume-disk-foreign'),

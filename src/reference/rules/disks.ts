@@ -53,7 +53,7 @@ export const DISK_RULES = {
   ],
   'volume-disk-by-name': [
     'notice',
-    "A volume's disk is selected by its `/dev` name, which can change between boots.",
+    "A volume or `machine.disks` selects a disk by its `/dev` name, which can change between boots.",
     'Use the selector that `ichor discover` shows for the disk.',
     { mattersTo: ['install', 'volume'] },
   ],

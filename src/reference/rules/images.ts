@@ -127,13 +127,19 @@ export const IMAGE_RULES = {
     "The installer's tag differs from the node's Talos version in the cluster file.",
     'Make them equal. Your own build may have a suffix, such as `-rpi5`.',
   ],
-  'kernel-arg-enforced': ['error', 'A kernel argument removes one that Talos needs to boot.', 'Remove it.'],
+  'kernel-arg-enforced': [
+    'error or warning',
+    'A kernel argument removes one that Talos needs to boot. In `machine.install`, which only GRUB uses, it is a warning.',
+    'Remove it.',
+    { breaks: ['install', 'upgrade'] },
+  ],
   'kernel-arg-gone': ['warning', 'The kernel argument has no effect in this Talos version.', 'Remove it.', 'advice'],
   'kernel-arg-unknown': ['warning', 'Ichor does not know the kernel argument.', 'Check the spelling.', 'advice'],
   'kernel-arg-wipes': [
-    'error',
-    'The kernel argument would wipe the disk at every boot.',
+    'error or warning',
+    'The kernel argument would wipe the disk at every boot. In `machine.install`, which only GRUB uses, it is a warning.',
     'Pass it for one boot only, at the boot menu.',
+    { breaks: ['install', 'upgrade'] },
   ],
   'kernel-args-ignored': [
     'error or warning',

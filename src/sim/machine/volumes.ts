@@ -121,6 +121,9 @@ function runVolumePass(
 
 function reconcileVolume(volumePass: VolumePass, desired: DesiredVolume, before: VolumeState | undefined): VolumeState {
   if (desired.type === 'directory') return { phase: 'ready' };
+  // Talos looks for a whole-disk volume without `system_disk`, before it considers creating it.
+  if (desired.type === 'disk' && /\bsystem_disk\b/.test(desired.match))
+    return failedVolumeState('error evaluating disk locator: no such attribute(s): system_disk');
   const found = locate(volumePass, desired);
   // A volume that is ready does not change until the next boot, even if its document does.
   if (before?.phase === 'ready' && found !== undefined)

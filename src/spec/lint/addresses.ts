@@ -175,8 +175,6 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
 }
 
 interface NodeIdentifier {
-  /** The severity of a duplicate; `error` by default. It is lower for disk serials, because hypervisors reuse them across VMs. */
-  readonly severity?: Finding['severity'];
   readonly what: string;
   readonly rule: RuleId;
   readonly value: string;
@@ -206,7 +204,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
         findingAt(
           cluster,
           {
-            severity: isApart || areClones ? 'warning' : (claim.severity ?? 'error'),
+            severity: isApart || areClones ? 'warning' : 'error',
             rule: claim.rule,
             message: `${claim.what} ${claim.value} is used ${who}${unless}`,
             node: claim.node.name,
@@ -244,21 +242,5 @@ function uniqueIdentifiers(node: NodeSpec): readonly NodeIdentifier[] {
     ...(serial === undefined
       ? []
       : [{ what: 'serial number', rule: 'duplicate-serial' as const, value: serial, node, path: ['serial'] }]),
-    ...diskIdentifiers(node),
-  ];
-}
-
-/** Returns the install disk serial for the duplicate check. Skips a serial with `*`, which is a pattern that may match several machines. */
-function diskIdentifiers(node: NodeSpec): readonly NodeIdentifier[] {
-  const serial = node.install.disk?.serial;
-  if (serial === undefined || serial.includes('*')) return [];
-  return [
-    {
-      what: 'disk serial',
-      ...byRule('duplicate-disk-serial'),
-      value: serial,
-      node,
-      path: ['install', 'disk', 'serial'],
-    },
   ];
 }

@@ -6,6 +6,7 @@ import { isNewerThanExtensionList } from '../../catalog/versions.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import type { ImageWants, NodeSpec } from '../model.ts';
+import { ownInstaller } from '../patched-installer.ts';
 import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
 
 export const boardRule: LintRule = {
@@ -33,9 +34,10 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
 }
 
 /** Checks the board overlay against the official overlays. The Image Factory looks up an overlay by its name alone. */
-function nameProblems({ name: node, image, talos }: NodeSpec, { name, image: source }: Overlay): OptionalProblems {
+function nameProblems(spec: NodeSpec, { name, image: source }: Overlay): OptionalProblems {
+  const { name: node, image, talos } = spec;
   const board = findBoard(name);
-  const isOfficial = (image.factory ?? image.installer ?? image.schematic) === undefined;
+  const isOfficial = (image.factory ?? ownInstaller(spec) ?? image.schematic) === undefined;
   const suggestion =
     guessBoard(name) ??
     nearest(

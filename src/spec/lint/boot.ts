@@ -2,9 +2,8 @@
 import { HALT_ARGUMENT, isHaltRemoved, mediaOf, USB_BEHIND_DISK, type BootMedium } from '../../catalog/boot.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
-import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { findingAt, type LintedCluster, type LintRule, type Problem } from './rule.ts';
+import { findingAt, type LintRule, type Problem } from './rule.ts';
 
 export const bootRules: readonly LintRule[] = [
   {
@@ -27,24 +26,7 @@ export const bootRules: readonly LintRule[] = [
         ),
       ),
   },
-  {
-    name: 'no machine config crosses the network unencrypted',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkUnencryptedConfigUrl(cluster, node)),
-  },
 ];
-
-/** Warns if the machine config is fetched over plain HTTP, which exposes the cluster's keys on the network. */
-function checkUnencryptedConfigUrl(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
-  return node.image.kernelArgs.flatMap((argument, index) => {
-    const url = /^talos\.config=(http:\/\/[^\s?]+)/i.exec(argument)?.[1]?.replace(/\/\/[^/@]*@/, '//');
-    if (url === undefined) return [];
-    const path = ['nodes', node.name, 'image', 'kernelArgs'];
-    const message = `\`${node.name}\` fetches its machine config from ${url}: the keys of the cluster cross the network unencrypted, and anybody can ask for them`;
-    const hint = '`ichor serve config` sends the config over TLS, once, and only to that machine.';
-    const problem = { ...byRule('config-over-http'), message, hint, node: node.name } as const;
-    return [findingAt(cluster, problem, [...path, index], path)];
-  });
-}
 
 type BootProblem = Problem & { readonly key: 'primary' | 'backup' | 'persistent' | 'media' };
 

@@ -40,6 +40,24 @@ test.each([
     '{ machine: { kubelet: { nodeIP: { validSubnets: [100.64.0.0/10] } } } }',
     '{ machine: { kubelet: { nodeIP: { $patch: delete } } } }',
   ],
+  [
+    'a VIP on a worker',
+    '',
+    '{ machine: { network: { interfaces: [{ interface: net1, dhcp: true, vip: { ip: 10.0.4.9 } }] } } }',
+    '{ machine: { network: { interfaces: [{ interface: net1, $patch: delete }] } } }',
+  ],
+  [
+    'a taint of a worker',
+    '',
+    '{ machine: { nodeTaints: { a: NoSchedule } } }',
+    '{ machine: { nodeTaints: { a: { $patch: delete } } } }',
+  ],
+  [
+    'an extension in machine.install',
+    '',
+    '{ machine: { install: { extensions: [{ image: r.example/zfs }] } } }',
+    '{ machine: { install: { extensions: { $patch: delete } } } }',
+  ],
 ])('check judges %s that a later patch deletes as if it was never written', async (_, file, patch, deletion) => {
   const without = await verdict(file);
 

@@ -4,6 +4,7 @@ import type { EffectiveConfig } from '../../talos/effective/effective-config.ts'
 import type { EncryptedVolume } from '../../talos/effective/host.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
+import { ownInstaller } from '../patched-installer.ts';
 import { documentPosition, findingIn, type ConfigRule, type Problem } from './rule.ts';
 
 export const diskKeyRule: ConfigRule = {
@@ -40,7 +41,7 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
       hint: 'Write `proxmox: {tpm: true}`, or use a `nodeID` or `kms` key.',
     });
   // Only a signed UKI has the public key of the PCR policy (`internal/pkg/uki`).
-  if (keys.includes('tpm') && !image.secureboot && image.installer === undefined)
+  if (keys.includes('tpm') && !image.secureboot && ownInstaller(node) === undefined)
     problems.push({
       severity: severityOf('tpm'),
       message: `${subject} has a \`tpm\` key, but the image is not a Secure Boot image: Talos cannot seal the key without its signed PCR policy`,

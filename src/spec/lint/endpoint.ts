@@ -2,7 +2,7 @@
 import { byRule } from '../../reference/rules/rules.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { canonicalIp, isInside, parseIp } from '../ip.ts';
+import { canonicalIp, hostOfUrl, isInside, parseIp } from '../ip.ts';
 import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { hasKubeVip } from '../vip.ts';
 import {
@@ -17,6 +17,7 @@ import {
 export const endpointConfigRules: readonly ConfigRule[] = [
   { name: 'the endpoint is a VIP, a control plane, or declared as outside', check: checkHost },
   { name: 'the API servers listen on the port of the endpoint', check: checkPort },
+  { name: 'the endpoint of the nodes does not depend on a tailnet', check: checkTailnet },
   {
     name: 'machines use the endpoint from the cluster file',
     check: (cluster) => cluster.nodes.flatMap((node) => checkEndpointMatches(cluster, node)),
@@ -27,13 +28,12 @@ export const endpointConfigRules: readonly ConfigRule[] = [
   },
 ];
 
-export const endpointRules: readonly LintRule[] = [
-  { name: 'a VIP needs control planes', check: checkVip },
-  { name: 'the endpoint does not depend on a tailnet', check: checkTailnet },
-];
+export const endpointRules: readonly LintRule[] = [{ name: 'a VIP needs control planes', check: checkVip }];
 
 /** The carrier-grade NAT range (RFC 6598), which Tailscale also uses. */
 export const CGNAT = '100.64.0.0/10';
+
+const IN_CONFIG = [['cluster', 'controlPlane', 'endpoint'], ['endpoint']];
 
 /** True if the endpoint is a VIP or a control plane, so no load balancer is in front of the API servers. */
 function isOwnHost(cluster: ConfiguredCluster): boolean {
@@ -121,8 +121,7 @@ function checkEndpointMatches(cluster: ConfiguredCluster, node: NodeSpec): reado
     hint: 'Set `endpoint` to the URL that all nodes should use, and remove the patch. Ignore this warning if the difference is intended.',
     node: node.name,
   } as const;
-  const config = [['cluster', 'controlPlane', 'endpoint'], ['endpoint']];
-  return [findingIn(cluster, problem, { node, config, spec: [['endpoint']] })];
+  return [findingIn(cluster, problem, { node, config: IN_CONFIG, spec: [['endpoint']] })];
 }
 
 /** Matches tunnel links. They do not carry ARP or NDP, so no client can reach a VIP announced on them. */
@@ -180,23 +179,23 @@ function checkVip(cluster: LintedCluster): readonly Finding[] {
   ];
 }
 
-function checkTailnet(cluster: LintedCluster): readonly Finding[] {
-  const { host } = cluster.endpoint;
-  const isTailnet =
-    host.endsWith('.ts.net') ||
-    (isInside(host, CGNAT) && !isInside(cluster.network.subnet?.split('/')[0] ?? '', CGNAT));
-  if (!isTailnet) return [];
-  const message = `\`endpoint\` host ${host} exists only in a tailnet: while the tailnet or its DNS is down, or a key has expired, no node finds the API server`;
-  return [
-    findingAt(
-      cluster,
-      {
-        ...byRule('endpoint-on-tailnet'),
-        message,
-        hint: 'Use an address of the LAN, and put the tailnet name into `certSANs` for remote clients.',
-      },
-      ['endpoint', 'url'],
-      ['endpoint'],
-    ),
-  ];
+function checkTailnet(cluster: ConfiguredCluster): readonly Finding[] {
+  const isLanInRange = isInside(ipOf(cluster.network.subnet ?? ''), CGNAT);
+  for (const node of cluster.nodes) {
+    const host = hostOfUrl(cluster.configOf(node)?.kubernetes.endpoint ?? cluster.endpoint.url);
+    if (!host.endsWith('.ts.net') && (isLanInRange || !isInside(host, CGNAT))) continue;
+    const problem = {
+      ...byRule('endpoint-on-tailnet'),
+      message: `\`endpoint\` host ${host} exists only in a tailnet: while the tailnet or its DNS is down, or a key has expired, no node finds the API server`,
+      hint: 'Use an address of the LAN, and put the tailnet name into `certSANs` for remote clients.',
+    };
+    const origin = {
+      node,
+      config: IN_CONFIG,
+      kinds: ['v1alpha1', 'KubeClusterConfig'],
+      spec: [['endpoint', 'url'], ['endpoint']],
+    };
+    return [findingIn(cluster, problem, origin)];
+  }
+  return [];
 }

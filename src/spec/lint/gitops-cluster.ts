@@ -4,6 +4,7 @@ import { mapAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { Certainty, Finding } from '../finding.ts';
 import { gitOpsOf } from '../gitops.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
+import { appliedTaints } from './registration.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
 import { mayHaveUnknownWorkloads } from '../../catalog/manifest-urls.ts';
 import type { EffectiveKubernetes } from '../../talos/effective/kubernetes.ts';
@@ -80,6 +81,6 @@ function mayBringDns({ network: { cni } }: ConfiguredCluster, kubernetes: Effect
 }
 
 function isSchedulable(cluster: ConfiguredCluster, node: NodeSpec): boolean {
-  const isTainted = Object.values(node.taints).some(({ effect }) => effect !== 'PreferNoSchedule');
+  const isTainted = appliedTaints(cluster, node).some(({ effect }) => effect !== 'PreferNoSchedule');
   return !isTainted && (node.role === 'worker' || cluster.configOf(node)?.kubernetes.taintsControlPlane !== true);
 }

@@ -12,10 +12,10 @@ import type { Finding } from '../finding.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
 import { featureImage, featuresOf } from '../node-features.ts';
-import { listAt, textsAt, valueAt, type PatchDocument, createPatchReader } from '../patch-facts.ts';
+import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { findingAt, type LintedCluster, type LintRule, type ConfigRule, type ConfiguredCluster } from './rule.ts';
-import { patchedInstaller } from '../patched-installer.ts';
+import { ownInstaller } from '../patched-installer.ts';
 
 export const imageRules: readonly LintRule[] = [
   {
@@ -66,10 +66,10 @@ function checkExtensions(
 }
 
 function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
-  const { digests, extensions, installer } = node.image;
+  const { digests, extensions } = node.image;
   const at = (finding: CatalogFinding): Finding => nodeFinding(cluster, node, finding, [['image', 'extensions']]);
   // Extension names never contain `@`, so any remaining `@` is a malformed digest pin.
-  if (installer === undefined)
+  if (ownInstaller(node) === undefined)
     return extensions
       .filter((name) => name.includes('@'))
       .map((name) =>
@@ -122,8 +122,8 @@ function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
     talos: node.talos,
     arch: node.image.arch,
     ...(isVirtual(node) && { isVirtual: true }),
-    isOwnInstaller: (node.image.installer ?? patchedInstaller(node, createPatchReader())) !== undefined,
-    isOwnFactory: node.image.factory !== undefined || node.image.installer !== undefined,
+    isOwnInstaller: ownInstaller(node) !== undefined,
+    isOwnFactory: (node.image.factory ?? ownInstaller(node)) !== undefined,
   };
 }
 
@@ -131,7 +131,7 @@ function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
 function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const agent = node.proxmox?.agent;
   // The content of a custom image is not known.
-  if (typeof agent !== 'boolean' || node.image.schematic !== undefined || node.image.installer !== undefined) return [];
+  if (typeof agent !== 'boolean' || (node.image.schematic ?? ownInstaller(node)) !== undefined) return [];
   const hasExtension = extensionsOf(cluster, node).some((name) => shortName(name) === 'qemu-guest-agent');
   if (agent === hasExtension) return [];
   const finding = agent
@@ -161,7 +161,7 @@ function checkServiceDocuments(cluster: ConfiguredCluster): readonly Finding[] {
   const seen = new Set<PatchDocument>();
   return cluster.nodes.flatMap((node) =>
     // The content of a custom image is not known.
-    node.image.schematic !== undefined || node.image.installer !== undefined
+    (node.image.schematic ?? ownInstaller(node)) !== undefined
       ? []
       : cluster.patchesOf(node).documents.flatMap((document) => {
           const name = serviceOf(document);
@@ -228,7 +228,7 @@ function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding
         cluster,
         node,
         {
-          severity: (node.image.installer ?? node.image.factory) === undefined ? 'error' : 'warning',
+          severity: (ownInstaller(node) ?? node.image.factory) === undefined ? 'error' : 'warning',
           rule: 'hardware-needs-newer-talos',
           message,
           source,

@@ -6,12 +6,14 @@ import type { Finding } from '../finding.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
 import { listAt, valueAt, type PatchDocument } from '../patch-facts.ts';
+import { ownInstaller } from '../patched-installer.ts';
 import type { Path } from '../tree.ts';
 import { overlayOf } from './boards.ts';
 import { contentLinkIn, isNvmeOnly, kernelNameIn, neverMatches, type DiskChoice } from './disk-choice.ts';
 import {
   findingAt,
   findingIn,
+  isRendered,
   type ConfigRule,
   type ConfiguredCluster,
   type LintedCluster,
@@ -25,6 +27,7 @@ export const installConfigRules: readonly ConfigRule[] = [
     name: 'every machine has a stable install disk selector',
     check: (cluster) => cluster.nodes.flatMap((node) => checkDisk(cluster, node)),
   },
+  { name: 'install disks have different serial numbers', check: checkSerials },
   {
     name: 'kernel arguments and extensions are in the image, not in machine.install',
     check: (cluster) => cluster.nodes.flatMap((node) => checkInstallPatches(cluster, node)),
@@ -83,6 +86,30 @@ function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   ];
 }
 
+/** Only a notice, because hypervisors reuse serial numbers across VMs. */
+function checkSerials(cluster: ConfiguredCluster): readonly Finding[] {
+  const owners = new Map<string, string>();
+  return cluster.nodes.flatMap((node) => {
+    const serial = serialOf(cluster.configOf(node)?.install);
+    // A pattern may match the disks of several machines.
+    if (serial === undefined || serial.includes('*')) return [];
+    const owner = owners.get(serial) ?? node.name;
+    owners.set(serial, owner);
+    if (owner === node.name) return [];
+    const message = `disk serial ${serial} is used on \`${owner}\` and \`${node.name}\``;
+    const spec = [['nodes', node.name, 'install', 'disk', 'serial'], ...specPaths(node)];
+    const problem = { ...byRule('duplicate-disk-serial'), message, node: node.name };
+    return [findingIn(cluster, problem, { node, config: CONFIG_PATHS, kinds: CONFIG_KINDS, spec })];
+  });
+}
+
+function serialOf(target: InstallTarget | undefined): string | undefined {
+  if (target?.kind === 'selector') return target.selector['serial'];
+  // One expression with alternatives may list the disks of all machines.
+  if (target?.kind !== 'expression' || /\|\||\?|!\s*\(/.test(target.match)) return undefined;
+  return /disk\.serial\s*==\s*["']([^"']+)["']/.exec(target.match)?.[1];
+}
+
 function choiceOf(target: InstallTarget): DiskChoice {
   switch (target.kind) {
     case 'path':
@@ -136,7 +163,7 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
       hint: unmatchable.hint,
     };
   }
-  const isOfficial = (node.image.installer ?? node.image.factory) === undefined;
+  const isOfficial = (ownInstaller(node) ?? node.image.factory) === undefined;
   if (overlayOf(node)?.name === 'rpi_5' && isOfficial && isNvmeOnly(choice))
     return {
       ...byRule('board-boot'),
@@ -166,8 +193,8 @@ function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readon
     .patchesOf(node)
     .documents.flatMap((document) => [
       ...checkKernelArguments(cluster, node, document),
-      ...checkInstallExtensions(node, document),
-      ...checkExtensionFiles(node, document),
+      ...checkInstallExtensions(cluster, node, document),
+      ...checkExtensionFiles(cluster, node, document),
     ]);
 }
 
@@ -197,9 +224,14 @@ function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, docume
   ];
 }
 
-function checkInstallExtensions(node: NodeSpec, document: PatchDocument): readonly Finding[] {
+function checkInstallExtensions(
+  cluster: ConfiguredCluster,
+  node: NodeSpec,
+  document: PatchDocument,
+): readonly Finding[] {
   const path = ['machine', 'install', 'extensions'];
-  if (listAt(document.value, ...path).length === 0) return [];
+  const images = listAt(document.value, ...path).map((extension) => String(valueAt(extension, 'image') ?? ''));
+  if (!images.some((image) => isRendered(cluster, node, image))) return [];
   const where = document.place(path);
   const message = '`machine.install.extensions` is deprecated and ignored by installers of the Image Factory';
   return [
@@ -213,10 +245,11 @@ function checkInstallExtensions(node: NodeSpec, document: PatchDocument): readon
   ];
 }
 
-function checkExtensionFiles(node: NodeSpec, document: PatchDocument): readonly Finding[] {
+function checkExtensionFiles(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
   return listAt(document.value, 'machine', 'files').flatMap((file, index) => {
     const path = valueAt(file, 'path');
-    if (typeof path !== 'string' || !path.startsWith('/var/lib/extensions')) return [];
+    if (typeof path !== 'string' || !path.startsWith('/var/lib/extensions') || !isRendered(cluster, node, path))
+      return [];
     const where = document.place(['machine', 'files', index]);
     return [
       {

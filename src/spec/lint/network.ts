@@ -1,7 +1,5 @@
 /** Checks the effective network config for settings that would disconnect a node or put it on the wrong network. */
-import { textsOption } from '../../catalog/features/options.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { describeLink, ipOf, type EffectiveLink } from '../../talos/effective/links.ts';
@@ -10,20 +8,12 @@ import { isInside, overlaps, parseCidr } from '../ip.ts';
 import { linkNamingOf } from '../link-naming.ts';
 import { controlPlanes, wantedIp, type NodeSpec } from '../model.ts';
 import { featuresOf } from '../node-features.ts';
-import { listAt, textsAt, valueAt, type PatchDocument } from '../patch-facts.ts';
-import type { Path } from '../tree.ts';
 import { missingProxySeverity } from './cni.ts';
 import { CGNAT } from './endpoint.ts';
+import { kernelArgumentOrigin, kernelArgumentsOf } from './kernel-arguments.ts';
 import { hasPlatformNetwork, linkSourcePosition } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
-import {
-  findingAt,
-  findingIn,
-  type ConfigRule,
-  type ConfiguredCluster,
-  type LintedCluster,
-  isRendered,
-} from './rule.ts';
+import { findingAt, findingIn, type ConfigRule, type ConfiguredCluster, type LintedCluster } from './rule.ts';
 
 export const networkRules: readonly ConfigRule[] = [
   { name: 'no static address beside a DHCP lease', check: (cluster) => onEachNode(cluster, checkStaticBesideDhcp) },
@@ -67,7 +57,7 @@ function findingAtLink(
 
 /** Talos reselects the node address for every new pod veth. With two candidates the address flips, and containerd dies. */
 function checkStaticBesideDhcp(
-  cluster: LintedCluster,
+  cluster: ConfiguredCluster,
   node: NodeSpec,
   { links, defaultDhcp }: EffectiveConfig,
 ): readonly Finding[] {
@@ -81,12 +71,12 @@ function checkStaticBesideDhcp(
       hint: 'Set `dhcp: false` on that link, or leave the static address out.',
     });
   });
-  const bootIp = node.image.kernelArgs.find((argument) => /^ip=\d/.test(argument));
+  const bootIp = kernelArgumentsOf(cluster, node).find((argument) => /^ip=\d/.test(argument));
   if (bootIp === undefined || !(defaultDhcp || links.some(({ leases }) => leases.includes('ipv4')))) return both;
   const message = `\`${node.name}\` gets an address by kernel argument (${bootIp}) and a DHCP lease as well`;
   return [
     ...both,
-    findingAt(
+    findingIn(
       cluster,
       {
         ...byRule('static-beside-dhcp'),
@@ -94,16 +84,16 @@ function checkStaticBesideDhcp(
         hint: 'Give the address as `address:`; that switches DHCP off on its link.',
         node: node.name,
       },
-      ['nodes', node.name, 'image', 'kernelArgs'],
+      kernelArgumentOrigin(node, bootIp),
     ),
   ];
 }
 
 /** Reports links that are configured with neither an address nor DHCP. Configuring a link at all turns off its default DHCP. */
-function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
+function checkBareLinks(cluster: ConfiguredCluster, node: NodeSpec, { links }: EffectiveConfig): readonly Finding[] {
   const reached = links.filter((link) => !link.isVirtual && (link.dhcp || link.addresses.length > 0));
   const hasBootAddress =
-    node.image.kernelArgs.some((argument) => argument.startsWith('ip=')) ||
+    kernelArgumentsOf(cluster, node).some((argument) => argument.startsWith('ip=')) ||
     node.meta?.some(({ key }) => key === 10) === true;
   const isReached = hasBootAddress || links.some((link) => link.dhcp || link.addresses.length > 0);
   return links.flatMap((link) => {
@@ -153,48 +143,16 @@ function checkBareLinks(cluster: LintedCluster, node: NodeSpec, { links }: Effec
 
 /** etcd elects the owner of a layer-2 VIP. On a worker, Talos rejects a VIP in `interfaces`, and a VIP document waits for etcd forever. */
 function checkWorkerVips(cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
-  if (node.role !== 'worker' || config.vips.length === 0) return [];
-  const problem = (what: string, isRefused: boolean): Omit<Finding, 'where' | 'frame'> => ({
-    severity: isRefused ? 'error' : 'warning',
-    rule: 'vip-on-worker',
-    message: `${what} is on the worker \`${node.name}\`: ${isRefused ? 'Talos refuses it there' : 'it has no effect, because a VIP’s owner is elected through etcd, which runs only on control planes'}`,
-    hint: 'Use `network.vip` for a control plane VIP. Services get addresses from the CNI or a load balancer in the cluster.',
-    node: node.name,
-  });
-  const isDocument = isAtLeastMinor(node.talos, '1.12');
-  const inLinks = node.links.flatMap(({ vip, vlans }, index) => {
-    const vips = [vip, ...vlans.map((vlan) => valueAt(vlan, 'vip', 'ip') ?? valueAt(vlan, 'vip'))];
-    return vips.flatMap((ip) =>
-      typeof ip === 'string'
-        ? [
-            findingAt(
-              cluster,
-              problem(`VIP ${ip}`, !isDocument),
-              ['nodes', node.name, 'links', index, 'vip'],
-              ['nodes', node.name, 'links', index],
-            ),
-          ]
-        : [],
-    );
-  });
-  return [...inLinks, ...cluster.patchesOf(node).documents.flatMap((document) => patchedVips(document, problem))];
-}
-
-function patchedVips(
-  document: PatchDocument,
-  problem: (what: string, isRefused: boolean) => Omit<Finding, 'where' | 'frame'>,
-): readonly Finding[] {
-  const placed = (finding: Omit<Finding, 'where' | 'frame'>, path: Path): Finding => {
-    const where = document.place(path);
-    return { ...finding, ...(where && { where }) };
-  };
-  if (document.kind === 'Layer2VIPConfig') return [placed(problem(`VIP ${document.name ?? ''}`, false), ['name'])];
-  return listAt(document.value, 'machine', 'network', 'interfaces').flatMap((device, index) =>
-    [device, ...listAt(device, 'vlans')].flatMap((holder) => {
-      const ip = valueAt(holder, 'vip', 'ip');
-      return typeof ip === 'string'
-        ? [placed(problem(`VIP ${ip}`, true), ['machine', 'network', 'interfaces', index])]
-        : [];
+  if (node.role !== 'worker') return [];
+  return config.links.flatMap((link) =>
+    link.vips.map((ip) => {
+      const isRefused = config.documents?.().some(({ name }) => name === ip) !== true;
+      return findingAtLink(cluster, node, link, {
+        severity: isRefused ? 'error' : 'warning',
+        rule: 'vip-on-worker',
+        message: `VIP ${ip} is on the worker \`${node.name}\`: ${isRefused ? 'Talos refuses it there' : 'it has no effect, because a VIP’s owner is elected through etcd, which runs only on control planes'}`,
+        hint: 'Use `network.vip` for a control plane VIP. Services get addresses from the CNI or a load balancer in the cluster.',
+      });
     }),
   );
 }
@@ -247,7 +205,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
       : [
           `set cluster.etcd.advertisedSubnets and machine.kubelet.nodeIP.validSubnets to ${subnet} by patch in the first apply`,
         ]),
-    ...(usesTailscale && !hasNetfilterModeFlag(cluster)
+    ...(usesTailscale && !cluster.nodes.some((node) => cluster.configOf(node)?.mentions('--netfilter-mode'))
       ? ['give Tailscale the flag: `features: {tailscale: {extraArgs: [--netfilter-mode=nodivert]}}`']
       : []),
   ];
@@ -255,13 +213,6 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
     remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capitalize(remedies.join(', and '))}.`;
   const severity = undeclared.length > 0 && usesTailscale ? 'error' : 'warning';
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
-}
-
-function hasNetfilterModeFlag(cluster: LintedCluster): boolean {
-  return cluster.features.some(
-    ({ name, options }) =>
-      name === 'tailscale' && textsOption(options, 'extraArgs').join(' ').includes('--netfilter-mode'),
-  );
 }
 
 function capitalize(text: string): string {
@@ -272,39 +223,45 @@ function capitalize(text: string): string {
  * Warns if etcd or the kubelet uses a tailnet address. The tailnet starts after etcd and needs the internet; a deleted auth key has cost a
  * cluster its quorum for an hour.
  */
-function checkTailnetDependency(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   const { subnet } = cluster.network;
-  const isLan = (cidr: string): boolean => subnet !== undefined && isInside(cidr.split('/')[0] ?? '', subnet);
-  const found: Finding[] = [];
-  const paths = [
-    ['cluster', 'etcd', 'advertisedSubnets'],
-    ['cluster', 'etcd', 'listenSubnets'],
-    ['machine', 'kubelet', 'nodeIP', 'validSubnets'],
-    ['nodeIP', 'validSubnets'],
+  const isTailnet = (cidr: string): boolean =>
+    !cidr.startsWith('!') && isInside(ipOf(cidr), CGNAT) && !(subnet !== undefined && isInside(ipOf(cidr), subnet));
+  const etcd = ['cluster', 'etcd'];
+  const uses = [
+    {
+      component: 'etcd',
+      subnets: config.etcdSubnets,
+      paths: [[...etcd, 'advertisedSubnets'], [...etcd, 'subnet'], ['advertisedSubnets']],
+    },
+    {
+      component: 'etcd',
+      subnets: config.etcdListenSubnets ?? [],
+      paths: [[...etcd, 'listenSubnets'], ['listenSubnets']],
+    },
+    {
+      component: 'the kubelet',
+      subnets: config.nodeSubnets,
+      paths: [
+        ['machine', 'kubelet', 'nodeIP', 'validSubnets'],
+        ['nodeIP', 'validSubnets'],
+      ],
+    },
   ];
-  for (const document of cluster.patchesOf(node).documents) {
-    for (const path of paths) {
-      const subnets = textsAt(document.value, ...path);
-      if (prefersLan(node, subnets)) continue;
-      for (const cidr of subnets) {
-        const ip = cidr.replace(/^!/, '').split('/')[0] ?? '';
-        if (cidr.startsWith('!') || !isInside(ip, CGNAT) || isLan(cidr)) continue;
-        if (!isRendered(cluster, node, cidr)) continue;
-        const component = path.includes('etcd') ? 'etcd' : 'the kubelet';
-        const where = document.place(path);
-        const message = `${component} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`;
-        found.push({
+  return uses
+    .filter(({ component, subnets }) => (component !== 'etcd' || node.role !== 'worker') && !prefersLan(node, subnets))
+    .flatMap(({ component, subnets, paths }) =>
+      subnets.filter(isTailnet).map((cidr) => {
+        const problem = {
           // This is not an error, because the cluster works as long as the tailnet is up.
           ...byRule('depends-on-extension'),
-          message,
+          message: `${component} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`,
           hint: `Use the LAN${subnet === undefined ? '' : ` ${subnet}`}.`,
           node: node.name,
-          ...(where && { where }),
-        });
-      }
-    }
-  }
-  return found;
+        };
+        return findingIn(cluster, problem, { node, config: paths, spec: [['nodes', node.name]] });
+      }),
+    );
 }
 
 function prefersLan(node: NodeSpec, [first]: readonly string[]): boolean {

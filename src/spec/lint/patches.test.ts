@@ -27,6 +27,20 @@ describe('patches', () => {
     );
   });
 
+  test('an etcd argument that a later patch deletes on one member differs too', async () => {
+    const findings = await lint(
+      ['nodes:', 'patches: [{ cluster: { etcd: { extraArgs: { election-timeout: "5000" } } } }]\nnodes:'],
+      [
+        'cp-2: { role',
+        'cp-2: { patches: [{ cluster: { etcd: { extraArgs: { election-timeout: { $patch: delete } } } } }], role',
+      ],
+    );
+
+    expect(findings.map(({ message }) => message)).toEqual([
+      'etcd argument `election-timeout` differs between members: "5000" on cp-1, cp-3; not set on cp-2',
+    ]);
+  });
+
   // @proves S4-12
   test('a hostname in a patch is an error if it differs from the node name', async () => {
     expect(rules(await lintWith('patches:\n  - machine: { network: { hostname: other } }\n'))).toContain(

@@ -1,12 +1,13 @@
 /** Detects conflicts between a node's patches, or between a patch and the spec, before the config reaches Talos. */
 import type { SourcePosition } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../finding.ts';
 import { controlPlanes, type NodeSpec } from '../model.ts';
 import { mapAt, valueAt, type PatchDocument } from '../patch-facts.ts';
 import { unfilledFinding, findUnfilledValues, type UnfilledValue } from '../unfilled.ts';
 import {
-  findingAt,
+  findingIn,
   isRendered,
   type ConfigRule,
   type ConfiguredCluster,
@@ -17,8 +18,12 @@ import {
 export const patchRules: readonly LintRule[] = [
   { name: 'every patch can be read', check: (cluster) => onEachNode(cluster, checkReadable) },
   { name: 'no patch is repeated', check: (cluster) => onEachNode(cluster, checkRepeated) },
-  { name: 'etcd has the same arguments on all members', check: checkEtcdArguments },
 ];
+
+export const etcdArgumentRule: ConfigRule = {
+  name: 'etcd has the same arguments on all members',
+  check: checkEtcdArguments,
+};
 
 export const evictionRule: ConfigRule = {
   name: 'evictionHard is given in full',
@@ -137,49 +142,29 @@ function checkEviction(cluster: ConfiguredCluster, node: NodeSpec): readonly Fin
   });
 }
 
-function checkEtcdArguments(cluster: LintedCluster): readonly Finding[] {
-  const members = controlPlanes(cluster).map((node) => ({
-    node,
-    args: etcdArguments(cluster.patchesOf(node).documents),
-  }));
+function checkEtcdArguments(cluster: ConfiguredCluster): readonly Finding[] {
+  const members = controlPlanes(cluster).flatMap((node) => {
+    const args = cluster.configOf(node)?.etcdValues;
+    return args === undefined ? [] : { node, args: new Map(Object.entries(args)) };
+  });
   const names = new Set(members.flatMap(({ args }) => [...args.keys()]));
   return [...names].flatMap((name) => {
-    const values = new Map<string, string[]>();
-    for (const { node, args } of members) {
-      const value = args.get(name)?.value ?? 'not set';
-      values.set(value, [...(values.get(value) ?? []), node.name]);
-    }
-    if (values.size < 2) return [];
-    const memberWithArgument = members.find(({ args }) => args.has(name));
-    const where = memberWithArgument?.args.get(name)?.where;
-    const message = `etcd argument \`${name}\` differs between members: ${[...values].map(([value, nodes]) => `${value} on ${nodes.join(', ')}`).join('; ')}`;
-    const finding = findingAt(
-      cluster,
-      {
-        ...byRule('etcd-args-differ'),
-        message,
-        hint: 'Set the argument in a class patch that all control planes share.',
-      },
-      ['nodes', memberWithArgument?.node.name ?? '', 'patches'],
-    );
-    return [where === undefined ? finding : { ...finding, where }];
+    const groups = groupBy(members, ({ args }) => (args.has(name) ? JSON.stringify(args.get(name)) : 'not set'));
+    const node = members.find(({ args }) => args.has(name))?.node;
+    if (groups.size < 2 || node === undefined) return [];
+    const values = [...groups].map(([value, group]) => `${value} on ${group.map((one) => one.node.name).join(', ')}`);
+    const problem = {
+      ...byRule('etcd-args-differ'),
+      message: `etcd argument \`${name}\` differs between members: ${values.join('; ')}`,
+      hint: 'Set the argument in a class patch that all control planes share.',
+    };
+    const config = [
+      ['cluster', 'etcd', 'extraArgs', name],
+      ['extraArgs', name],
+    ];
+    const spec = [['nodes', node.name, 'patches']];
+    return [findingIn(cluster, problem, { node, config, kinds: ['v1alpha1', 'EtcdMemberConfig'], spec })];
   });
-}
-
-interface Argument {
-  readonly value: string;
-  readonly where?: SourcePosition;
-}
-
-function etcdArguments(documents: readonly PatchDocument[]): ReadonlyMap<string, Argument> {
-  const found = new Map<string, Argument>();
-  for (const document of documents) {
-    for (const [name, value] of Object.entries(mapAt(document.value, 'cluster', 'etcd', 'extraArgs'))) {
-      const where = document.place(['cluster', 'etcd', 'extraArgs', name]);
-      found.set(name, { value: JSON.stringify(value), ...(where && { where }) });
-    }
-  }
-  return found;
 }
 
 function placeText(where: SourcePosition | undefined): string {

@@ -4,30 +4,20 @@
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import type { EffectiveTaint } from '../../talos/effective/kubernetes.ts';
 import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { listAt, mapAt, valueAt } from '../patch-facts.ts';
-import {
-  findingAt,
-  findingIn,
-  type ConfigRule,
-  type ConfiguredCluster,
-  type LintedCluster,
-  type LintRule,
-} from './rule.ts';
+import { findingIn, type ConfigRule, type ConfiguredCluster, type LintedCluster } from './rule.ts';
 
-export const registrationRules: readonly LintRule[] = [
+export const registrationRules: readonly ConfigRule[] = [
   {
     name: 'labels and taints are valid in Kubernetes',
     check: (cluster) => cluster.nodes.flatMap((node) => checkLabelAndTaintSyntax(cluster, node)),
   },
   {
-    name: 'taints of workers are in the file, not in a patch',
+    name: 'workers register with their taints',
     check: (cluster) => workers(cluster).flatMap((node) => checkTaints(cluster, node)),
   },
-];
-
-export const registrationConfigRules: readonly ConfigRule[] = [
   {
     name: 'workers carry no label that a kubelet may not set',
     check: (cluster) => workers(cluster).flatMap((node) => checkLabels(cluster, node)),
@@ -49,13 +39,21 @@ const KUBELET_ALLOWED_LABELS = new RegExp(
 );
 const RESTRICTED_LABEL_DOMAINS = /(^|\.)(kubernetes|k8s)\.io\//;
 
+const KUBELET_TAINTS = [
+  ['machine', 'kubelet', 'extraConfig', 'registerWithTaints'],
+  ['machine', 'kubelet', 'extraArgs', 'register-with-taints'],
+  ['config', 'registerWithTaints'],
+  ['extraArgs', 'register-with-taints'],
+];
+
 function workers(cluster: LintedCluster): readonly NodeSpec[] {
   return cluster.nodes.filter(({ role }) => role === 'worker');
 }
 
-function checkLabelAndTaintSyntax(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
-  const labels = Object.entries(node.labels).map(([key, value]) => ({ kind: 'labels', key, value }));
-  const taints = Object.entries(node.taints).map(([key, { value = '' }]) => ({ kind: 'taints', key, value }));
+function checkLabelAndTaintSyntax(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const { nodeLabels = {}, taints: all = [] } = cluster.configOf(node)?.kubernetes ?? {};
+  const labels = Object.entries(nodeLabels).map(([key, value]) => ({ kind: 'labels', key, value }));
+  const taints = all.map(({ key, value }) => ({ kind: 'taints', key, value }));
   return [...labels, ...taints].flatMap(({ kind, key, value }) => {
     const wrong = !LABEL_KEY.test(key)
       ? `the key ${JSON.stringify(key)}`
@@ -64,7 +62,16 @@ function checkLabelAndTaintSyntax(cluster: LintedCluster, node: NodeSpec): reado
         : undefined;
     if (wrong === undefined) return [];
     const message = `${wrong} under \`${kind}\` of \`${node.name}\` is not valid in Kubernetes: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends`;
-    return [findingAt(cluster, { ...byRule('label-form'), message, node: node.name }, ['nodes', node.name, kind, key])];
+    const config = [
+      ['machine', kind === 'labels' ? 'nodeLabels' : 'nodeTaints', key],
+      [kind, key],
+      ...(kind === 'taints' && node.taints[key] === undefined ? KUBELET_TAINTS : []),
+    ];
+    const spec = [
+      ['nodes', node.name, kind, key],
+      ['nodes', node.name],
+    ];
+    return [findingIn(cluster, { ...byRule('label-form'), message, node: node.name }, { node, config, spec })];
   });
 }
 
@@ -98,27 +105,24 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
     });
 }
 
-function checkTaints(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
+/** The taints that the node's Node gets. */
+export function appliedTaints(cluster: ConfiguredCluster, node: NodeSpec): readonly EffectiveTaint[] {
+  const { taints = [] } = cluster.configOf(node)?.kubernetes ?? {};
   // From Talos 1.14 on, a patch and `taints:` give the same KubeNodeConfig.
-  if (isAtLeastMinor(node.talos, '1.14')) return [];
-  const { documents } = cluster.patchesOf(node);
+  if (node.role !== 'worker' || isAtLeastMinor(node.talos, '1.14')) return taints;
+  return taints.filter(({ isFromKubelet }) => isFromKubelet);
+}
+
+function checkTaints(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  const { taints = [] } = cluster.configOf(node)?.kubernetes ?? {};
   // Talos leaves a taint alone that the Node already has.
-  const registered = documents
-    .flatMap(({ value }) => listAt(value, 'machine', 'kubelet', 'extraConfig', 'registerWithTaints'))
-    .map((taint) => valueAt(taint, 'key'));
-  return documents.flatMap((document) => {
-    const path = ['machine', 'nodeTaints'];
-    if (Object.keys(mapAt(document.value, ...path)).every((key) => registered.includes(key))) return [];
-    const where = document.place(path);
-    const message = `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon, unless its Node has them already`;
-    return [
-      {
-        ...byRule('taint-refused'),
-        message,
-        hint: 'Write the taints under `taints:`.',
-        node: node.name,
-        ...(where && { where }),
-      } satisfies Finding,
-    ];
-  });
+  const applied = new Set(appliedTaints(cluster, node).map(({ key }) => key));
+  if (taints.every(({ key }) => applied.has(key))) return [];
+  const problem = {
+    ...byRule('taint-refused'),
+    message: `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon, unless its Node has them already`,
+    hint: 'Write the taints under `taints:`.',
+    node: node.name,
+  };
+  return [findingIn(cluster, problem, { node, config: [['machine', 'nodeTaints']], spec: [['nodes', node.name]] })];
 }

@@ -26,6 +26,7 @@ import { gatewayRules } from './gateway.ts';
 import { gitOpsRules } from './gitops.ts';
 import { gitOpsClusterRule } from './gitops-cluster.ts';
 import { ipv6Rule } from './ipv6.ts';
+import { kernelArgumentRules } from './kernel-arguments.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
 import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
@@ -37,13 +38,13 @@ import { networkRules } from './network.ts';
 import { noEffectRule } from './no-effect.ts';
 import { noWorkersRule } from './no-workers.ts';
 import { notActedOnRule } from './not-acted-on.ts';
-import { evictionRule, patchRules, unfilledRule } from './patches.ts';
+import { etcdArgumentRule, evictionRule, patchRules, unfilledRule } from './patches.ts';
 import { powerRule } from './power.ts';
 import { placeholderRule } from './placeholders.ts';
 import { rangeRules } from './ranges.ts';
 import { referenceRules } from './references.ts';
 import { registryRules } from './registries.ts';
-import { registrationConfigRules, registrationRules } from './registration.ts';
+import { registrationRules } from './registration.ts';
 import type { ConfigRule, ConfiguredCluster, LintRule, LintedCluster } from './rule.ts';
 import { secretRules } from './secrets.ts';
 import { sharedIdentityRule } from './shared-identity.ts';
@@ -52,7 +53,8 @@ import { tailnetAddressRule } from './tailnet-address.ts';
 import { topologyRules } from './topology.ts';
 import { releaseRules, versionRules } from './versions.ts';
 import { virtualMachineRules } from './virtual-machine.ts';
-import { volumeConfigRules, volumeRules } from './volumes.ts';
+import { cardMtuRule } from './vm-cards.ts';
+import { volumeRule } from './volumes.ts';
 import { ciliumKernelRule } from './cilium-kernel.ts';
 import { bootstrapRule } from './bootstrap.ts';
 
@@ -66,14 +68,12 @@ const LINT_RULES: readonly LintRule[] = [
   ...versionRules,
   ciliumKernelRule,
   ...installRules,
-  ...volumeRules,
   ...bootRules,
   metaRule,
   ...featureRules,
   ...imageRules,
   boardRule,
   ...referenceRules,
-  ...registrationRules,
   ...patchRules,
 
   kubeletFormRule,
@@ -90,12 +90,14 @@ const LINT_RULES: readonly LintRule[] = [
 const CONFIG_RULES: readonly ConfigRule[] = [
   ...containerdRules,
   ...imageConfigRules,
+  ...kernelArgumentRules,
   ...endpointConfigRules,
   ...kubeVipConfigRules,
   certNameRule,
   hostnameRule,
   unfilledRule,
   evictionRule,
+  etcdArgumentRule,
   ...machineFileRules,
   ...addressConfigRules,
   ...rangeRules,
@@ -121,8 +123,9 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...registryRules,
   ...installConfigRules,
   ...installerRules,
-  ...registrationConfigRules,
-  ...volumeConfigRules,
+  ...registrationRules,
+  volumeRule,
+  cardMtuRule,
 ];
 
 export function lintCluster(cluster: Cluster): readonly Finding[] {

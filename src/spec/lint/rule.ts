@@ -18,7 +18,7 @@ export interface ConfiguredCluster extends LintedCluster {
   configOf(node: NodeSpec): EffectiveConfig | undefined;
 }
 
-/** A rule that needs no more than the cluster file. */
+/** A rule about the cluster file itself, or about what is no part of a machine config. What a patch can set needs a `ConfigRule`. */
 export interface LintRule {
   /** Describes the rule for readers of the code. */
   readonly name: string;

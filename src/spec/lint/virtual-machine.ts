@@ -15,7 +15,7 @@ export const virtualMachineRules: readonly LintRule[] = [
   },
   { name: 'Talos runs on the hardware of the virtual machines', check: (cluster) => checkEach(cluster, checkHardware) },
   {
-    name: 'the network cards of the virtual machines fit their links',
+    name: 'the network cards of the virtual machines have usable MAC addresses',
     check: (cluster) => checkEach(cluster, checkCards),
   },
   { name: 'no Proxmox host is a single point of failure for etcd', check: checkSpread },

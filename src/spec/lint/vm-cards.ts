@@ -1,15 +1,22 @@
 /** The network cards of a VM that Ichor creates: their MAC addresses, and the links that the node expects on them. */
 import { byRule } from '../../reference/rules/rules.ts';
+import { describeLink, type EffectiveLink } from '../../talos/effective/links.ts';
+import type { Finding } from '../finding.ts';
 import type { NodeSpec } from '../model.ts';
-import { desiredLinks, type DesiredLink } from '../network/wanted-links.ts';
 import type { CardSettings, VirtualMachine } from '../virtual-machine.ts';
-import type { LintedCluster, Problem } from './rule.ts';
+import { linkSourcePosition } from './node-network.ts';
+import type { ConfigRule, ConfiguredCluster, LintedCluster, Problem } from './rule.ts';
+
+export const cardMtuRule: ConfigRule = {
+  name: 'the network cards of the virtual machines carry the MTU of their links',
+  check: (cluster) => cluster.nodes.flatMap((node) => checkMtus(cluster, node)),
+};
 
 type Card = CardSettings & { readonly mac: string | undefined };
 
 export function checkCards(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster): readonly Problem[] {
   if (vm.api === undefined) return [];
-  return [...checkUnusedMacs(node), ...checkMacs(node, cluster), ...checkMtus(node)];
+  return [...checkUnusedMacs(node), ...checkMacs(node, cluster)];
 }
 
 function cardsOf({ proxmox, identity }: NodeSpec): readonly Card[] {
@@ -43,17 +50,20 @@ function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): reado
 }
 
 /** A VirtIO card cannot exceed the MTU that its host sets. */
-function checkMtus(node: NodeSpec): readonly Problem[] {
-  return desiredLinks(node, undefined).flatMap((link): readonly Problem[] => {
+function checkMtus(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  if (node.proxmox?.api === undefined) return [];
+  return (cluster.configOf(node)?.links ?? []).flatMap((link): readonly Finding[] => {
     const limit = cardOf(link, cardsOf(node))?.mtu ?? 1;
-    if (limit === 1 || Number(link.mtu ?? 0) <= limit) return [];
-    const message = `\`${node.name}\` sets the MTU ${Number(link.mtu)} on ${link.name}, but that network card supports at most ${limit}`;
-    return [{ ...byRule('vm-mtu'), message, hint: 'Set `mtu` only under `proxmox`: the link inherits that MTU.' }];
+    if (limit === 1 || (link.mtu ?? 0) <= limit) return [];
+    const message = `\`${node.name}\` sets the MTU ${link.mtu} on ${describeLink(link.selector)}, but that network card supports at most ${limit}`;
+    const hint = 'Set `mtu` only under `proxmox`: the link inherits that MTU.';
+    const where = linkSourcePosition(cluster, node, link);
+    return [{ ...byRule('vm-mtu'), message, hint, node: node.name, ...(where && { where }) }];
   });
 }
 
 /** Linux calls the cards eth0, eth1 …, or ens18, ens19 … by their PCI slots. */
-function cardOf({ choice }: DesiredLink, cards: readonly Card[]): Card | undefined {
+function cardOf({ selector: choice }: EffectiveLink, cards: readonly Card[]): Card | undefined {
   if (choice.kind === 'mac') return cards.find(({ mac }) => mac === choice.mac);
   if (choice.kind !== 'name') return undefined;
   return cards.find((_, index) => [`eth${index}`, `ens${18 + index}`].includes(choice.name));

@@ -5,59 +5,71 @@ import type { EffectiveVolume } from '../../talos/effective/storage.ts';
 import type { Finding } from '../finding.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
-import { declaredVolumes, type DeclaredVolume } from '../node-volumes.ts';
+import { listAt, valueAt } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
-import { isNvmeOnly, kernelNameIn, neverMatches } from './disk-choice.ts';
+import { isNvmeOnly, kernelNameIn, neverMatches, type DiskChoice } from './disk-choice.ts';
 import {
   documentPosition,
-  findingAt,
   firstSourcePosition,
   type ConfigRule,
   type ConfiguredCluster,
-  type LintedCluster,
-  type LintRule,
   type Problem,
 } from './rule.ts';
 import { lacksNvme } from './virtual-machine.ts';
 
-export const volumeRules: readonly LintRule[] = [
-  {
-    name: 'volumes name a disk',
-    check: (cluster) =>
-      cluster.nodes.flatMap((node) => declaredVolumes(node).flatMap((one) => checkMissingDisk(cluster, node, one))),
-  },
-];
+export const volumeRule: ConfigRule = {
+  name: 'volumes select disks by hardware facts, and fit on them',
+  check: (cluster) =>
+    cluster.nodes.flatMap((node) => [...checkVolumes(cluster, node), ...checkUserDisks(cluster, node)]),
+};
 
-export const volumeConfigRules: readonly ConfigRule[] = [
-  {
-    name: 'volumes select disks by hardware facts, and fit on them',
-    check: (cluster) => cluster.nodes.flatMap((node) => checkNode(cluster, node)),
-  },
-];
-
-function checkMissingDisk(cluster: LintedCluster, node: NodeSpec, volume: DeclaredVolume): readonly Finding[] {
-  // Skip volumes from patches: Talos' config validation already reports a missing disk, at its position in the patch.
-  if (volume.isFromPatch || volume.isUnpartitioned) return [];
-  if (Object.keys(volume.disk).length > 0 || volume.kind === 'system' || volume.kind === 'existing') return [];
-  const path = ['nodes', node.name, 'volumes', volume.name];
-  const message = `volume \`${volume.name}\` of \`${node.name}\` names no disk, so Talos cannot create it`;
-  const hint =
-    'Set the volume’s disk: `disk: system` for the install disk, `disk: nvme`, or a selector from `ichor discover`.';
-  const problem = { ...byRule('volume-without-disk'), message, hint, node: node.name } as const;
-  return [findingAt(cluster, problem, [...path, 'disk'], path, ['nodes', node.name])];
-}
-
-function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+function checkVolumes(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const config = cluster.configOf(node);
-  if (config === undefined || config.volumes.length === 0) return [];
+  if (config === undefined) return [];
   return config.volumes.flatMap((volume) => {
+    const subject = `volume \`${volume.name}\` of \`${node.name}\``;
+    const choice = volume.match === undefined ? {} : { expression: volume.match };
     const problem =
-      nvmeOnVmProblem(cluster, node, volume) ??
-      kernelNameProblem(node, volume) ??
-      neverMatchesProblem(node, volume) ??
+      missingDiskProblem(subject, volume) ??
+      nvmeOnVmProblem(cluster, node, subject, choice) ??
+      kernelNameProblem(node, subject, choice) ??
+      neverMatchesProblem(subject, volume) ??
       ephemeralFillsDiskProblem(node, volume, config);
     return problem === undefined ? [] : [volumeFinding(cluster, node, volume, problem)];
   });
+}
+
+/** Talos resolves a device of `machine.disks` at every boot, so two disks that trade names also trade their mounts. */
+function checkUserDisks(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
+  return (cluster.configOf(node)?.userDisks ?? []).flatMap((path) => {
+    const subject = `\`machine.disks\` of \`${node.name}\``;
+    const problem = nvmeOnVmProblem(cluster, node, subject, { path }) ?? kernelNameProblem(node, subject, { path });
+    if (problem === undefined) return [];
+    const hint =
+      'Write the disk’s link in /dev/disk/by-id/ as its `device`. `talosctl get disks -o yaml` lists these links.';
+    const where = userDiskPosition(cluster, node, path);
+    return [{ ...problem, hint, node: node.name, ...(where && { where }) }];
+  });
+}
+
+function userDiskPosition(cluster: ConfiguredCluster, node: NodeSpec, device: string): Finding['where'] {
+  const places = cluster
+    .patchesOf(node)
+    .documents.flatMap(({ value, place }) =>
+      listAt(value, 'machine', 'disks').flatMap((disk, index) =>
+        valueAt(disk, 'device') === device ? [place(['machine', 'disks', index, 'device'])] : [],
+      ),
+    );
+  return places.at(-1) ?? firstSourcePosition(cluster, ['nodes', node.name]);
+}
+
+function missingDiskProblem(subject: string, { kind, type, match }: EffectiveVolume): Problem | undefined {
+  if (match !== undefined || kind === 'VolumeConfig' || type === 'directory') return undefined;
+  return {
+    ...byRule('volume-without-disk'),
+    message: `${subject} names no disk, so Talos cannot create it`,
+    hint: 'Set the volume’s disk: `disk: system` for the install disk, `disk: nvme`, or a selector from `ichor discover`. In a patch, set `provisioning.diskSelector.match`.',
+  };
 }
 
 function volumeFinding(
@@ -75,13 +87,14 @@ function volumeFinding(
 }
 
 /** NVMe numbers change between boots. A volume selected this way has ended up on a Ceph OSD's disk. */
-function kernelNameProblem(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
-  const device = match === undefined ? undefined : kernelNameIn({ expression: match });
-  // The only disk of a VM always has the same name.
-  if (device === undefined || (isVirtual(node) && node.proxmox?.hasMoreDisks !== true)) return undefined;
+function kernelNameProblem(node: NodeSpec, subject: string, choice: DiskChoice): Problem | undefined {
+  const device = kernelNameIn(choice);
+  // The only disk of a VM always has the same name. A VM with `machine.disks` has several.
+  const isOnlyDisk = isVirtual(node) && node.proxmox?.hasMoreDisks !== true && choice.path === undefined;
+  if (device === undefined || isOnlyDisk) return undefined;
   return {
     ...byRule('volume-disk-by-name'),
-    message: `volume \`${name}\` of \`${node.name}\` uses ${device}: such names change with the order in which disks are found, and the volume may then be created on the wrong disk`,
+    message: `${subject} uses ${device}: such names change with the order in which disks are found, and ${choice.path === undefined ? 'the volume may then be created on the wrong disk' : 'a boot then mounts another disk or fails'}`,
     hint: 'Use the selector that `ichor discover` shows for the disk.',
   };
 }
@@ -89,22 +102,31 @@ function kernelNameProblem(node: NodeSpec, { name, match }: EffectiveVolume): Pr
 function nvmeOnVmProblem(
   cluster: ConfiguredCluster,
   node: NodeSpec,
-  { name, match }: EffectiveVolume,
+  subject: string,
+  choice: DiskChoice,
 ): Problem | undefined {
-  if (match === undefined || !lacksNvme(cluster, node) || !isNvmeOnly({ expression: match })) return undefined;
+  if (!lacksNvme(cluster, node) || !isNvmeOnly(choice)) return undefined;
   return {
     ...byRule('volume-disk-on-vm'),
-    message: `volume \`${name}\` of \`${node.name}\` selects an NVMe disk, but a virtual machine on Proxmox VE has NVMe only through PCI passthrough: otherwise the volume is never created`,
+    message: `${subject} selects an NVMe disk, but a virtual machine on Proxmox VE has NVMe only through PCI passthrough: otherwise the volume is never created`,
     hint: 'Use `disk: virtio` for a virtual disk, or `disk: system` for the install disk.',
   };
 }
 
-function neverMatchesProblem(node: NodeSpec, { name, match }: EffectiveVolume): Problem | undefined {
-  const unmatchable = match === undefined ? undefined : neverMatches({ expression: match });
+/** Talos looks for a whole-disk volume without that variable (block/internal/volumes `locateDiskByDiskMatch`). */
+const NO_SYSTEM_DISK = {
+  why: 'Talos does not define `system_disk` for a volume with `volumeType: disk`',
+  hint: 'Use the selector that `ichor discover` shows for the disk.',
+};
+
+function neverMatchesProblem(subject: string, { match, type }: EffectiveVolume): Problem | undefined {
+  if (match === undefined) return undefined;
+  const unmatchable =
+    type === 'disk' && /\bsystem_disk\b/.test(match) ? NO_SYSTEM_DISK : neverMatches({ expression: match });
   if (unmatchable === undefined) return undefined;
   return {
     ...byRule('volume-disk-never'),
-    message: `volume \`${name}\` of \`${node.name}\` chooses its disk by an expression that no disk matches: ${unmatchable.why}. The volume is never created`,
+    message: `${subject} chooses its disk by an expression that no disk matches: ${unmatchable.why}. The volume is never created`,
     hint: unmatchable.hint,
   };
 }

@@ -32,6 +32,8 @@ export interface EffectiveConfig {
   readonly nodeSubnets: readonly string[];
   /** etcd's advertised subnets. Empty if Talos chooses. */
   readonly etcdSubnets: readonly string[];
+  /** The subnets that etcd listens on. Empty if it follows `etcdSubnets`. */
+  readonly etcdListenSubnets?: readonly string[];
   /** The names of etcd's extra arguments, and its image if overridden. */
   readonly etcd: { readonly args: readonly string[]; readonly image?: string };
   /** The values of etcd's extra arguments. */
@@ -46,6 +48,8 @@ export interface EffectiveConfig {
   readonly installer?: string;
   readonly install: InstallTarget;
   readonly volumes: readonly EffectiveVolume[];
+  /** The devices in `machine.disks`, which came before user volumes. */
+  readonly userDisks?: readonly string[];
   readonly host: EffectiveHost;
   readonly kubernetes: EffectiveKubernetes;
   readonly registries: EffectiveRegistries;
@@ -91,6 +95,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
       ...textsAt(legacy, 'cluster', 'etcd', 'advertisedSubnets'),
       ...[textAt(legacy, 'cluster', 'etcd', 'subnet') ?? ''].filter((text) => text !== ''),
     ],
+    etcdListenSubnets: textsAt(legacy, 'cluster', 'etcd', 'listenSubnets'),
     etcd: etcdOf(config),
     etcdValues: Object.fromEntries(
       Object.entries(mapAt(legacy, 'cluster', 'etcd', 'extraArgs')).map(([name, value]) => [name, String(value)]),
@@ -103,6 +108,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     ...(installer !== undefined && { installer }),
     install: installTarget(config),
     volumes: effectiveVolumes(config),
+    userDisks: listAt(legacy, 'machine', 'disks').flatMap((disk) => textAt(disk, 'device') ?? []),
     host: effectiveHost(config),
     kubernetes: effectiveKubernetes(config),
     registries: effectiveRegistries(config),

@@ -1,6 +1,6 @@
 /** The host settings of a machine config: time, names, kernel, files, mounts and disk keys. */
 import type { ConfigDocuments } from './documents.ts';
-import { isRecord, listAt, mapAt, textAt, valueAt } from './accessors.ts';
+import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
 
 export interface EffectiveHost {
   /** The static host name, which may have a domain. */
@@ -24,6 +24,7 @@ export interface EffectiveHost {
   readonly files: readonly string[];
   /** True if `machine.install` has kernel arguments. With `usesImageArguments`, GRUB uses the image's instead. */
   readonly hasInstallArguments: boolean;
+  readonly installArguments?: readonly string[];
   readonly usesImageArguments: boolean;
   /** The files that the config adds to /etc, as paths relative to /etc. */
   readonly etcFiles: readonly string[];
@@ -70,6 +71,7 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
     serviceConfigs: all('ExtensionServiceConfig').flatMap((service) => textAt(service, 'name') ?? []),
     files: listAt(machine, 'files').flatMap((file) => textAt(file, 'path') ?? []),
     hasInstallArguments: listAt(machine, 'install', 'extraKernelArgs').length > 0,
+    installArguments: textsAt(machine, 'install', 'extraKernelArgs'),
     usesImageArguments: valueAt(machine, 'install', 'grubUseUKICmdline') === true,
     etcFiles: all('EtcFileConfig').flatMap((file) => textAt(file, 'name') ?? []),
     securedVolumes: ['UserVolumeConfig', 'ExistingVolumeConfig', 'ExternalVolumeConfig']

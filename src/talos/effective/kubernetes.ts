@@ -38,8 +38,17 @@ export interface EffectiveKubernetes {
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
   readonly nodeLabels: Readonly<Record<string, string>>;
+  readonly taints?: readonly EffectiveTaint[];
   /** The arguments, config and image of each Kubernetes component. */
   readonly parts: Readonly<Record<ComponentKey, EffectiveComponent>>;
+}
+
+export interface EffectiveTaint {
+  readonly key: string;
+  readonly value: string;
+  readonly effect: string;
+  /** True if the kubelet registers its Node with the taint. Talos adds the others afterwards. */
+  readonly isFromKubelet: boolean;
 }
 
 export type ComponentKey = 'kubelet' | 'apiServer' | 'controllerManager' | 'scheduler' | 'proxy';
@@ -93,8 +102,31 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
       ...textsAt(one('KubeAPIServerConfig'), 'certExtraSANs'),
     ],
     nodeLabels: textMap({ ...mapAt(legacy, 'machine', 'nodeLabels'), ...mapAt(one('KubeNodeConfig'), 'labels') }),
+    taints: taintsOf(config, parts.kubelet),
     parts,
   };
+}
+
+function taintsOf({ legacy, one }: ConfigDocuments, kubelet: EffectiveComponent): readonly EffectiveTaint[] {
+  // Talos writes `VALUE:EFFECT` or `EFFECT`, and the kubelet's argument `KEY=VALUE:EFFECT` or `KEY:EFFECT`.
+  const ofTalos = Object.entries(
+    textMap({ ...mapAt(legacy, 'machine', 'nodeTaints'), ...mapAt(one('KubeNodeConfig'), 'taints') }),
+  ).map(([key, text]) => {
+    const [effect = '', value = ''] = text.split(':').toReversed();
+    return { key, value, effect, isFromKubelet: false };
+  });
+  const ofArgument = (kubelet.args['register-with-taints'] ?? [])
+    .flatMap((list) => list.match(/[^,]+/g) ?? [])
+    .map((text) => {
+      const [assignment = '', effect = ''] = text.trim().split(':');
+      const [key = '', value = ''] = assignment.split('=');
+      return { key, value, effect, isFromKubelet: true };
+    });
+  const ofConfig = listAt(kubelet.config, 'registerWithTaints').map((taint) => {
+    const [key = '', value = '', effect = ''] = ['key', 'value', 'effect'].map((field) => textAt(taint, field));
+    return { key, value, effect, isFromKubelet: true };
+  });
+  return [...ofTalos, ...ofArgument, ...ofConfig];
 }
 
 function manifestsOf({ legacy, all }: ConfigDocuments): readonly string[] {

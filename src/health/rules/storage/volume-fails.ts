@@ -14,7 +14,8 @@ export const volumeFails: Rule = {
   remedy: "Check the disk, and the volume's size and selector in the cluster file.",
   find: onNodes(({ facts }) => ({
     evidence: (facts.volumes ?? [])
-      .filter(({ phase, error = '' }) => phase === 'failed' && !waitsForInstall(error))
+      // A whole-disk volume that selects by `system_disk` keeps the error that STATE has during an install.
+      .filter(({ id, phase, error = '' }) => phase === 'failed' && (id.startsWith('u-') || !waitsForInstall(error)))
       .map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
   })),
 };
