@@ -266,6 +266,14 @@ const SETTINGS: readonly Row[] = [
     'endpoint: { url: "https://k8s.a.ts.net:6443", outside: a proxy }',
     `${patches('{ cluster: { controlPlane: { endpoint: "https://k8s.a.ts.net:6443" } } }')}, accept: [{ rule: endpoint-differs, reason: intended }]`,
   ],
+  [
+    'warning bond-unmonitored',
+    'w: { links: [{ name: bond0, bond: { interfaces: [eno1, eno2], mode: active-backup } }] }',
+    [
+      on('w', document('BondConfig', 'name: bond0, links: [eno1, eno2], bondMode: active-backup')),
+      on('w', device('interface: bond0, bond: { mode: active-backup, deviceSelectors: [{ driver: igb }] }')),
+    ],
+  ],
 ];
 
 /** Each distinct error and warning, and the notices that the row expects. */

@@ -69,6 +69,7 @@ function mergeFindings(verified: readonly Finding[], linted: readonly Finding[])
 /** The fields that a rule checks as Talos does. The rule knows their lines better, so the two positions may differ. */
 const FIELDS_OF_RULES: ReadonlyMap<string, RegExp> = new Map([
   ['kubespan-without-discovery', /KubeSpan.*discovery/i],
+  ['bond-unmonitored', /: BondConfig \S+ (miimon|updelay|downdelay):/],
   ['label-form', /: (machine\.node(Labels|Taints)|KubeNodeConfig (labels|taints))\b/],
   ['vip-on-worker', /: machine\.network\.interfaces\S*\.vip\b/],
   ['volume-without-disk', /: \w+VolumeConfig \S+ provisioning(\.diskSelector\S*)?:/],

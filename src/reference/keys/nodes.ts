@@ -126,9 +126,9 @@ export const NODE_KEYS: KeyEntries = {
     'network',
   ],
   'nodes.NAME.links[].bond': [
-    'Makes the link a bond, in Talos syntax.',
+    'Makes the link a bond, in Talos syntax. Without `miimon` it does not fail over.',
     'none',
-    '{ interfaces: [eno1, eno2], mode: 802.3ad }',
+    '{ interfaces: [eno1, eno2], mode: 802.3ad, miimon: 100, updelay: 200, downdelay: 200 }',
     'network',
   ],
   'nodes.NAME.links[].bridge': [

@@ -36,6 +36,12 @@ export const NETWORK_RULES = {
     'A static address has no prefix length.',
     'Set `network.subnet`, or write the address in CIDR notation.',
   ],
+  'bond-unmonitored': [
+    'warning',
+    'A bond of several ports has neither `miimon` nor `arpInterval`, so it does not fail over when a port loses its link.',
+    'Add `miimon: 100`.',
+    { breaks: ['install', 'network'] },
+  ],
   'cert-name': [
     'error or warning',
     'A certificate name is not a valid host name or address.',

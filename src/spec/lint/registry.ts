@@ -8,6 +8,7 @@ import { createPatchReader } from '../patch-facts.ts';
 import { addonValuesRule } from './addon-values.ts';
 import { addressConfigRules, addressRules } from './addresses.ts';
 import { boardRule } from './boards.ts';
+import { bondRule } from './bonds.ts';
 import { bootRules } from './boot.ts';
 import { certNameRule } from './cert-names.ts';
 import { cniRule } from './cni.ts';
@@ -104,6 +105,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...familyRules,
   ipv6Rule,
   ...networkRules,
+  bondRule,
   kubeSpanRule,
   noWorkersRule,
   tailnetAddressRule,

@@ -39,6 +39,15 @@ export interface LinkEntry {
   readonly isConfigured: boolean;
   /** The name of a VLAN's parent link. Empty if a selector chooses the parent. */
   readonly parent?: string;
+  readonly bond?: EffectiveBond;
+}
+
+export interface EffectiveBond {
+  readonly mode: string;
+  /** False if the config names exactly one port. A selector may match several. */
+  readonly mayHaveSeveralPorts: boolean;
+  /** True if the kernel watches the ports, by their carrier or by ARP. */
+  readonly isMonitored: boolean;
 }
 
 const LINK_KINDS = [
@@ -74,7 +83,8 @@ export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string,
       const own = { selector: { kind: 'name', name: vlanName }, name: vlanName, parent: name ?? '' } as const;
       return { ...deviceSettings(vlan), ...own, isVirtual: true, isConfigured: true };
     });
-    const own = { ...deviceSettings(device), selector, isVirtual, isConfigured: true };
+    const bond = isRecord(device['bond']) && { bond: bondOf(device['bond']) };
+    const own = { ...deviceSettings(device), selector, isVirtual, isConfigured: true, ...bond };
     return [{ ...own, ...(name !== undefined && { name }) }, ...vlans];
   });
 }
@@ -114,6 +124,18 @@ export function documentEntry(
     routes: listAt(value, 'routes').map(routeOf),
     isVirtual: kind !== 'LinkConfig',
     ...(kind === 'VLANConfig' && { parent: textAt(value, 'parent') ?? '' }),
+    ...(kind === 'BondConfig' && { bond: bondOf(value) }),
+  };
+}
+
+/** Reads a BondConfig, or the `bond` of a v1alpha1 device. */
+function bondOf(value: ConfigRecord): EffectiveBond {
+  const selectors = listAt(value, 'deviceSelectors').filter(isRecord).map(selectorOf);
+  const count = listAt(value, 'links').length + listAt(value, 'interfaces').length + selectors.length;
+  return {
+    mode: textAt(value, 'bondMode') ?? textAt(value, 'mode') ?? 'balance-rr',
+    mayHaveSeveralPorts: count > 1 || selectors.some((one) => one.kind !== 'mac' || one.mac.includes('*')),
+    isMonitored: Number(value['miimon']) > 0 || Number(value['arpInterval']) > 0,
   };
 }
 

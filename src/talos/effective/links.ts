@@ -50,6 +50,7 @@ function linkOf({ name, ...entry }: LinkEntry): EffectiveLink {
 function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
   const mtu = other.mtu ?? one.mtu;
   const parent = one.parent ?? other.parent;
+  const bond = other.bond ?? one.bond;
   return {
     selector: RANK[other.selector.kind] < RANK[one.selector.kind] ? other.selector : one.selector,
     names: [...new Set([...one.names, ...other.names])],
@@ -62,6 +63,7 @@ function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
     routes: [...one.routes, ...other.routes],
     isVirtual: one.isVirtual || other.isVirtual,
     ...(parent !== undefined && { parent }),
+    ...(bond !== undefined && { bond }),
     isConfigured: one.isConfigured || other.isConfigured,
   };
 }
